@@ -11,6 +11,7 @@ mod folder;
 mod interactive;
 mod known_clusters;
 mod kubernetes;
+mod lock_file;
 mod man;
 mod plan;
 mod practice;
@@ -114,12 +115,12 @@ pub(crate) enum What {
     Status(Target),
     /// Check every member, and print the member table
     Members(Target),
-    /// Restart all members, one at a time; writes go on
+    /// Restart all members, one at a time; with three or more, writes continue
     Restart(Target),
     /// Bring a member back on a new machine
     Replace(Replace),
     /// Continue with the newest data that is left, after most members have lost theirs
-    Recover(Target),
+    Recover(Recover),
     /// Undo what `up` did; data is moved aside, not deleted
     Reset(Reset),
     /// Open a shell on a node; `--plain` first prints what is left to do there
@@ -180,9 +181,21 @@ pub(crate) struct Up {
     /// Look after the existing cluster with this ID, which was not set up from the cluster file
     #[arg(long, value_name = "ID")]
     pub adopt: Option<ClusterId>,
+    /// Apply this file even though another copy of it has changed the cluster since
+    #[arg(long)]
+    pub accept_older_file: bool,
     /// Accept the host keys of new machines, but never a changed key
     #[arg(long)]
     pub accept_new_host_keys: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Recover {
+    #[command(flatten)]
+    pub target: Target,
+    /// Continue without this member, whose machine is off for good; can be repeated
+    #[arg(long, value_name = "NAME|ID")]
+    pub gone: Vec<String>,
 }
 
 #[derive(Debug, Args)]
@@ -404,7 +417,7 @@ pub fn run(cli: Cli) -> Result<Exit> {
         What::Members(target) => run::members(&how, &target),
         What::Restart(target) => restart::restart(&how, target),
         What::Replace(args) => replace::replace(&how, args),
-        What::Recover(target) => recover::recover(&how, target),
+        What::Recover(args) => recover::recover(&how, args),
         What::Reset(args) => run::reset(&how, &args),
         What::Plan(args) => told(plan::plan(&how, &args)),
         What::Practice(args) => practice::practice(&how, &args),

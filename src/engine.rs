@@ -12,6 +12,7 @@ mod donation;
 mod drill;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod evaluate;
+mod examine;
 #[warn(clippy::disallowed_methods)] // pure
 mod failures;
 pub mod identity;
@@ -33,8 +34,6 @@ pub mod progress;
 pub mod prove;
 pub mod quorum_monitor;
 #[warn(clippy::disallowed_methods)] // pure
-mod rolling;
-#[warn(clippy::disallowed_methods)] // pure
 pub mod round;
 mod running;
 #[warn(clippy::disallowed_methods)] // pure
@@ -44,6 +43,8 @@ pub mod ssh_connector;
 pub mod status;
 #[cfg(test)]
 mod tests;
+#[warn(clippy::disallowed_methods)] // pure
+mod tls;
 pub mod undo;
 pub mod vault;
 pub mod worker;

@@ -50,7 +50,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         practice: true,
         go: true,
         request: Arc::default(),
-        known: None,
+        lock: None,
         reviewed: None,
         stays: false,
         nonce: "flood".to_owned(),

@@ -12,9 +12,10 @@ use color_eyre::eyre::Result;
 use super::{
     Form, How, Plan, artifacts,
     find::Found,
+    lock_file,
     practice::over_ssh,
     refused,
-    run::{known_cluster, opened, planned, vault},
+    run::{opened, planned, vault},
 };
 use crate::{
     cluster::{Cluster, Identity, MemberName},
@@ -22,9 +23,11 @@ use crate::{
     event::{Finding, Intent, Severity},
     exit::Exit,
     plain::{ask, lines},
+    plan::Rules,
     steps::{
-        Facts, Material, export,
+        Facts, Material, Request, export,
         plan_text::{Basis, PlanText},
+        reconcile::{Assessment, FileVersion, Inputs},
     },
 };
 
@@ -32,18 +35,22 @@ pub(super) fn plan(how: &How, args: &Plan) -> Result<Exit> {
     let found = opened(how, &args.target)?;
     let cluster = &found.cluster;
     let materials = materials(&found)?;
-    let (facts, basis) = if args.live {
-        (asked(&found, args.accept_new_host_keys)?, Basis::Asked)
+    let (facts, assessment, basis) = if args.live {
+        let (facts, assessment) = survey(&found, &materials, args.accept_new_host_keys)?;
+        (facts, Some(assessment), Basis::Asked)
     } else {
         let assumed = Facts::assumed(args.release).wanting(&found.etcd);
         let names = cluster.members.iter().map(|m| m.name.clone());
         let facts = names.map(|name| (name, assumed.clone())).collect();
-        (facts, Basis::Assumed(args.release))
+        (facts, None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(Form::Sh) {
         export::as_sh(cluster, &materials, &facts, basis)
     } else {
-        let plan = PlanText::new(cluster, &materials, &facts, basis);
+        let mut plan = PlanText::new(cluster, &materials, &facts, basis);
+        if let Some(assessment) = &assessment {
+            plan = plan.with_changes(&materials, &facts, assessment);
+        }
         if args.save {
             let number = plan.number();
             let file = artifacts::ticket(&found, &number, &plan.ticket())
@@ -64,7 +71,7 @@ pub(super) fn plan(how: &How, args: &Plan) -> Result<Exit> {
 /// Says why `up` would refuse, if it would.
 fn in_the_way(found: &Found, facts: &BTreeMap<MemberName, Facts>) -> Result<Exit> {
     let Ok(plan) = planned(found, Intent::Up) else { return Ok(Exit::Success) };
-    let (_, findings) = evaluate::surveyed(&plan, facts);
+    let (_, findings) = evaluate::before(&plan, &evaluate::Overview::new(&plan, facts.clone()));
     for line in findings.iter().flat_map(|finding| lines::told(finding, lines::Paint(false))) {
         writeln!(io::stderr(), "{line}")?;
     }
@@ -96,22 +103,35 @@ fn materials(found: &Found) -> Result<BTreeMap<MemberName, Material>> {
     }
 }
 
-fn asked(found: &Found, accept_new: bool) -> Result<BTreeMap<MemberName, Facts>> {
+fn survey(
+    found: &Found,
+    materials: &BTreeMap<MemberName, Material>,
+    accept_new: bool,
+) -> Result<(BTreeMap<MemberName, Facts>, Assessment)> {
     let prompter = Arc::new(ask::OnTerminal);
-    let known = known_cluster(found)?.map(|known| known.cluster);
+    let known = lock_file::open(found)?.and_then(|lock| lock.read());
     let connect = over_ssh(found, prompter, accept_new);
-    observe::survey_all(
+    let mut facts = observe::survey_all(
         &found.cluster,
-        &found.etcd,
+        materials,
         Vault::open(&found.cluster, &found.etcd).ok().as_ref(),
         &connect,
-        known,
+        known.as_ref(),
     )
     .map_err(|findings| {
         let told = |f: &Finding| lines::told(f, lines::Paint(false)).join("\n");
         let told: Vec<_> = findings.iter().map(told).collect();
         refused(format!("some machines could not be checked\n{}", told.join("\n")))
-    })
+    })?;
+    let inputs = Inputs {
+        cluster: &found.cluster,
+        request: &Request::default(),
+        known: known.as_ref(),
+        digest: &FileVersion::digest(&found.cluster, materials),
+        rules: Rules::ALL,
+    };
+    let assessment = Assessment::new(inputs, &mut facts);
+    Ok((facts, assessment))
 }
 
 fn json(cluster: &Cluster, plan: &PlanText<'_>) -> Result<String> {
@@ -121,6 +141,7 @@ fn json(cluster: &Cluster, plan: &PlanText<'_>) -> Result<String> {
         "cluster": cluster.name,
         "cluster_id": identity.cluster,
         "members": identity.members,
+        "changes": plan.change_lines(),
         "files": plan.files(),
         "steps": plan.steps(),
     });

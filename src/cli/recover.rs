@@ -2,9 +2,12 @@
 
 use color_eyre::eyre::Result;
 
-use super::{How, Target, Up, run::up};
-use crate::{exit::Exit, steps::operation::RECOVER};
+use super::{How, Recover, Up, run::up};
+use crate::{
+    exit::Exit,
+    steps::{Request, operation::RECOVER},
+};
 
-pub(super) fn recover(how: &How, target: Target) -> Result<Exit> {
-    up(how, &Up { target, ..Up::default() }, (RECOVER.request)(None, 0))
+pub(super) fn recover(how: &How, Recover { target, gone }: Recover) -> Result<Exit> {
+    up(how, &Up { target, ..Up::default() }, Request { gone, ..(RECOVER.request)(None, 0) })
 }

@@ -19,19 +19,15 @@ use signal_hook::{
 use super::{
     Check, How, Reset, Target, Up, artifacts,
     find::{Found, find},
-    interactive,
+    interactive, lock_file,
     practice::{over_ssh, switched_on},
     refused, wrong,
 };
 use crate::{
-    engine::{
-        self, Order, RunConfig, Vault, VaultError,
-        config::{Known, Reviewed},
-    },
+    engine::{self, Order, RunConfig, Vault, VaultError, config::Reviewed},
     event::{Ended, Intent, RunEvent, table::member_table},
     exit::Exit,
     history::{
-        cluster_lock::{self, Keeper, Locked},
         known, lock,
         place::{VARIABLE, state_dir},
         run_log::RunLog,
@@ -49,8 +45,17 @@ use crate::{
 
 /// With what another command asks for.
 pub(super) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
-    let found = opened(how, &args.target)?;
-    switched_on(how, &found)?;
+    let mut found = opened(how, &args.target)?;
+    if more.gone.is_empty() {
+        switched_on(how, &found)?;
+    }
+    let members = &mut Arc::make_mut(&mut found.cluster).members;
+    members.retain(|member| !more.gone.iter().any(|gone| gone == member.name.as_str()));
+    if members.is_empty() {
+        return Err(wrong(
+            "--gone names every member; leave out at least one that has its data".to_owned(),
+        ));
+    }
     for node in args.move_aside.iter().chain(&more.replace) {
         found.member(node)?;
     }
@@ -62,7 +67,13 @@ pub(super) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
     });
     config.go = how.yes;
     let (move_aside, remove) = (args.move_aside.iter().cloned().collect(), args.remove.clone());
-    config.request = Arc::new(Request { move_aside, remove, adopt: args.adopt, ..more });
+    config.request = Arc::new(Request {
+        move_aside,
+        remove,
+        adopt: args.adopt,
+        accept_older_file: args.accept_older_file,
+        ..more
+    });
     follow(how, &found, config, args.accept_new_host_keys)
 }
 
@@ -152,7 +163,7 @@ pub(super) fn planned(found: &Found, intent: Intent) -> Result<RunConfig> {
         go: false,
         stays: false,
         request: Arc::default(),
-        known: known_cluster(found)?,
+        lock: lock_file::open(found)?,
         reviewed: None,
         nonce: String::new(),
         soon_days: SOON,
@@ -161,27 +172,6 @@ pub(super) fn planned(found: &Found, intent: Intent) -> Result<RunConfig> {
     };
     begins(&mut config, jiff::Timestamp::now());
     Ok(config)
-}
-
-/// Practice clusters are often replaced by new ones, so they have no `cluster.lock`.
-pub(super) fn known_cluster(found: &Found) -> Result<Option<Arc<Known>>> {
-    if found.practice {
-        return Ok(None);
-    }
-    let file = cluster_lock::place(&found.file);
-    let lock = cluster_lock::read(&found.file).map_err(|error| {
-        wrong(format!(
-            "{} cannot be read: {error}; restore it from a backup, or delete it if the cluster does \
-             not exist",
-            file.display()
-        ))
-    })?;
-    let member = |member: &Locked| format!("{} ({})", member.name, member.peer_urls.join(", "));
-    let known = lock.map(|lock| {
-        let members = lock.members.iter().map(member).collect::<Vec<_>>().join(", ");
-        Arc::new(Known { cluster: lock.cluster, file, members })
-    });
-    Ok(known)
 }
 
 /// The run begins at that moment: its times, and a value that nobody has written before.
@@ -263,8 +253,7 @@ pub(super) fn begin_log(found: &Found, config: &RunConfig) -> Result<RunLog> {
     // Looking may be done by many at once.
     let alone = config.changes().then(|| lock::alone(name)).transpose();
     let alone = alone.map_err(|error| refused(error.to_string()))?;
-    let log = RunLog::begin(name, &config.at, alone).wrap_err("failed to create the log")?;
-    Ok(if found.practice { log } else { log.with(Keeper::new(&found.file, config.intent)) })
+    RunLog::begin(name, &config.at, alone).wrap_err("failed to create the log")
 }
 
 /// Asks whether the machines may be changed now, beside the run: Ctrl-C is heard meanwhile.

@@ -52,6 +52,19 @@ pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
     all.map(|(flag, value)| (flag.to_owned(), value.to_owned())).into()
 }
 
+/// The same settings under the names that `version` requires; `None` if nothing was renamed.
+pub(crate) fn renamed(etcd: &Etcd, version: EtcdVersion) -> Option<Etcd> {
+    // 3.6 accepts both names.
+    let mut renamed = (version >= EtcdVersion::new(3, 7, 0)).then(|| etcd.clone())?;
+    let value = renamed.settings.remove("experimental-initial-corrupt-check")?;
+    let gates = renamed.settings.entry("feature-gates".to_owned()).or_default();
+    if !gates.contains("InitialCorruptCheck") {
+        let comma = if gates.is_empty() { "" } else { "," };
+        *gates = format!("{gates}{comma}InitialCorruptCheck={value}");
+    }
+    Some(renamed)
+}
+
 /// That release, with the settings for Kubernetes if kubeadm accepts it.
 #[must_use]
 pub fn etcd(version: EtcdVersion) -> Etcd {

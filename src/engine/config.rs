@@ -4,9 +4,9 @@ use std::{path::PathBuf, sync::Arc};
 
 use super::vault::Vault;
 use crate::{
-    cluster::{Cluster, ClusterId, Identity},
+    cluster::{Cluster, Identity},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
-    steps::Request,
+    steps::{Request, reconcile::KnownCluster},
 };
 
 /// Everything a run needs to know before it begins.
@@ -26,8 +26,8 @@ pub struct RunConfig {
     pub stays: bool,
     /// What the person asked for.
     pub request: Arc<Request>,
-    /// The cluster that exists according to `cluster.lock`.
-    pub known: Option<Arc<Known>>,
+    /// Practice clusters are often replaced by new ones, so they have none.
+    pub lock: Option<Arc<dyn LockFile>>,
     /// The plan that the user reviewed: no other one is carried out.
     pub reviewed: Option<Arc<Reviewed>>,
     /// A value nobody has written before: the proof writes it.
@@ -40,13 +40,12 @@ pub struct RunConfig {
     pub at_unix: i64,
 }
 
-/// What `cluster.lock` says.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Known {
-    pub cluster: ClusterId,
-    pub file: PathBuf,
-    /// Names and peer URLs, as one line.
-    pub members: String,
+/// `cluster.lock`, which the front end stores.
+pub trait LockFile: Send + Sync {
+    fn path(&self) -> PathBuf;
+    fn read(&self) -> Option<KnownCluster>;
+    /// `None` removes the file.
+    fn write(&self, known: Option<KnownCluster>);
 }
 
 /// A plan that was reviewed.
@@ -60,6 +59,12 @@ pub struct Reviewed {
 }
 
 impl RunConfig {
+    /// What `cluster.lock` says now.
+    #[must_use]
+    pub fn known(&self) -> Option<KnownCluster> {
+        self.lock.as_ref()?.read()
+    }
+
     /// The steps, in order.
     #[must_use]
     pub fn steps(&self) -> &'static [Step] {

@@ -1,8 +1,8 @@
 //! The engine's main loop: it takes in reports and orders, updates the progress, and hands out jobs.
 
-mod changes;
 mod drill;
 mod orders;
+mod reconcile;
 mod remedy;
 
 use std::{
@@ -30,6 +30,7 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, RunEvent, RunState, Severity, Stamped, Step},
+    plan::{Kind, Reconciler},
     ssh::{Cancel, frame},
     steps::Facts,
 };
@@ -63,7 +64,10 @@ pub(super) struct Coordinator {
     changing: BTreeSet<MemberName>,
     /// Cancels uploads.
     stopping: Cancel,
-    changes: changes::Changes,
+    /// Only while `up` changes an existing cluster.
+    reconciler: Option<Reconciler>,
+    /// The last survey of all nodes. `None` while a round is changing them.
+    overview: Option<evaluate::Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
     surveyed_at: Option<Instant>,
     drill: Option<drill::Drill>,
@@ -89,7 +93,8 @@ impl Coordinator {
             leaving: false,
             changing: BTreeSet::new(),
             stopping: Cancel::default(),
-            changes: changes::Changes::default(),
+            reconciler: None,
+            overview: None,
             surveyed_at: None,
             drill: None,
             connect: None,
@@ -288,25 +293,24 @@ impl Coordinator {
     /// Once all nodes were surveyed: reports problems, and decides whether the run can continue.
     fn evaluate_surveys(&mut self) {
         let busy = self.run.nodes.values().any(|progress| progress.busy);
-        if self.run.cleared || busy || !self.run.all_past(Step::Preflight) {
+        if self.run.cleared
+            || self.overview.is_some()
+            || busy
+            || !self.run.all_past(Step::Preflight)
+        {
             return;
         }
-        self.run.observing = false;
-        self.run.find_existing(&self.config);
-        let patient = self.config.intent == Intent::Up && self.is_patient();
-        let (run, config) = (&mut self.run, &self.config);
-        if patient && (run.survey_electing_members(config) || run.survey_starting_members(config)) {
-            return;
+        let Some(overview) = self.assess() else { return };
+        let (ends, mut findings) = evaluate::before(&self.config, &overview);
+        findings.extend(evaluate::differs_from_review(&self.config, &overview));
+        if self.run.is_kept_out() {
+            // Another run is changing what was seen.
+            findings.clear();
         }
-        if let Some(what) = evaluate::changed_since(&self.config, &self.run) {
-            self.tell(RunEvent::Seen { what });
-        }
-        let (ends, mut findings) = evaluate::before(&self.config, &self.run);
-        findings.extend(evaluate::differs_from_review(&self.config, &self.run));
         if let Some(what) = ends {
             self.tell(RunEvent::Seen { what });
         }
-        let stop = findings.iter().any(|f| f.severity == Severity::Stop);
+        let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
         for finding in findings {
             let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
             self.tell(RunEvent::Found { finding });
@@ -315,14 +319,21 @@ impl Coordinator {
             }
         }
         if self.config.intent == Intent::Up {
-            self.run.leave_out_unreachable(&self.config);
+            stop |= overview.plan.refusal().is_some();
+            self.run.reconciles = !overview.plan.has(Kind::SetUp);
+        }
+        if self.run.reconciles {
+            // The planner has decided what can be done without them.
+            self.run.absent = self.run.unreachable().into_iter().filter(|_| !stop).collect();
         }
         let all = self.run.all_ended(Step::Preflight);
         self.run.cleared = !self.config.changes() || (all && !stop);
         if self.run.cleared && self.config.changes() {
+            if self.run.reconciles {
+                self.review_changes(&overview);
+            }
             if self.config.intent == Intent::Up {
-                self.review_changes();
-                self.tell(evaluate::numbered(&self.config, &self.run));
+                self.tell(evaluate::numbered(&self.config, &overview));
             }
             self.tell(RunEvent::Ready);
             if self.config.go {
@@ -332,6 +343,7 @@ impl Coordinator {
             // The run is refused before the first change.
             self.run.stopping = true;
         }
+        self.overview = Some(overview);
     }
 
     fn handle(&mut self, message: Message) {
@@ -371,7 +383,8 @@ impl Coordinator {
 
     fn evaluate(&mut self) -> Ended {
         let (findings, ended) = evaluate::after(&self.config, &self.run, &self.state);
-        for finding in findings {
+        let summary = self.summary().filter(|_| ended == Ended::Incomplete);
+        for finding in findings.into_iter().chain(summary) {
             self.tell(RunEvent::Found { finding });
         }
         ended
@@ -385,6 +398,7 @@ impl Coordinator {
 
     fn tell(&mut self, event: RunEvent) {
         let ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.update_lock(&event);
         self.state.apply(ms, &event);
         // Without a listener, the run still comes to a safe end.
         let _ = self.events.send(Stamped { ms, event });

@@ -6,78 +6,124 @@ use super::{
     config::RunConfig,
     failures,
     progress::{RunProgress, WriteProof},
-    went_well,
+    tls, went_well,
 };
 use crate::{
-    cluster::{Identity, Member, MemberName},
+    cluster::{Digest, Identity, Member, MemberName},
     event::{
         Ended, Finding, Intent, MemberPlan, Observation, RunEvent, RunState, Severity, StepOutcome,
         words::all,
     },
     findings,
     pki::{Bundle, Need, inspect::BadBundle},
+    plan::{Kind, Plan, Reason, Rules},
     steps::{
-        self, Facts, NodeContext, existing,
+        self, Facts, NodeContext,
         plan_text::{Basis, PlanText, review::differences},
-        preflight, verify,
+        preflight,
+        reconcile::{self, Assessment, FileVersion, Inputs, KnownCluster},
+        verify,
     },
 };
 
-/// What keeps the run from beginning, or is to be looked at, now that every node was surveyed; and
-/// when the first of all certificates ends.
-#[must_use]
-pub fn before(config: &RunConfig, run: &RunProgress) -> (Option<Observation>, Vec<Finding>) {
-    let facts = run.nodes.iter();
-    let facts = facts.filter_map(|(name, progress)| Some((name.clone(), progress.facts.clone()?)));
-    surveyed(config, &facts.collect())
+/// One survey of all nodes, and what the planner makes of it.
+pub struct Overview {
+    pub facts: BTreeMap<MemberName, Facts>,
+    pub assessment: Assessment,
+    pub plan: Plan,
+    known: Option<KnownCluster>,
+    digest: Digest,
 }
 
-/// The same, from the facts of all nodes that were reached.
+impl Overview {
+    #[must_use]
+    pub fn new(config: &RunConfig, mut facts: BTreeMap<MemberName, Facts>) -> Self {
+        let known = config.known();
+        let digest = FileVersion::digest(&config.cluster, config.vault.materials());
+        let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut facts);
+        Self { plan: assessment.plan(), facts, assessment, known, digest }
+    }
+
+    fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
+        inputs(config, self.known.as_ref(), &self.digest)
+    }
+
+    /// The finding for a reason of the planner.
+    #[must_use]
+    pub fn explain(&self, config: &RunConfig, reason: Reason) -> Finding {
+        let users = config.vault.materials().values().filter_map(tls::client_name);
+        let users: Vec<_> = users.collect();
+        let lock = config.lock.as_ref().map(|lock| lock.path());
+        let local = reconcile::LocalNames { users: &users, lock: lock.as_deref() };
+        reconcile::reason(self.inputs(config), &self.assessment, &self.facts, reason, local)
+    }
+
+    /// Why the plan ends early, unless other findings say so. It stops the run if nothing can be done.
+    fn left(&self, config: &RunConfig, found: &[Finding]) -> Option<Finding> {
+        let reason = self.plan.left?;
+        let is_said = match reason {
+            Reason::NotAnswering { .. } | Reason::NotReached(_) => true,
+            Reason::SomeoneElses { .. } => found.iter().any(|f| f.severity == Severity::Stop),
+            Reason::Unclear(Some(_)) => self.assessment.existing.is_none() || !config.changes(),
+            Reason::ConfirmCluster(_) | Reason::Disconnected => !config.changes(),
+            _ => false,
+        };
+        let finding = (!is_said).then(|| self.explain(config, reason))?;
+        let stops =
+            self.plan.refusal().is_some() && (config.changes() || finding.id != "cannot-change");
+        Some(if stops { finding } else { finding.look() })
+    }
+}
+
+fn inputs<'a>(
+    config: &'a RunConfig,
+    known: Option<&'a KnownCluster>,
+    digest: &'a Digest,
+) -> Inputs<'a> {
+    Inputs { cluster: &config.cluster, request: &config.request, known, digest, rules: Rules::ALL }
+}
+
+/// When the first certificate expires, and what keeps the run from beginning or needs attention.
 #[must_use]
-pub fn surveyed(
-    config: &RunConfig,
-    facts: &BTreeMap<MemberName, Facts>,
-) -> (Option<Observation>, Vec<Finding>) {
+pub fn before(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
+    let Overview { facts, assessment, plan, .. } = overview;
     let bundles = bundles(config);
     let ends = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let ends = ends.map(|at_unix| Observation::CertificatesEnd { at_unix });
-    let existing = facts.values().find_map(|facts| facts.existing.as_deref());
-    let mut found = existing::findings(&config.cluster, existing, facts, config.changes());
+    let mut found =
+        reconcile::findings(overview.inputs(config), assessment, facts, plan, config.changes());
     match config.intent {
         Intent::Members => return (ends, Vec::new()),
         // What is reset is this cluster; an etcd of another one is not to be stopped by the way.
         Intent::Reset => {
+            found.extend(overview.left(config, &found));
             found.retain(|f| matches!(f.id.as_str(), "foreign-etcd" | "unknown-cluster"));
             return (ends, found);
         }
         Intent::Up | Intent::Check => {}
     }
-    let all_read = facts.len() == config.cluster.members.len();
-    let missing = all_read && existing.is_none() && found.is_empty();
-    if let Some(known) = config.known.as_ref().filter(|_| missing) {
-        let values: [(&str, &dyn Display); 2] =
-            [("members", &known.members), ("file", &known.file.display())];
-        found.push(findings::found("known-cluster", None, &values));
-    }
-    let nodes = NodeContext::all(&config.cluster, config.vault.materials(), facts);
-    found.extend(nodes.flat_map(|node| preflight::node(&node)));
+    let nodes = || NodeContext::all(&config.cluster, config.vault.materials(), facts);
+    found.extend(nodes().flat_map(|node| preflight::node(&node)));
+    found.extend(reconcile::preflight(nodes()));
     found.extend(certificates(config, &bundles, facts));
     found.extend(steps::release::findings(&config.cluster, config.vault.materials(), facts));
     found.extend(steps::across(&config.cluster, facts));
-    (ends, found)
+    (ends, overview.left(config, &found).into_iter().chain(found).collect())
 }
 
 /// The cluster that is already there, if its members or IDs are not those calculated from the file.
 #[must_use]
-pub fn changed_since(config: &RunConfig, run: &RunProgress) -> Option<Observation> {
-    let existing = run.existing.as_ref()?;
+pub fn changed_since(config: &RunConfig, overview: &Overview) -> Option<Observation> {
+    let existing = overview.assessment.existing.as_ref()?;
     let calculated = Identity::predict(&config.cluster);
-    let continues_on = existing.continues_on();
+    let survivor = overview.plan.survivor().and_then(|at| config.cluster.members.get(at));
+    let removes =
+        |id| overview.plan.changes.iter().any(|c| c.kind == Kind::Remove && c.about == Some(id));
     let members = config.cluster.members.iter().filter_map(|m| {
         let id = match existing.role(&m.name).entry() {
-            _ if continues_on.is_some_and(|node| *node != m.name) => return None,
+            _ if survivor.is_some_and(|survivor| survivor.name != m.name) => return None,
             // It comes back as a new member.
-            Some(id) if config.changes() && existing.removes(id) => return None,
+            Some(id) if config.changes() && removes(id) => return None,
             Some(id) => id,
             None if existing.members.is_some() => return None,
             // Without a quorum nobody says who is in it.
@@ -94,8 +140,8 @@ pub fn changed_since(config: &RunConfig, run: &RunProgress) -> Option<Observatio
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
 #[must_use]
-pub fn numbered(config: &RunConfig, run: &RunProgress) -> RunEvent {
-    current_plan(config, run, |plan| RunEvent::Numbered {
+pub fn numbered(config: &RunConfig, overview: &Overview) -> RunEvent {
+    current_plan(config, overview, |plan| RunEvent::Numbered {
         plan: plan.number(),
         text: plan.ticket(),
         files: plan.files().to_vec(),
@@ -104,9 +150,9 @@ pub fn numbered(config: &RunConfig, run: &RunProgress) -> RunEvent {
 
 /// Stops the run if the plan has changed since it was reviewed.
 #[must_use]
-pub fn differs_from_review(config: &RunConfig, run: &RunProgress) -> Option<Finding> {
+pub fn differs_from_review(config: &RunConfig, overview: &Overview) -> Option<Finding> {
     let reviewed = config.reviewed.as_ref()?;
-    current_plan(config, run, |plan| {
+    current_plan(config, overview, |plan| {
         let number = plan.number();
         let evidence = match &reviewed.text {
             _ if number == reviewed.number => return None,
@@ -125,18 +171,17 @@ pub fn differs_from_review(config: &RunConfig, run: &RunProgress) -> Option<Find
 
 fn current_plan<T>(
     config: &RunConfig,
-    run: &RunProgress,
+    overview: &Overview,
     read: impl FnOnce(&PlanText<'_>) -> T,
 ) -> T {
     // A reviewed plan covers only the file, not what the user asked for on top of it.
     let reviewed =
         |facts: &Facts| Facts { aside_agreed: false, request: Arc::default(), ..facts.clone() };
-    let facts = run
-        .nodes
-        .iter()
-        .filter_map(|(name, progress)| Some((name.clone(), reviewed(progress.facts.as_ref()?))));
-    let facts = facts.collect();
-    read(&PlanText::new(&config.cluster, config.vault.materials(), &facts, Basis::Asked))
+    let facts =
+        overview.facts.iter().map(|(name, facts)| (name.clone(), reviewed(facts))).collect();
+    let materials = config.vault.materials();
+    let text = PlanText::new(&config.cluster, materials, &facts, Basis::Asked);
+    read(&text.with_changes(materials, &facts, &overview.assessment))
 }
 
 /// What is wrong with the certificates, by each node's own clock. What is the same for several
@@ -219,7 +264,7 @@ fn certificate(config: &RunConfig, (member, bundle): &Read<'_>, now_unix: i64) -
 #[must_use]
 pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
     let asked = run.nodes.values().any(|progress| progress.proved);
-    let found = if asked { verify::findings(state) } else { Vec::new() };
+    let mut found = if asked { verify::findings(state) } else { Vec::new() };
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
     let inside = run.nodes.iter().filter(|(name, _)| config.changes() || !run.is_outside(name));
@@ -236,10 +281,17 @@ pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Fi
     let note = |f: &Finding| matches!(f.id.as_str(), "etcd-users" | "release-kept");
     let to_look_at = found.iter().chain(&state.findings).any(|f| !note(f));
     let differs = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Differs));
+    if differs && run.reconciles && agree && at_end {
+        let wrong = "a node differs from the file in a way that was not in the plan";
+        let right = format!("Run `quorate check {}` to see how.", config.cluster.name);
+        found.push(findings::found("cannot-change", None, &[("wrong", &wrong), ("right", &right)]));
+    }
     let ended = match config.intent {
         _ if !run.cleared && config.changes() && !state.stopping => Ended::Refused,
         _ if run.came_second() => Ended::Refused,
-        Intent::Up if run.write_proof == WriteProof::Over && at_end && agree && proved => {
+        Intent::Up
+            if run.write_proof == WriteProof::Over && at_end && agree && proved && !differs =>
+        {
             Ended::Well
         }
         Intent::Reset if at_end => Ended::Well,

@@ -16,6 +16,8 @@ pub enum Job {
     /// Survey the node. This and [`Job::Lock`] connect to it first, if necessary.
     Survey {
         after: Duration,
+        /// Nodes that this computer cannot reach. Their members are asked from this node.
+        unreachable: Vec<MemberName>,
     },
     /// Lock the node for this run. A run that may change it from the start locks it with its
     /// survey.
@@ -44,7 +46,7 @@ pub enum Job {
 
 impl Job {
     /// A survey at once.
-    pub const SURVEY: Self = Self::Survey { after: Duration::ZERO };
+    pub const SURVEY: Self = Self::Survey { after: Duration::ZERO, unreachable: Vec::new() };
 
     /// Whether it changes a node, and must not be interrupted.
     #[must_use]

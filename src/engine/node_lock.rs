@@ -77,7 +77,7 @@ impl RunProgress {
     }
 
     /// Whether another run has locked a node. A retry of that node tries the lock again.
-    fn is_kept_out(&self) -> bool {
+    pub(super) fn is_kept_out(&self) -> bool {
         let at = self.locks.kept_out.as_ref().and_then(|name| self.nodes.get(name));
         at.is_some_and(NodeProgress::failed)
     }

@@ -9,19 +9,19 @@ use std::{
 
 use super::{
     connector::{Connection, Connector},
+    examine::Examination,
     failures::no_survey,
-    progress::find_existing,
-    running::running,
+    running,
     vault::Vault,
     worker::lines,
 };
 use crate::{
-    cluster::{Cluster, ClusterId, Etcd, Member, MemberName},
-    event::{Finding, Step},
+    cluster::{Cluster, Etcd, Member, MemberName},
+    event::{Finding, Intent, Step},
     ssh::{Answer, Call, Cancel, Host, HostError},
     steps::{
-        self, BadAnswer, Facts, Material, NodeContext, Request, Script, Task, common_mistakes,
-        task::works, tasks,
+        self, BadAnswer, Facts, Material, NodeContext, Script, Task, common_mistakes,
+        reconcile::KnownCluster, task::works, tasks,
     },
 };
 
@@ -34,9 +34,12 @@ pub fn survey(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-    vault: Option<&Vault>,
 ) -> Result<Result<Facts, BadAnswer>, HostError> {
-    survey_after(None, host, cluster, member, etcd, vault).map(|(_, facts)| facts)
+    let (_, mut facts) = survey_after(None, host, cluster, member, etcd)?;
+    if let Ok(facts) = &mut facts {
+        facts.running = running::ask(host, member, facts, None)?;
+    }
+    Ok(facts)
 }
 
 /// Surveys a node after it has run another text, which has its answer in the same round trip.
@@ -46,7 +49,6 @@ pub(super) fn survey_after(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-    vault: Option<&Vault>,
 ) -> Result<(Option<Answer>, Result<Facts, BadAnswer>), HostError> {
     let script = steps::survey(cluster, member);
     let mut arrived = 0;
@@ -57,15 +59,7 @@ pub(super) fn survey_after(
         }
     })?;
     let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
-    let first = answers.pop();
-    let facts = match Facts::read(&output, arrived) {
-        Ok(facts) => {
-            let running = running(host, cluster, member, &facts, vault)?;
-            Ok(Facts { running, ..facts }.wanting(etcd))
-        }
-        bad => bad,
-    };
-    Ok((first, facts))
+    Ok((answers.pop(), Facts::read(&output, arrived).map(|facts| facts.wanting(etcd))))
 }
 
 /// Asks a node that lacks its release whether it can get it.
@@ -87,13 +81,12 @@ fn enter(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-    vault: Option<&Vault>,
     connect: &dyn Connector,
 ) -> Result<(Connection, Facts), Box<Finding>> {
     let no = |reason: &str| Box::new(no_survey(&member.name, reason));
     let entry = connect.connect(member, &Cancel::default());
     let mut entry = entry.map_err(|no_entry| Box::new(no_entry.finding))?;
-    match survey(entry.host.as_mut(), cluster, member, etcd, vault) {
+    match survey_after(None, entry.host.as_mut(), cluster, member, etcd).map(|(_, facts)| facts) {
         Ok(Ok(facts)) => Ok((entry, facts)),
         Ok(Err(error)) => Err(no(&format!("the survey {error}"))),
         Err(error) => Err(no(&error.to_string())),
@@ -106,14 +99,20 @@ fn enter(
 /// What is wrong with each node that gave no answer.
 pub fn survey_all(
     cluster: &Cluster,
-    etcd: &Arc<Etcd>,
+    materials: &BTreeMap<MemberName, Material>,
     vault: Option<&Vault>,
     connect: &dyn Connector,
-    known: Option<ClusterId>,
+    known: Option<&KnownCluster>,
 ) -> Result<BTreeMap<MemberName, Facts>, Vec<Finding>> {
     let look = |member: &Member| -> Result<Facts, Box<Finding>> {
-        let (mut entry, mut facts) = enter(cluster, member, etcd, vault, connect)?;
-        try_release(entry.host.as_mut(), cluster, member, &mut facts)
+        let files = materials
+            .get(&member.name)
+            .ok_or_else(|| no_survey(&member.name, "it has no certificate"))?;
+        let (mut entry, mut facts) = enter(cluster, member, &files.etcd, connect)?;
+        let host = entry.host.as_mut();
+        Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
+            .run(host, &mut facts, &mut None)
+            .and_then(|()| try_release(host, cluster, member, &mut facts))
             .map_err(|error| Box::new(no_survey(&member.name, &error.to_string())))?;
         Ok(facts)
     };
@@ -135,7 +134,6 @@ pub fn survey_all(
     if !findings.is_empty() {
         return Err(findings);
     }
-    find_existing(cluster, &mut facts, vault, &Request::default(), known);
     Ok(facts)
 }
 
@@ -160,7 +158,7 @@ pub fn first_open(
     files: &Material,
     connect: &dyn Connector,
 ) -> Result<Option<ObservedStep>, Box<Finding>> {
-    let (mut entry, facts) = enter(cluster, member, &files.etcd, None, connect)?;
+    let (mut entry, facts) = enter(cluster, member, &files.etcd, connect)?;
     let node = NodeContext { cluster, member, files, facts: &facts };
     let host = entry.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
@@ -182,11 +180,17 @@ pub fn first_open(
 }
 
 /// A text that needs no secret, as root.
-fn read_only(script: &Script) -> Call<'_> {
+pub(super) fn read_only(script: &Script) -> Call<'_> {
     Call { text: script.text.as_bytes(), root: true, limit: script.limit() }
 }
 
-fn unix_ms() -> i64 {
+/// Runs such a script, and returns its standard output.
+pub(super) fn run_one(host: &mut dyn Host, script: &Script) -> Result<String, HostError> {
+    let answers = host.run(&[read_only(script)], &mut |_, _, _| {})?;
+    Ok(answers.into_iter().map(|answer| answer.stdout).collect())
+}
+
+pub(super) fn unix_ms() -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_millis()).unwrap_or_default()
 }

@@ -136,7 +136,7 @@ pub(super) fn config(dir: &std::path::Path) -> RunConfig {
         go: true,
         stays: false,
         request: Arc::default(),
-        known: None,
+        lock: None,
         reviewed: None,
         nonce: "1".to_owned(),
         soon_days: 1,

@@ -3,7 +3,6 @@
 //! Pure. It returns the events that a report leads to.
 
 use std::{
-    borrow::Cow,
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
 };
@@ -15,18 +14,14 @@ use super::{
     manual_step::ManualStep,
     node_lock::Locks,
     round::Round,
-    vault::Vault,
 };
 use crate::{
-    cluster::{Cluster, ClusterId, MemberName},
+    cluster::MemberName,
     event::{By, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
-        Facts, NodeContext, Request, Task, by_hand,
+        Facts, NodeContext, Task, by_hand,
         donation::Donation,
-        existing::{
-            Existing, Role,
-            apart::{Apart, old_address},
-        },
+        reconcile::{Existing, Role, address::old_address},
         tasks,
     },
 };
@@ -41,6 +36,10 @@ pub struct RunProgress {
     pub run_until: BTreeMap<MemberName, Step>,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<Existing>>,
+    /// `up` found an existing cluster, so the planner decides every change.
+    pub reconciles: bool,
+    /// The nodes that were unreachable when the last survey began.
+    pub asked_through_others: Vec<MemberName>,
     /// The current part of a change to an existing cluster.
     pub round: Option<Round>,
     /// All nodes are being surveyed again.
@@ -144,24 +143,6 @@ impl NodeProgress {
     }
 }
 
-/// Finds the existing cluster, and adds it to each node's facts.
-pub(super) fn find_existing(
-    cluster: &Cluster,
-    all: &mut BTreeMap<MemberName, Facts>,
-    vault: Option<&Vault>,
-    request: &Request,
-    known: Option<ClusterId>,
-) -> Option<Arc<Existing>> {
-    for (name, facts) in &mut *all {
-        facts.new_ca = vault.and_then(|vault| vault.new_ca(name, facts));
-    }
-    let existing = Existing::of(cluster, all, request, known).map(Arc::new);
-    for facts in all.values_mut() {
-        facts.existing.clone_from(&existing);
-    }
-    existing
-}
-
 impl RunProgress {
     /// All nodes before their first step.
     #[must_use]
@@ -196,34 +177,31 @@ impl RunProgress {
         self.taking_part().all(|s| s.ended.contains_key(&step) || s.failed())
     }
 
-    /// Leaves out nodes that cannot be reached, if there is a cluster, and the others can have a quorum.
-    pub fn leave_out_unreachable(&mut self, config: &RunConfig) {
-        let failed = self.nodes.iter().filter(|(_, progress)| progress.failed());
-        let absent: BTreeSet<_> = failed.map(|(name, _)| name.clone()).collect();
-        let existing = self.existing.as_ref();
-        if existing.is_some_and(|existing| existing.has_quorum_without(&config.cluster, &absent)) {
-            self.absent = absent;
-        }
+    #[must_use]
+    pub fn unreachable(&self) -> Vec<MemberName> {
+        self.nodes
+            .iter()
+            .filter(|(_, progress)| progress.given_up)
+            .map(|(name, _)| name.clone())
+            .collect()
     }
 
     fn taking_part(&self) -> impl Iterator<Item = &NodeProgress> {
         self.nodes.iter().filter(|(name, _)| self.takes_part(name)).map(|(_, progress)| progress)
     }
 
-    /// Finds the existing cluster, once every node was surveyed.
-    pub fn find_existing(&mut self, config: &RunConfig) {
-        let nodes = self.nodes.iter_mut();
-        let facts =
-            nodes.filter_map(|(name, progress)| Some((name.clone(), progress.facts.take()?)));
-        let mut facts = facts.collect();
-        let known = config.known.as_ref().map(|known| known.cluster);
-        let (vault, request) = (Some(&*config.vault), &config.request);
-        self.existing = find_existing(&config.cluster, &mut facts, vault, request, known);
-        for (name, facts) in facts {
-            if let Some(progress) = self.nodes.get_mut(&name) {
-                progress.facts = Some(facts);
-            }
+    /// The facts of the nodes that were reached.
+    #[must_use]
+    pub fn facts(&self) -> BTreeMap<MemberName, Facts> {
+        let nodes = self.nodes.iter();
+        nodes.filter_map(|(name, progress)| Some((name.clone(), progress.facts.clone()?))).collect()
+    }
+
+    pub fn set_existing(&mut self, existing: Option<Arc<Existing>>) {
+        for facts in self.nodes.values_mut().filter_map(|progress| progress.facts.as_mut()) {
+            facts.existing.clone_from(&existing);
         }
+        self.existing = existing;
     }
 
     /// Surveys all nodes again if no quorum answers, but enough members run for one: they will soon have a
@@ -260,7 +238,9 @@ impl RunProgress {
             names.filter(|name| self.has_moved(config, name)).cloned().collect();
         // One whose address is gone answers nobody until it is restarted.
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
-            let starts = |f: &mut Facts| f.etcd_runs() && f.running.is_none();
+            let starts = |f: &mut Facts| {
+                f.etcd_runs() && f.running.is_none() && f.inspection.failures.is_empty()
+            };
             if existing.role(name).entry().is_some() && progress.facts.take_if(starts).is_some() {
                 self.observing = true;
             }
@@ -304,7 +284,6 @@ impl RunProgress {
             }
             Done::Surveyed(mut facts) => {
                 facts.aside_agreed = config.request.move_aside.contains(node);
-                facts.request = Arc::clone(&config.request);
                 facts.donated.clone_from(&progress.donations.accepted);
                 facts.existing.clone_from(&self.existing);
                 progress.facts = Some(*facts);
@@ -356,25 +335,14 @@ impl RunProgress {
         let (Some(progress), Some(member)) = (self.nodes.get_mut(node), member) else {
             return Vec::new();
         };
-        let (Some(facts), Some(material)) = (&mut progress.facts, config.vault.material(node))
-        else {
+        let (Some(facts), Some(files)) = (&mut progress.facts, config.vault.material(node)) else {
             return Vec::new();
         };
-        let round = self.round.as_ref();
-        facts.stage = round.map(|round| round.stage).unwrap_or_default();
-        let mut member = Cow::Borrowed(member);
-        if round.is_some_and(|round| round.stays.as_ref() == Some(node)) {
-            facts.stage.apart = Some(Apart::Stays);
-            member.to_mut().address = old_address(&member, facts).unwrap_or(member.address);
-        }
-        let files = &config.vault.in_stage(material, facts.stage.authority);
+        facts.stage = self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
         let first = !progress.tasks.announced;
         let make = if progress.by_hand { by_hand } else { tasks };
-        let context = NodeContext { cluster: &config.cluster, member: &member, files, facts };
-        let mut tasks = make(progress.step, &context);
-        if progress.step == Step::Members {
-            tasks.extend(self.round.as_ref().and_then(|round| round.member_list.clone()));
-        }
+        let context = NodeContext { cluster: &config.cluster, member, files, facts };
+        let tasks = make(progress.step, &context);
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
         (progress.tasks.announced, progress.tasks.planned) = (true, true);

@@ -10,7 +10,9 @@ use std::{
 
 pub(crate) use self::ask::identity_for;
 use self::ask::{Asked, Told};
-pub use self::ask::{NoAnswer, answering, ask_as_client, ask_member, revision_without_quorum};
+pub use self::ask::{
+    NoAnswer, ask_as_client, ask_member, members_without_quorum, revision_without_quorum,
+};
 use super::{
     config::RunConfig,
     failures,

@@ -3,13 +3,14 @@
 //! It serves `up`, `check`, `members` and `reset` alike. A barrier is a job that is not handed out
 //! yet. After a lost connection, a node is surveyed again, and repeats its step.
 
+use std::time::Duration;
+
 use super::{
     config::RunConfig,
     donation,
     job::{Job, Proof},
     manual_step, node_lock,
     progress::{NodeProgress, RunProgress, WriteProof},
-    rolling::{self, Turn},
 };
 use crate::{
     cluster::MemberName,
@@ -50,7 +51,9 @@ fn next(
     name: &MemberName,
     progress: &NodeProgress,
 ) -> Option<NextAction> {
-    let survey = || progress.facts.is_none().then_some(NextAction::Job(Job::SURVEY));
+    let job =
+        || Job::Survey { after: Duration::ZERO, unreachable: run.asked_through_others.clone() };
+    let survey = || progress.facts.is_none().then(|| NextAction::Job(job()));
     if run.observing {
         return survey();
     }
@@ -96,18 +99,15 @@ fn next(
             Some(NextAction::Job(Job::Probe(progress.tasks.todo.iter().cloned().collect())))
         }
         _ if waits_for_another(config, run, progress) => None,
-        _ => match rolling::turn(run, name, progress) {
-            Turn::Later if config.changes() && !run.stopping => None,
-            Turn::Never => Some(NextAction::EndStep(StepOutcome::Differs)),
-            Turn::Now | Turn::Later => Some(work(config, run, progress)),
-        },
+        _ => Some(work(config, run, progress)),
     }
 }
 
 /// Whether another member must do the next task first. It is not waited for if it is done by hand
 /// there, or will not be done.
 fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> bool {
-    let Some(task) = progress.tasks.todo.front().filter(|_| config.changes() && !run.stopping)
+    let Some(task) =
+        progress.tasks.todo.front().filter(|_| run.applies_tasks(config) && !run.stopping)
     else {
         return false;
     };
@@ -119,7 +119,6 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
         && run.run_until.get(first).is_some_and(|run_until| step <= *run_until)
         && !other.failed()
         && !other.by_hand
-        && !rolling::restarts(other)
         && !other.ended.contains_key(&step);
     let same = |other: &Task| other.id == task.id;
     let did_it = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(same);
@@ -130,7 +129,7 @@ fn work(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> NextA
     match progress.tasks.todo.front() {
         None if progress.tasks.changed => NextAction::EndStep(StepOutcome::Done),
         None => NextAction::EndStep(StepOutcome::Unchanged),
-        Some(_) if !config.changes() => NextAction::EndStep(StepOutcome::Differs),
+        Some(_) if !run.applies_tasks(config) => NextAction::EndStep(StepOutcome::Differs),
         Some(_) if run.stopping => NextAction::EndStep(StepOutcome::Stopped),
         Some(task) => NextAction::Job(Job::Apply(Box::new(task.clone()))),
     }

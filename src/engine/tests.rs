@@ -210,7 +210,7 @@ fn the_number_of_the_plan_is_that_of_its_review() {
     let world = Arc::new(World::of(&config));
     let facts = observe::survey_all(
         &config.cluster,
-        config.vault.etcd(),
+        config.vault.materials(),
         None,
         &Pretend(well(), Arc::clone(&world)),
         None,

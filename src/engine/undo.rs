@@ -25,10 +25,8 @@ impl RunProgress {
         };
         let steps = config.steps().iter().rev();
         let Some(progress) = self.nodes.get_mut(node) else { return false };
-        // That would stop a member of a running cluster.
-        let serves = self.existing.as_ref().is_some_and(|existing| existing.members.is_some());
         let busy = self.stopping || !self.cleared || progress.given_up;
-        if !config.changes() || serves || busy {
+        if !config.changes() || self.reconciles || busy {
             return false;
         }
         // No undo text depends on the facts.

@@ -1,7 +1,6 @@
 //! The one place that holds the bytes of certificates, keys and what is lent while a run lasts.
 
 use std::{
-    borrow::Cow,
     collections::BTreeMap,
     io,
     path::{Path, PathBuf},
@@ -15,12 +14,7 @@ use super::{
 use crate::{
     cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
     pki::{client::Client, files, pem::normalize},
-    plan::{Authority, Certificate, Trust},
-    steps::{
-        ClientMaterial, Facts, LocalFile, Material, Script,
-        certificates::{CA, CERT},
-        facts::NewCa,
-    },
+    steps::{ClientMaterial, LocalFile, Material, Script},
 };
 
 /// A cluster's TLS files, read once.
@@ -146,39 +140,6 @@ impl Vault {
     #[must_use]
     pub fn material(&self, member: &MemberName) -> Option<&Material> {
         self.materials.get(member)
-    }
-
-    /// The same on the way to a new CA.
-    #[must_use]
-    pub fn in_stage<'a>(&self, material: &'a Material, authority: Authority) -> Cow<'a, Material> {
-        if authority == Authority::OnlyNew {
-            return Cow::Borrowed(material);
-        }
-        Cow::Owned(Material {
-            ca: self.old_ca.beside(&material.ca).into_owned(),
-            ..material.clone()
-        })
-    }
-
-    /// How far a node is on that way. `None`: no member trusts another CA.
-    #[must_use]
-    pub fn new_ca(&self, member: &MemberName, facts: &Facts) -> Option<NewCa> {
-        let material = self.material(member).filter(|_| self.old_ca.is_known())?;
-        let is = |path: &str, content: &str| {
-            let digest = Digest::of(content.as_bytes());
-            facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
-        };
-        let trust = if is(CA, &material.ca) {
-            Trust::New
-        } else if is(CA, &self.old_ca.beside(&material.ca)) {
-            Trust::Both
-        } else {
-            Trust::Old
-        };
-        let new = is(CERT, &material.cert);
-        let certificate = if new { Certificate::Current } else { Certificate::OldCa };
-        let accepted = facts.running.as_ref().is_none_or(|running| running.distrust.is_none());
-        Some(NewCa { trust, certificate, accepted })
     }
 
     /// What the member proves to others who it is with: its files, and the key itself.

@@ -19,6 +19,7 @@ use std::{
 use super::{
     config::RunConfig,
     connector::{Connection, Connector},
+    examine::{Examination, Probes},
     failures,
     job::{Done, Job, Proof},
     manual_step,
@@ -28,11 +29,11 @@ use super::{
     prove::{self, Prover},
 };
 use crate::{
-    cluster::{EtcdVersion, Member},
+    cluster::{EtcdVersion, Member, MemberName},
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     findings,
     ssh::{Answer, Call, Cancel, Host, HostError, Stream},
-    steps::{self, NodeContext, Script, Task, task::works},
+    steps::{self, NodeContext, Script, Task, inspect, reconcile, task::works},
 };
 
 /// How often an idle connection is kept alive.
@@ -61,6 +62,7 @@ pub struct Worker {
     began: Instant,
     tried_release: bool,
     seen: manual_step::LastProbe,
+    probes: Option<Probes>,
     lock: node_lock::State,
 }
 
@@ -94,6 +96,7 @@ impl Worker {
             began: Instant::now(),
             tried_release: false,
             seen: manual_step::LastProbe::default(),
+            probes: None,
             lock,
         };
         thread::Builder::new().name(format!("node-{}", worker.member.name)).spawn(move || {
@@ -143,15 +146,18 @@ impl Worker {
 
     fn doing(&mut self, job: Job) -> Done {
         let failed = match job {
-            Job::Survey { after } => self.connect(after),
+            Job::Survey { after, .. } => self.connect(after),
             Job::Lock => self.connect(Duration::ZERO),
             _ => None,
         };
         if let Some(failed) = failed {
             return failed;
         }
+        if job.changes() || matches!(job, Job::CheckByHand(..)) {
+            self.probes = None;
+        }
         let done = match job {
-            Job::Survey { .. } => self.survey(),
+            Job::Survey { unreachable, .. } => self.survey(&unreachable),
             Job::Lock => self.lock_node(),
             Job::Unlock => self.unlock_node(),
             Job::Probe(tasks) => self.probe(&tasks),
@@ -212,14 +218,13 @@ impl Worker {
         }
     }
 
-    fn survey(&mut self) -> Result<Done, HostError> {
+    fn survey(&mut self, unreachable: &[MemberName]) -> Result<Done, HostError> {
         let host = self.host.as_mut().ok_or_else(gone)?;
         let lock = self.lock.taken_with_survey();
-        let (cluster, member, vault) =
-            (&self.config.cluster, &self.member, Some(&*self.config.vault));
+        let (cluster, member) = (&self.config.cluster, &self.member);
         let etcd = self.config.vault.etcd();
         let (locked, facts) =
-            observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd, vault)?;
+            observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
         if let Some(locked) = &locked
             && let Some(kept_out) = self.waits_for_node(locked)?
         {
@@ -228,8 +233,8 @@ impl Worker {
         // What was seen while another run had the node is old.
         let facts = if locked.is_some_and(|locked| locked.status != 0) {
             let host = self.host.as_mut().ok_or_else(gone)?;
-            let (etcd, vault) = (self.config.vault.etcd(), Some(&*self.config.vault));
-            observe::survey(host.as_mut(), &self.config.cluster, &self.member, etcd, vault)?
+            let etcd = self.config.vault.etcd();
+            observe::survey_after(None, host.as_mut(), &self.config.cluster, &self.member, etcd)?.1
         } else {
             facts
         };
@@ -237,15 +242,27 @@ impl Worker {
             Ok(facts) => facts,
             Err(error) => return Ok(lost(format!("the survey {error}"))),
         };
+        facts.request = Arc::clone(&self.config.request);
+        if let Some((host, files)) =
+            self.host.as_mut().zip(self.config.vault.material(&self.member.name))
+        {
+            let known = self.config.known();
+            let examination = Examination {
+                cluster: &self.config.cluster,
+                member: &self.member,
+                files,
+                vault: Some(&self.config.vault),
+                known: known.as_ref(),
+                unreachable,
+                intent: self.config.intent,
+            };
+            examination.run(host.as_mut(), &mut facts, &mut self.probes)?;
+        }
         // Before the first change; later, the installation itself says it.
         if self.config.intent == Intent::Up && !self.tried_release {
             let host = self.host.as_mut().ok_or_else(gone)?;
             observe::try_release(host.as_mut(), &self.config.cluster, &self.member, &mut facts)?;
             self.tried_release = true;
-        }
-        if self.config.request.recover && facts.is_silent() {
-            let host = self.host.as_mut().ok_or_else(gone)?.as_mut();
-            facts.revision = prove::revision_without_quorum(host, &self.member, &self.config.vault);
         }
         self.version = facts.installed;
         // The tasks will be new, and have not been checked.
@@ -264,8 +281,15 @@ impl Worker {
     }
 
     fn probe(&mut self, tasks: &[Task]) -> Result<Done, HostError> {
-        let scripts: Vec<_> = tasks.iter().map(|task| &task.holds).collect();
-        let answers = self.run(&scripts, &mut |_, _, _| {})?;
+        // The survey may have just run the same probes.
+        let recent = |task: &Task| self.probes.as_ref()?.recent_answer(&task.holds);
+        let recent: Vec<_> = tasks.iter().map(recent).collect();
+        let open = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
+        let scripts: Vec<_> = open.map(|(task, _)| &task.holds).collect();
+        let fresh =
+            if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
+        let mut fresh = fresh.into_iter();
+        let answers = recent.into_iter().map_while(|answer| answer.or_else(|| fresh.next()));
         let mut hold = Vec::new();
         let node = &self.member.name;
         for (task, answer) in tasks.iter().zip(answers) {
@@ -345,8 +369,19 @@ impl Worker {
         } else {
             format!("the command failed with status {}", change.status)
         };
+        if let Some(finding) =
+            reconcile::explain_failure(&self.config.cluster.name, &self.member.name, &said)
+        {
+            self.tell(RunEvent::Found { finding });
+            return TaskOutcome::Failed { error, tail: Vec::new() };
+        }
         if task.id.step == Step::Start {
-            let journal = Script::new(prove::JOURNAL);
+            // A stack trace can push the decisive line out of the last ones.
+            let journal = Script::new(format!(
+                "{}{}[ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" -n 2000 -o cat | fatal\n",
+                inspect::FATAL,
+                prove::JOURNAL,
+            ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
                 said.extend(answers.iter().flat_map(lines));
             }

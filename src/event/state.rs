@@ -13,7 +13,10 @@ use super::{
 use crate::cluster::{MemberId, MemberName};
 
 /// What `up` resolves by itself, so that it is over once it has ended well.
-const RESOLVED: [&str; 7] = [
+const RESOLVED: [&str; 10] = [
+    "changed-elsewhere",
+    "no-way-back",
+    "writes-pause",
     "apt-cache-full",
     "apt-locked",
     "deleted-data",

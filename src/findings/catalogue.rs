@@ -36,13 +36,14 @@ struct File {
 }
 
 /// In this order a line is looked at: within a file, and between them, the specific comes first.
-const FILES: [&str; 6] = [
+const FILES: [&str; 7] = [
     include_str!("../../assets/findings/etcd.toml"),
     include_str!("../../assets/findings/tls.toml"),
     include_str!("../../assets/findings/release.toml"),
     include_str!("../../assets/findings/machine.toml"),
     include_str!("../../assets/findings/seen.toml"),
     include_str!("../../assets/findings/existing.toml"),
+    include_str!("../../assets/findings/change.toml"),
 ];
 
 static ALL: LazyLock<Vec<Explanation>> = LazyLock::new(|| {

@@ -19,7 +19,7 @@ const LONGEST: usize = 300;
 pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
     let mut found: Vec<(usize, Finding)> = Vec::new();
     for line in lines {
-        let text = words_of(line);
+        let text = message(line);
         let first = all().iter().enumerate().find_map(|(rank, entry)| {
             let captures = entry.patterns.iter().find_map(|p| pattern::find(p, &text))?;
             Some((rank, finding(node, entry, captures, &text)))
@@ -89,14 +89,17 @@ fn finding(
 }
 
 /// The line without control characters; of a JSON line the message and the texts beside it.
-fn words_of(line: &str) -> String {
+#[must_use]
+pub fn message(line: &str) -> String {
     let json = line.find('{').and_then(|at| line.get(at..));
     let text = match json.and_then(|json| serde_json::from_str::<Value>(json).ok()) {
         Some(Value::Object(fields)) => {
             let first = fields.get("msg").and_then(Value::as_str);
             let beside = fields
                 .iter()
-                .filter(|(key, _)| !matches!(key.as_str(), "msg" | "level" | "ts" | "caller"))
+                .filter(|(key, _)| {
+                    !matches!(key.as_str(), "msg" | "level" | "ts" | "caller" | "stacktrace")
+                })
                 .filter_map(|(_, value)| value.as_str());
             first.into_iter().chain(beside).collect::<Vec<_>>().join(": ")
         }

@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{cluster_lock::Keeper, lock::Alone, place::state_dir};
+use super::{lock::Alone, place::state_dir};
 use crate::{
     cluster::ClusterName,
     event::{RunEvent, Stamped},
@@ -32,8 +32,6 @@ pub struct RunLog {
     bytes: u64,
     /// Held until the log is closed.
     _alone: Option<Alone>,
-    /// Hears the same.
-    keeper: Option<Keeper>,
 }
 
 impl RunLog {
@@ -51,13 +49,7 @@ impl RunLog {
             let path = dir.join(format!("{stem}{number}.ndjson"));
             match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
                 Ok(file) => {
-                    return Ok(Self {
-                        out: BufWriter::new(file),
-                        path,
-                        bytes: 0,
-                        _alone: alone,
-                        keeper: None,
-                    });
+                    return Ok(Self { out: BufWriter::new(file), path, bytes: 0, _alone: alone });
                 }
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(error),
@@ -67,12 +59,6 @@ impl RunLog {
             "{} already has too many logs from this second",
             dir.display()
         )))
-    }
-
-    /// The same; what happens also decides what `cluster.lock` says.
-    #[must_use]
-    pub fn with(self, keeper: Keeper) -> Self {
-        Self { keeper: Some(keeper), ..self }
     }
 
     /// Where it is.
@@ -87,8 +73,6 @@ impl RunLog {
     /// # Errors
     /// If the disk is full, or gone.
     pub fn write(&mut self, event: &Stamped) -> io::Result<()> {
-        // A folder that cannot be written is no reason to stop a run.
-        self.keeper.take_if(|keeper| keeper.hear(&event.event).is_err());
         if self.bytes >= FULL && !matters(&event.event) || self.bytes >= LARGEST && !ends(event) {
             return Ok(());
         }
@@ -129,7 +113,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("run.ndjson");
         let out = BufWriter::new(File::create(&path).unwrap());
-        let mut log = RunLog { out, path: path.clone(), bytes: 0, _alone: None, keeper: None };
+        let mut log = RunLog { out, path: path.clone(), bytes: 0, _alone: None };
         let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
         let lines = vec!["x".repeat(1 << 20)];
         let flood = RunEvent::Output { node, task, lines, left_out: 0 };

@@ -70,7 +70,7 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
         RunEvent::Seen { what: Observation::Changes { changes } } => {
             let numbered = changes.iter().zip(1..);
             let numbered = numbered.map(|(change, n)| format!("  {n:>2}. {change}"));
-            let head = "First, the cluster changes, one member at a time:".to_owned();
+            let head = "The cluster changes, one member at a time:".to_owned();
             std::iter::once(head).chain(numbered).collect()
         }
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
@@ -118,6 +118,8 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
         RunEvent::Found { finding } if finding.id == "no-answer" && bare(state, finding) => {
             Vec::new()
         }
+        // The summary prints it.
+        RunEvent::Found { finding } if finding.id == "unfinished" => Vec::new(),
         RunEvent::Found { finding } => {
             let mut alike = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
             told_after(finding, alike.next(), paint)

@@ -241,8 +241,9 @@ fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint
             Some(format!("{} failed in {}", n.plan.name, step.id()))
         })
         .collect();
-    let problems = state.findings.iter().filter(|f| f.severity == Severity::Stop).count();
-    let head = match (ended, problems) {
+    let stops = state.findings.iter().filter(|f| f.severity == Severity::Stop);
+    let (observed, problems): (Vec<_>, Vec<_>) = stops.partition(|f| f.id == "unfinished");
+    let head = match (ended, problems.len()) {
         (Ended::Stopped, _) => paint.look("! Stopped, as you asked."),
         _ if !failed.is_empty() => paint.bad(&format!("✗ Not finished: {}.", failed.join(", "))),
         (_, 0) => paint.bad("✗ Not finished."),
@@ -252,13 +253,19 @@ fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint
         }
     };
     let _ = writeln!(out, "{head}");
-    let _ = writeln!(out, "  changed   {}", changed(state));
+    if let Some(observed) = observed.last() {
+        let _ = writeln!(out, "  now       {}", observed.says);
+        let rolled_back = problems.iter().filter(|f| f.id.starts_with("rolled-back"));
+        let rolled_back =
+            rolled_back.filter_map(|f| Some(format!("rolled back: {}", f.node.as_ref()?)));
+        for line in observed.evidence.iter().cloned().chain(rolled_back) {
+            let _ = writeln!(out, "            {line}");
+        }
+    } else {
+        let _ = writeln!(out, "  changed   {}", changed(state));
+    }
     let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
-    let _ = write!(
-        out,
-        "  safe      Nothing is half done.\n  continue  quorate {verb} {}",
-        started.cluster
-    );
+    let _ = write!(out, "  continue  quorate {verb} {}", started.cluster);
     out
 }
 

@@ -3,8 +3,8 @@
 
 use super::{
     change::{Change, Kind},
-    differences::{Next, other_settings},
-    observed::{Answer, Certificate, Listed, Node, NodeIndex, Trust, Unit},
+    differences::{Next, leader_last},
+    observed::{Answer, Certificate, Listed, Node, Program, Trust},
     rules::Rule,
     situation::{Situation, quorum, voters},
 };
@@ -44,11 +44,7 @@ pub(super) fn stage(s: Situation<'_>, members: &[Listed]) -> Authority {
         return Authority::AcceptBoth;
     }
     let nodes = || members.iter().filter_map(|member| s.node(s.data_of(member)?.0));
-    let accepts = |node: &Node| match node.unit {
-        Unit::Running => node.runs_with_new_ca,
-        _ => node.trust != Trust::Old,
-    };
-    if !nodes().all(accepts) {
+    if !nodes().all(|node| node.runs_with_new_ca) {
         Authority::AcceptBoth
     } else if nodes().any(|node| node.certificate == Certificate::OldCa)
         || !members.iter().all(|m| can_have_it(&m))
@@ -78,19 +74,16 @@ pub(super) fn is_refused(s: Situation<'_>, member: &Listed, members: &[Listed]) 
     renewed && !accepts_newcomers(s, members)
 }
 
+/// A member gets a new CA file only together with its restart.
 pub(super) fn new_authority(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     let stage = stage(s, members);
-    let differs = |node: &Node| match stage {
-        Authority::AcceptBoth => node.trust == Trust::Old,
-        Authority::Replace => node.certificate == Certificate::OldCa,
-        Authority::OnlyNew => node.trust != Trust::New,
-    };
-    let own = |at: NodeIndex| s.member_at(at, members).is_some();
-    let nodes: Vec<_> = s.nodes().filter(|(at, node)| differs(node) && own(*at)).collect();
-    for (at, _) in &nodes {
-        next.offer(s, Change::on(Kind::RenewCertificates, vec![*at]));
-    }
-    if stage != Authority::OnlyNew {
-        other_settings(s, members, next);
+    for (at, node) in leader_last(s, members).filter(|(_, node)| node.program != Program::Foreign) {
+        let kind = match stage {
+            Authority::AcceptBoth if !node.runs_with_new_ca => Kind::Restart,
+            Authority::Replace if node.certificate == Certificate::OldCa => Kind::RenewCertificates,
+            Authority::OnlyNew if node.trust != Trust::New => Kind::Restart,
+            _ => continue,
+        };
+        next.offer(s, Change::on(kind, vec![at]));
     }
 }

@@ -1,4 +1,4 @@
-//! The changes a plan can consist of, and the steps of each.
+//! The changes a plan can consist of, and the actions of each.
 
 use super::{
     authority::Authority,
@@ -14,9 +14,11 @@ pub struct Change {
     pub nodes: Vec<NodeIndex>,
     /// The member it removes or moves. One that joins has no ID until then.
     pub about: Option<MemberId>,
-    /// The etcd to install.
+    /// The release to install. `None`: the nodes keep their etcd, or get the package.
     pub version: Option<EtcdVersion>,
     pub authority: Authority,
+    /// Writes pause meanwhile, because the cluster has only one or two voters.
+    pub pauses_writes: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,33 +46,49 @@ pub enum Kind {
     /// Its settings have changed.
     Restart,
     Upgrade,
+    /// Move a member that someone else set up to quorate's unit and files.
+    TakeOver,
+    /// Correct what needs no restart, and remove what a switch has made obsolete.
+    Repair,
     /// Clear the alarm NOSPACE.
     Disarm,
-    /// Give a node its member's listed address as a second one, so that the others find it.
+    /// Give the first node its old address back, and restart the others, which find it there.
     BringBackAddress,
-    /// Take it away again, once the member list has the new ones.
-    DropAddress,
     /// Two members swapped their addresses: one gives up its URL first.
     FreeAddress,
 }
 
 /// What runs on each node of a change, or for a membership change on one healthy member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum Action {
+    /// Put back the files of a switch that was interrupted, if etcd has failed since.
+    RollBack,
+    /// Write the CA files. A member that serves gets them only in [`Self::Switch`].
+    Authorities,
     Certificates,
-    /// Install etcd where it is not running. An upgrade replaces it, too.
+    /// Unpack a release beside the one in use.
+    Download,
     Install,
     /// Stop etcd, and rename a data directory that no member needs.
     MoveAside,
+    /// Let etcd use its key and its data directory.
+    Permissions,
+    Etcdctl,
+    /// Stage the new files, and start the target etcd with the target settings on scratch data.
+    Rehearse,
     SettingsOfNewCluster,
     SettingsToJoin,
     SettingsOfMember,
-    /// Start etcd, and write [`Self::SettingsOfMember`] as soon as it has data. One task does both: a
-    /// member whose settings still say `new` would vote without its memory if it lost its disk.
+    /// Change only the settings that etcd reads if it has no data.
+    MarkJoined,
+    /// Start etcd, or restart one that does not serve, then [`Self::MarkJoined`].
     Start,
-    /// The same, as the only member.
+    /// Let the member forget the others.
     StartAlone,
-    Restart,
+    /// Check the others' quorum, restart with the staged files, and roll back unless the member serves.
+    Switch,
+    /// Start etcd at boot.
+    Enable,
     AddLearner,
     AddVoter,
     Promote,
@@ -78,11 +96,25 @@ pub enum Step {
     UpdateAddress,
     Disarm,
     AddSecondAddress,
-    DropSecondAddress,
     /// Give a member an unused peer URL.
     UpdateToPlaceholder,
-    /// Store the new cluster's ID in `cluster.lock`, so that no second one is ever set up.
-    Lock,
+}
+
+impl Action {
+    /// Whether it is a request to the cluster, sent from any healthy member.
+    #[must_use]
+    pub fn is_request(self) -> bool {
+        matches!(
+            self,
+            Self::AddLearner
+                | Self::AddVoter
+                | Self::Promote
+                | Self::Remove
+                | Self::UpdateAddress
+                | Self::UpdateToPlaceholder
+                | Self::Disarm
+        )
+    }
 }
 
 impl Kind {
@@ -92,47 +124,90 @@ impl Kind {
         matches!(self, Self::JoinAsLearner | Self::JoinAsVoter | Self::FinishJoin)
     }
 
-    /// In this order; all nodes finish a step before the next one.
+    /// Whether it starts members that have their data.
     #[must_use]
-    pub fn steps(self) -> &'static [Step] {
-        use Step::{
-            AddLearner, AddSecondAddress, AddVoter, Certificates, Disarm, DropSecondAddress,
-            Install, Lock, MoveAside, Promote, Remove, Restart, SettingsOfMember,
-            SettingsOfNewCluster, SettingsToJoin, Start, StartAlone, UpdateAddress,
-            UpdateToPlaceholder,
+    pub fn starts(self) -> bool {
+        matches!(self, Self::Start | Self::StartQuorum)
+    }
+
+    /// Whether it restarts a member that may be serving.
+    #[must_use]
+    pub fn switches(self) -> bool {
+        self.actions().any(|action| action == Action::Switch)
+    }
+
+    pub fn actions(self) -> impl Iterator<Item = Action> {
+        self.rounds().iter().flat_map(|round| round.iter().copied())
+    }
+
+    /// The actions in order. The cluster is observed again between two rounds.
+    #[must_use]
+    pub fn rounds(self) -> &'static [&'static [Action]] {
+        #[expect(clippy::enum_glob_use, reason = "the table names nearly all of them")]
+        use Action::*;
+        const PREPARE_JOIN: &[Action] =
+            &[Authorities, Certificates, Install, MoveAside, Permissions, Etcdctl, Rehearse];
+        const JOIN: &[Action] = &[SettingsToJoin, Start];
+        const RESTART: &[Action] =
+            &[Certificates, Install, Permissions, Etcdctl, Rehearse, Switch, Enable];
+        #[rustfmt::skip]
+        let rounds: &[&[Action]] = match self {
+            Self::SetUp => &[&[
+                Authorities, Certificates, Install, Permissions, SettingsOfNewCluster, Etcdctl, Start,
+            ]],
+            Self::StartQuorum | Self::Start => &[&[
+                RollBack, Authorities, Certificates, Install, Permissions, Etcdctl, Rehearse,
+                SettingsOfMember, Start,
+            ]],
+            Self::ContinueAlone => &[&[
+                Authorities, Certificates, Install, Permissions, Etcdctl, Rehearse,
+                SettingsOfMember, StartAlone, Start,
+            ]],
+            Self::BringBackAddress => &[&[
+                AddSecondAddress, Authorities, Certificates, Install, Permissions, Etcdctl,
+                Rehearse, SettingsOfMember, Start,
+            ]],
+            Self::Repair => &[&[
+                Authorities, Certificates, Install, Permissions, Etcdctl, SettingsOfMember, Enable,
+            ]],
+            Self::RenewCertificates => &[&[Certificates]],
+            Self::ProtectVotes => &[&[MarkJoined]],
+            Self::FinishJoin => &[PREPARE_JOIN, JOIN],
+            Self::JoinAsLearner => &[PREPARE_JOIN, &[AddLearner], JOIN],
+            Self::JoinAsVoter => &[PREPARE_JOIN, &[AddVoter], JOIN],
+            Self::Promote => &[&[Promote]],
+            Self::Remove => &[&[Remove]],
+            // Until it restarts, it may still be called at its old address, with the old certificate.
+            Self::MoveAddress => &[&[UpdateAddress], RESTART],
+            Self::FreeAddress => &[&[UpdateToPlaceholder]],
+            Self::Restart => &[RESTART],
+            Self::Upgrade => &[&[Download], &[Permissions, Rehearse, Switch]],
+            Self::TakeOver => &[&[Download], &[Authorities, Certificates, Rehearse, Switch]],
+            Self::Disarm => &[&[Disarm]],
         };
-        match self {
-            Self::SetUp => &[Certificates, Install, SettingsOfNewCluster, Lock, Start],
-            Self::StartQuorum | Self::Start => &[Certificates, Install, SettingsOfMember, Start],
-            Self::ContinueAlone => &[Certificates, Install, SettingsOfMember, StartAlone],
-            Self::RenewCertificates => &[Certificates],
-            Self::ProtectVotes => &[SettingsOfMember],
-            Self::FinishJoin => &[Certificates, Install, MoveAside, SettingsToJoin, Start],
-            Self::JoinAsLearner => {
-                &[Certificates, Install, MoveAside, AddLearner, SettingsToJoin, Start]
-            }
-            // The cluster may have no quorum from the addition to the start: nothing comes between.
-            Self::JoinAsVoter => {
-                &[Certificates, Install, MoveAside, AddVoter, SettingsToJoin, Start]
-            }
-            Self::Promote => &[Promote],
-            Self::Remove => &[Remove],
-            // Until it restarts there, it may still be called at its old address, with the old certificate.
-            Self::MoveAddress => &[UpdateAddress, Certificates, SettingsOfMember, Start],
-            Self::FreeAddress => &[UpdateToPlaceholder],
-            Self::Restart => &[Certificates, SettingsOfMember, Restart],
-            Self::Upgrade => &[Install, SettingsOfMember, Restart],
-            Self::Disarm => &[Disarm],
-            Self::BringBackAddress => &[AddSecondAddress],
-            Self::DropAddress => &[DropSecondAddress],
-        }
+        rounds
     }
 }
 
 impl Change {
     #[must_use]
     pub fn on(kind: Kind, nodes: Vec<NodeIndex>) -> Self {
-        Self { kind, nodes, about: None, version: None, authority: Authority::OnlyNew }
+        Self {
+            kind,
+            nodes,
+            about: None,
+            version: None,
+            authority: Authority::OnlyNew,
+            pauses_writes: false,
+        }
+    }
+
+    /// Whether that node takes part in an action. The one that gets its old address back keeps its files,
+    /// which are for that address.
+    #[must_use]
+    pub fn applies(&self, action: Action, node: NodeIndex) -> bool {
+        let stays = self.kind == Kind::BringBackAddress && self.nodes.first() == Some(&node);
+        action == Action::Start || stays == (action == Action::AddSecondAddress)
     }
 
     pub(super) fn of(kind: Kind, member: &Listed) -> Self {

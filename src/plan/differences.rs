@@ -5,30 +5,32 @@ use super::{
     authority::{accepts_newcomers, is_refused, new_authority},
     change::{Change, Kind},
     guard,
-    observed::{Answer, Certificate, Initial, Listed, NodeIndex, Place, Space},
+    observed::{Certificate, Initial, Listed, Node, NodeIndex, Place, Program, Space, Trust},
     reason::Reason,
     rules::Rule,
     situation::Situation,
+    version::{check_upgrade, needs_upgrade, with_release},
 };
 use crate::cluster::EtcdVersion;
 
 /// Each offers the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[Listed], &mut Next);
 
-const DIFFERENCES: [Difference; 12] = [
+const DIFFERENCES: [Difference; 13] = [
     stopped_members,
+    foreign_members,
     unprotected_votes,
     // A new member contacts the others at their listed addresses.
     other_addresses,
-    second_addresses,
     new_authority,
     unfinished_joins,
     dead_and_missing_members,
     extra_members,
     other_certificates,
     other_settings,
-    no_space,
     other_versions,
+    no_space,
+    other_files,
 ];
 
 /// The next change, and what prevents the others.
@@ -49,9 +51,16 @@ impl Next {
         }
     }
 
-    /// The first one is named, but a question comes first: its answer may remove the others.
+    /// Offers a change whose node may need another etcd first.
+    fn offer_with_release(&mut self, s: Situation<'_>, change: Change) {
+        match with_release(s, change) {
+            Ok(change) => self.offer(s, change),
+            Err(reason) => self.obstacle(reason),
+        }
+    }
+
     fn obstacle(&mut self, reason: Reason) {
-        if self.obstacle.is_none_or(|known| reason.is_question() && !known.is_question()) {
+        if self.obstacle.is_none_or(|known| reason.rank() > known.rank()) {
             self.obstacle = Some(reason);
         }
     }
@@ -73,8 +82,14 @@ pub(super) fn next(s: Situation<'_>, members: &[Listed]) -> Result<Option<Change
 fn stopped_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     for member in members {
         if let Some((at, _)) = s.stopped(member) {
-            next.offer(s, Change::on(Kind::Start, vec![at]).in_version(s.version()));
+            next.offer_with_release(s, Change::on(Kind::Start, vec![at]));
         }
+    }
+}
+
+fn foreign_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (at, _) in leader_last(s, members).filter(|(_, node)| node.program == Program::Foreign) {
+        next.offer_with_release(s, Change::on(Kind::TakeOver, vec![at]));
     }
 }
 
@@ -84,7 +99,9 @@ fn unprotected_votes(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     }
     let own = |id| members.iter().any(|member| member.id == id);
     let nodes = s.nodes().filter(|(_, node)| {
-        node.settings.initial != Initial::Joined && node.data.is_some_and(|data| own(data.member))
+        node.program != Program::Foreign
+            && node.settings.initial != Initial::Joined
+            && node.data.is_some_and(|data| own(data.member))
     });
     let nodes: Vec<_> = nodes.map(|(at, _)| at).collect();
     if !nodes.is_empty() {
@@ -105,7 +122,7 @@ fn unfinished_joins(s: Situation<'_>, members: &[Listed], next: &mut Next) {
         let node = member.node.filter(|at| s.node(*at).is_some()).filter(own);
         if let Some(at) = node.filter(|_| !member.started) {
             let change = Change::on(Kind::FinishJoin, vec![at]).about(member.id);
-            next.offer(s, change.in_version(s.version()));
+            next.offer_with_release(s, change);
         }
     }
 }
@@ -130,16 +147,6 @@ fn other_addresses(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     for other in moved.iter().filter_map(|(at, _)| taken(*at)) {
         if s.data_of(other).is_some() {
             next.offer(s, Change::of(Kind::FreeAddress, other));
-        }
-    }
-}
-
-/// Until all members are listed where they are, the others may need it.
-fn second_addresses(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    let moved = |member: &Listed| s.data_of(member).is_some_and(|(at, _)| member.node != Some(at));
-    for (at, _) in s.nodes().filter(|(_, node)| node.second_address) {
-        if !members.iter().any(moved) {
-            next.offer(s, Change::on(Kind::DropAddress, vec![at]));
         }
     }
 }
@@ -169,6 +176,12 @@ fn dead_entries(s: Situation<'_>, members: &[Listed], next: &mut Next) {
         if !s.is_gone(member) {
             continue;
         }
+        let has_its_data = |node: &Node| node.data.is_some_and(|data| data.member == member.id);
+        let damaged = s.nodes().find(|(_, node)| has_its_data(node)).map(|(at, _)| at);
+        if let Some(at) = damaged.filter(|at| !s.request.move_aside.contains(at)) {
+            next.obstacle(Reason::Damaged(at));
+            continue;
+        }
         let reached = member.node.is_some_and(|at| s.node(at).is_some());
         if reached || s.request.replace.contains(&member.id) {
             next.offer(s, Change::of(Kind::Remove, member));
@@ -187,10 +200,9 @@ fn missing_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
             next.obstacle(Reason::NotReached(at));
             continue;
         }
-        let version = s.version();
-        let learns = version.is_none_or(EtcdVersion::knows_learners);
+        let learns = s.version().is_none_or(EtcdVersion::knows_learners);
         let kind = if learns { Kind::JoinAsLearner } else { Kind::JoinAsVoter };
-        next.offer(s, Change::on(kind, vec![at]).in_version(version));
+        next.offer_with_release(s, Change::on(kind, vec![at]));
     }
 }
 
@@ -209,7 +221,9 @@ fn is_in_file(s: Situation<'_>, member: &Listed, members: &[Listed]) -> bool {
 }
 
 fn other_certificates(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    let differs = s.nodes().filter(|(_, node)| node.certificate == Certificate::Differs);
+    let differs = s.nodes().filter(|(_, node)| {
+        node.certificate == Certificate::Differs && node.program != Program::Foreign
+    });
     for (at, _) in differs.filter(|(at, _)| s.member_at(*at, members).is_some()) {
         if accepts_newcomers(s, members) {
             next.offer(s, Change::on(Kind::RenewCertificates, vec![at]));
@@ -217,51 +231,64 @@ fn other_certificates(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     }
 }
 
-pub(super) fn other_settings(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    for (at, _) in leader_last(s, members)
-        .filter(|(at, _)| s.node(*at).is_some_and(|node| !node.settings.current))
-    {
-        next.offer(s, Change::on(Kind::Restart, vec![at]));
-    }
-}
-
-/// Only once all members have the larger quota.
-fn no_space(s: Situation<'_>, _: &[Listed], next: &mut Next) {
-    match s.observed.space {
-        Space::Enough => {}
-        Space::Full => next.obstacle(Reason::NoSpace),
-        Space::OnlyAlarm => next.offer(s, Change::on(Kind::Disarm, Vec::new())),
-    }
-}
-
-/// One minor version at a time: the next one only once all members run this one.
-fn other_versions(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    let Some(lowest) = s.version() else { return };
-    for (at, answer) in leader_last(s, members) {
-        let Some(wanted) = s.node(at).map(|node| node.wanted) else { continue };
-        let is_next = |release: &&EtcdVersion| release.minor == lowest.minor + 1;
-        let target = match wanted.minor {
-            minor if minor <= lowest.minor + 1 => Some(&wanted),
-            _ => s.observed.releases.iter().find(is_next),
-        };
-        let Some(target) = target.filter(|target| **target != answer.version) else { continue };
-        if target.minor < answer.version.minor {
-            next.obstacle(Reason::Downgrade(answer.version));
-        } else {
-            next.offer(s, Change::on(Kind::Upgrade, vec![at]).in_version(Some(*target)));
+/// An upgrade brings the new settings along: some may exist only in the new version.
+fn other_settings(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (at, node) in leader_last(s, members) {
+        if !node.settings.current && node.program != Program::Foreign && !needs_upgrade(s, node) {
+            next.offer(s, Change::on(Kind::Restart, vec![at]));
         }
     }
 }
 
+fn other_versions(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (at, node) in leader_last(s, members) {
+        if node.program == Program::Foreign || !needs_upgrade(s, node) {
+            continue;
+        }
+        let upgrade = Change::on(Kind::Upgrade, vec![at]).in_version(s.observed.wanted);
+        match check_upgrade(s) {
+            Ok(()) => next.offer(s, upgrade),
+            Err(reason) => next.obstacle(reason),
+        }
+    }
+}
+
+/// The alarm is cleared only once all members run with the larger quota.
+fn no_space(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+    match s.observed.space {
+        Space::Enough => {}
+        Space::OnlyAlarm if leader_last(s, members).all(|(_, node)| node.settings.current) => {
+            next.offer(s, Change::on(Kind::Disarm, Vec::new()));
+        }
+        Space::Full | Space::OnlyAlarm => next.obstacle(Reason::NoSpace),
+    }
+}
+
+/// Only on members that already run as the file says: what is written there has been proved.
+fn other_files(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+    let nodes = leader_last(s, members).filter(|(_, node)| {
+        node.needs_repair
+            && node.settings.current
+            && node.program != Program::Foreign
+            && (node.trust, node.certificate) == (Trust::New, Certificate::Current)
+    });
+    let mut nodes: Vec<_> = nodes.map(|(at, _)| at).collect();
+    nodes.sort_unstable();
+    if !nodes.is_empty() {
+        next.offer(s, Change::on(Kind::Repair, nodes));
+    }
+}
+
 /// The running members on nodes. Restarted last, a leader hands over once, not again and again.
-fn leader_last<'a>(
+pub(super) fn leader_last<'a>(
     s: Situation<'a>,
     members: &'a [Listed],
-) -> impl Iterator<Item = (NodeIndex, &'a Answer)> {
+) -> impl Iterator<Item = (NodeIndex, &'a Node)> {
     let on_nodes = move |leads: bool| {
         members.iter().filter_map(move |member| {
-            let answer = s.answer(member.id).filter(|answer| answer.leads == leads)?;
-            Some((s.data_of(member)?.0, answer))
+            s.answer(member.id).filter(|answer| answer.leads == leads)?;
+            let (at, _) = s.data_of(member)?;
+            Some((at, s.node(at)?))
         })
     };
     on_nodes(false).chain(on_nodes(true))
@@ -270,28 +297,29 @@ fn leader_last<'a>(
 fn remove_if_agreed(s: Situation<'_>, member: &Listed, next: &mut Next) {
     if s.request.remove.contains(&member.id) {
         next.offer(s, Change::of(Kind::Remove, member));
-    } else if !s.request.keep_others {
-        next.obstacle(Reason::ConfirmRemoval(member.id));
     }
 }
 
 fn unsettled(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+    if s.observed.corrupt {
+        next.obstacle(Reason::Corrupt);
+    }
     if !s.rules.has(Rule::NoChangesIfSettled) {
         return;
     }
     let revision =
-        s.answers().filter(|answer| answer.consistent).map(|answer| answer.revision).max();
+        s.answers().filter(|answer| answer.consistent).filter_map(|answer| answer.revision).max();
     for member in members {
         let data = s.data_of(member);
         match (member.node.and_then(|at| Some((at, s.node(at)?))), data) {
-            (_, Some((node, data)))
-                if !s.is_healthy(member.id) && Some(data.revision) > revision =>
-            {
-                let (theirs, ours) = (data.revision, revision.unwrap_or_default());
-                next.obstacle(Reason::NewerData { node, theirs, ours });
-            }
             _ if !s.is_healthy(member.id) => {
-                next.obstacle(Reason::not_answering(member));
+                let revisions = data.and_then(|(at, data)| Some((at, data.revision?, revision?)));
+                next.obstacle(match revisions {
+                    Some((node, theirs, ours)) if theirs > ours => {
+                        Reason::NewerData { node, theirs, ours }
+                    }
+                    _ => Reason::not_answering(member),
+                });
             }
             (Some((node, there)), None) if there.data.is_none() => {
                 next.obstacle(Reason::MovedAway { node, member: member.id });

@@ -1,232 +1,261 @@
 //! All changes up to the end, each planned from what the one before is expected to leave behind.
 //!
-//! So a plan that cannot be finished is refused before it starts.
+//! So a refusal that can be foreseen comes before the first change.
 
 use super::{
     authority::Authority,
-    change::{Change, Kind, Step},
+    change::{Action, Change, Kind},
     next::next,
     observed::{
-        Answer, Certificate, Data, Initial, Listed, Lock, Node, NodeIndex, Observed, Place,
-        Settings, Space, Trust, Unit,
+        Answer, Certificate, Data, Initial, Listed, Node, NodeIndex, Observed, Place, Program,
+        Request, Settings, Space, Trust, Unit,
     },
     reason::Reason,
+    reconciler::is_needless,
     situation::{Situation, unknown_member},
 };
 use crate::cluster::{ClusterId, MemberId};
 
 /// More changes than any plan needs, so that a circle ends.
-const MOST_CHANGES: usize = 200;
+const MAX_CHANGES: usize = 200;
 
-/// What a plan consists of, and what it has to leave to you.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Forecast {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Plan {
     pub changes: Vec<Change>,
+    /// Why the cluster will still not match its file afterwards.
     pub left: Option<Reason>,
 }
 
-pub(super) fn forecast(s: Situation<'_>) -> Result<Forecast, Reason> {
-    let mut observed = s.observed.clone();
-    let mut changes = Vec::new();
-    loop {
-        let change = match next(Situation { observed: &observed, ..s }) {
-            Ok(Some(change)) if changes.len() < MOST_CHANGES => change,
-            Ok(Some(_)) => return Err(Reason::Circle),
-            Ok(None) => return Ok(Forecast { changes, left: None }),
-            Err(reason) if changes.is_empty() || reason.is_question() => return Err(reason),
-            Err(reason) => return Ok(Forecast { changes, left: Some(reason) }),
-        };
-        observed = Expected::after(s, &observed, &change);
-        changes.push(change);
+impl Plan {
+    #[must_use]
+    pub fn has(&self, kind: Kind) -> bool {
+        self.changes.iter().any(|change| change.kind == kind)
+    }
+
+    /// The node with whose data the cluster continues, if most others have lost theirs.
+    #[must_use]
+    pub fn survivor(&self) -> Option<NodeIndex> {
+        let first = self.changes.first().filter(|first| first.kind == Kind::ContinueAlone)?;
+        first.nodes.first().copied()
+    }
+
+    /// Why nothing can be done, although something should be.
+    #[must_use]
+    pub fn refusal(&self) -> Option<Reason> {
+        self.left.filter(|reason| self.changes.is_empty() && !reason.is_symptom())
     }
 }
 
+/// What has to change, one member at a time.
+#[must_use]
+pub fn plan(s: Situation<'_>) -> Plan {
+    let mut changes: Vec<Change> = Vec::new();
+    let mut expected = None;
+    let after_recovery = Request { recover: false, ..s.request.clone() };
+    loop {
+        let now = match &expected {
+            Some(observed) => Situation { observed, request: &after_recovery, ..s },
+            None => s,
+        };
+        match next(now) {
+            Ok(None) => return Plan { changes, left: None },
+            Ok(Some(change)) if change.kind == Kind::SetUp => {
+                return Plan { changes: vec![change], left: None };
+            }
+            Ok(Some(change)) if changes.len() < MAX_CHANGES => {
+                expected = Some(Expected::after(now, &change));
+                changes.push(change);
+            }
+            Ok(Some(_)) => return Plan { changes: Vec::new(), left: Some(Reason::Circle) },
+            Err(reason) => {
+                if reason.rejects_file() {
+                    changes = changes.into_iter().take_while(restores_service).collect();
+                }
+                return Plan { changes, left: Some(reason) };
+            }
+        }
+    }
+}
+
+/// Whether a change is worth making even though the rest of the file is refused.
+fn restores_service(change: &Change) -> bool {
+    let kinds = [Kind::ContinueAlone, Kind::BringBackAddress, Kind::RenewCertificates];
+    change.kind.starts() || kinds.contains(&change.kind)
+}
+
 /// What an observation will look like after a change that went well.
-struct Expected {
+struct Expected<'a> {
+    change: &'a Change,
     observed: Observed,
     cluster: ClusterId,
     members: Vec<Listed>,
 }
 
-impl Expected {
-    fn after(s: Situation<'_>, observed: &Observed, change: &Change) -> Observed {
-        let before = Situation { observed, ..s };
-        let members = match change.kind {
-            Kind::SetUp => (0..observed.nodes.len()).map(|at| joined(at, false)).collect(),
-            _ => before.members_or_last_known().into_owned(),
-        };
-        let cluster = before.cluster().unwrap_or(s.calculated);
-        let mut expected = Self { observed: observed.clone(), cluster, members };
-        for step in change.kind.steps() {
-            expected.step(*step, change);
-        }
+impl Expected<'_> {
+    fn after(s: Situation<'_>, change: &Change) -> Observed {
+        let members = s.members_or_last_known().into_owned();
+        let cluster = s.cluster().unwrap_or(s.observed.calculated);
+        let mut expected = Expected { change, observed: s.observed.clone(), cluster, members };
+        let rounds = change.kind.rounds().iter().filter(|round| !is_needless(s, change, round));
+        rounds.copied().flatten().for_each(|action| expected.apply(*action));
+        let changed: Vec<_> = change.nodes.iter().filter_map(|at| expected.member(*at)).collect();
+        let revives = !matches!(change.kind, Kind::ProtectVotes | Kind::Repair | Kind::FreeAddress);
         let refused = refused_members(&expected.observed);
+        let was_refused = refused_members(s.observed);
         for answer in &mut expected.observed.answers {
-            if Some(answer.id) == change.about {
-                let freed = change.kind == Kind::FreeAddress;
-                answer.place = if freed { Place::Moved } else { Place::Listed };
+            if Some(answer.id) == change.about && change.kind == Kind::MoveAddress {
+                answer.place = Place::Listed;
             }
-            answer.consistent |= !refused.contains(&answer.id);
-            answer.members.clone_from(&expected.members);
+            let is_helped = s.members().is_none()
+                || revives && changed.contains(&answer.id)
+                || was_refused.contains(&answer.id);
+            answer.consistent |= is_helped && !refused.contains(&answer.id);
+            answer.members = Some(expected.members.clone());
         }
         expected.observed
     }
 
-    fn step(&mut self, step: Step, change: &Change) {
-        match step {
-            Step::Remove => {
+    fn member(&self, at: NodeIndex) -> Option<MemberId> {
+        Some(self.observed.nodes.get(at)?.as_ref()?.data?.member)
+    }
+
+    fn entry(&mut self, id: Option<MemberId>) -> Option<&mut Listed> {
+        self.members.iter_mut().find(|member| Some(member.id) == id)
+    }
+
+    fn apply(&mut self, action: Action) {
+        let change = self.change;
+        match action {
+            Action::Remove => {
                 self.members.retain(|member| Some(member.id) != change.about);
                 self.observed.answers.retain(|answer| Some(answer.id) != change.about);
             }
-            Step::Lock => {
-                let members = self.members.clone();
-                self.observed.lock =
-                    Some(Lock { unfinished: false, cluster: self.cluster, index: 0, members });
-            }
-            Step::Disarm => self.observed.space = Space::Enough,
-            Step::UpdateAddress | Step::UpdateToPlaceholder => {
-                let moved = self.members.iter_mut().find(|member| Some(member.id) == change.about);
-                if let Some(member) = moved {
+            Action::Disarm => self.observed.space = Space::Enough,
+            Action::UpdateAddress | Action::UpdateToPlaceholder => {
+                if let Some(member) = self.entry(change.about) {
                     let own = change.nodes.first().copied();
-                    member.node = own.filter(|_| step == Step::UpdateAddress);
-                }
-                // One that the others did not find may answer now.
-                if step == Step::UpdateAddress {
-                    change.nodes.iter().for_each(|at| self.answers(change, *at));
+                    member.node = own.filter(|_| action == Action::UpdateAddress);
                 }
             }
-            _ => change.nodes.iter().for_each(|at| self.step_on(step, change, *at)),
+            _ => {
+                for at in change.nodes.iter().filter(|at| change.applies(action, **at)) {
+                    if let Some(Some(node)) = self.observed.nodes.get_mut(*at) {
+                        change_node(node, action, change);
+                    }
+                    self.change_membership(action, *at);
+                }
+            }
         }
     }
 
-    fn step_on(&mut self, step: Step, change: &Change, at: NodeIndex) {
-        match step {
-            Step::AddLearner => self.members.push(joined(at, true)),
-            Step::AddVoter => self.members.push(joined(at, false)),
-            Step::Promote => {
-                let id = self.observed.nodes.get(at).and_then(|node| node.as_ref()?.data);
-                let id = id.map(|data| data.member);
-                let promoted = self.members.iter_mut().find(|member| Some(member.id) == id);
-                if let Some(member) = promoted {
-                    member.learner = false;
-                }
+    fn change_membership(&mut self, action: Action, at: NodeIndex) {
+        let entry = |id, started, learner| Listed { id, node: Some(at), started, learner };
+        let own = self.member(at);
+        match action {
+            Action::AddLearner | Action::AddVoter => {
+                self.members.push(entry(unknown_member(at), false, action == Action::AddLearner));
             }
-            Step::Start => self.start(change, at),
-            Step::StartAlone => {
-                let own = self.observed.nodes.get(at).and_then(|node| node.as_ref()?.data);
-                let own = own.map(|own| own.member);
+            Action::Promote => self.entry(own).into_iter().for_each(|entry| entry.learner = false),
+            Action::StartAlone => {
                 self.observed.answers.retain(|answer| Some(answer.id) == own);
-                let alone = |id| Listed { id, node: Some(at), started: true, learner: false };
-                self.members = own.map(alone).into_iter().collect();
-                self.start(change, at);
+                self.members = own.map(|id| entry(id, true, false)).into_iter().collect();
             }
-            Step::Restart => self.restart(at),
+            Action::Start | Action::Switch => self.start(at),
             _ => {}
         }
-        let Some(Some(node)) = self.observed.nodes.get_mut(at) else { return };
-        let initial = match step {
-            Step::Certificates => {
-                let keep = change.authority == Authority::AcceptBoth;
-                if !keep || node.certificate == Certificate::Unusable {
-                    node.certificate = Certificate::Current;
-                }
-                let trust = match change.authority {
-                    Authority::OnlyNew => Trust::New,
-                    _ if node.trust == Trust::Old => Trust::Both,
-                    _ => node.trust,
-                };
-                if trust != node.trust && node.unit == Unit::Running {
-                    node.settings.current = false;
-                }
-                node.trust = trust;
-                return;
-            }
-            Step::MoveAside => {
-                (node.data, node.unit) = (None, Unit::Stopped);
-                return;
-            }
-            Step::Install => {
-                node.installed = change.version.or(Some(node.wanted));
-                return;
-            }
-            Step::AddSecondAddress | Step::DropSecondAddress => {
-                node.second_address = step == Step::AddSecondAddress;
-                return;
-            }
-            Step::SettingsOfNewCluster => Initial::New,
-            Step::SettingsToJoin => Initial::Join,
-            Step::SettingsOfMember => Initial::Joined,
-            _ => return,
-        };
-        // A running etcd reads them when it restarts.
-        let current = node.settings.current || node.unit != Unit::Running;
-        node.settings = Settings { initial, current };
     }
 
-    /// It reads its files again, and runs the version that is installed.
-    fn restart(&mut self, at: NodeIndex) {
-        let Some(Some(node)) = self.observed.nodes.get_mut(at) else { return };
-        node.settings.current = true;
-        node.runs_with_new_ca = node.trust != Trust::Old;
-        let id = node.data.map(|data| data.member);
-        let answer = self.observed.answers.iter_mut().find(|answer| Some(answer.id) == id);
-        if let Some(answer) = answer {
-            answer.version = node.installed.unwrap_or(answer.version);
+    fn start(&mut self, at: NodeIndex) {
+        let revision = self.observed.answers.iter().filter_map(|answer| answer.revision).max();
+        let id = self.change.about.or(self.member(at)).unwrap_or(unknown_member(at));
+        if let Some(member) = self.entry(Some(id)) {
+            member.started = true;
         }
-    }
-
-    fn start(&mut self, change: &Change, at: NodeIndex) {
-        let revision = self.observed.answers.iter().map(|answer| answer.revision).max();
-        let revision = revision.unwrap_or(1);
         let Some(Some(node)) = self.observed.nodes.get_mut(at) else { return };
-        let id = change.about.or(node.data.map(|data| data.member)).unwrap_or(unknown_member(at));
-        let data = node.data.unwrap_or(Data {
+        let data = *node.data.get_or_insert(Data {
             cluster: self.cluster,
             member: id,
             revision,
+            version: None,
+            unused: false,
+            has_v2_keys: None,
             damaged: false,
         });
-        (node.data, node.unit) = (Some(data), Unit::Running);
-        node.runs_with_new_ca |= node.trust != Trust::Old;
-        node.settings.initial = Initial::Joined;
-        if let Some(member) = self.members.iter_mut().find(|member| member.id == id) {
-            member.started = true;
+        let answers = &mut self.observed.answers;
+        if let Some(answer) = answers.iter_mut().find(|answer| answer.id == id) {
+            answer.version = node.installed;
+            return;
         }
-        self.answers(change, at);
+        answers.push(Answer {
+            id,
+            cluster: self.cluster,
+            version: node.installed,
+            revision: data.revision,
+            index: None,
+            leads: false,
+            place: Place::Listed,
+            has_new_ca: true,
+            consistent: false,
+            members: None,
+        });
     }
+}
 
-    /// Its running etcd answers.
-    fn answers(&mut self, change: &Change, at: NodeIndex) {
-        let Some(Some(node)) = self.observed.nodes.get(at) else { return };
-        let Some(data) = node.data else { return };
-        if self.observed.answers.iter().all(|answer| answer.id != data.member) {
-            self.observed.answers.push(Answer {
-                id: data.member,
-                cluster: self.cluster,
-                version: change.version.or(node.installed).unwrap_or(node.wanted),
-                revision: data.revision,
-                index: 0,
-                leads: false,
-                place: Place::Listed,
-                has_new_ca: true,
-                consistent: false,
-                members: Vec::new(),
-            });
+fn change_node(node: &mut Node, action: Action, change: &Change) {
+    match action {
+        Action::Authorities if change.kind != Kind::Repair => {
+            let only_new = change.authority == Authority::OnlyNew;
+            node.trust = if only_new { Trust::New } else { Trust::Both };
         }
+        Action::Certificates => {
+            let keeps = change.authority == Authority::AcceptBoth;
+            if !keeps || node.certificate == Certificate::Unusable {
+                node.certificate = Certificate::Current;
+            }
+        }
+        Action::MoveAside => (node.data, node.unit) = (None, Unit::Stopped),
+        Action::Install => {
+            install(node, change);
+            node.needs_repair = false;
+        }
+        Action::AddSecondAddress => node.second_address = true,
+        Action::SettingsToJoin | Action::SettingsOfMember => {
+            (node.old_address, node.second_address) = (None, false);
+        }
+        Action::MarkJoined => node.settings.initial = Initial::Joined,
+        Action::Start => {
+            node.unit = Unit::Running;
+            node.runs_with_new_ca = node.trust != Trust::Old;
+            node.settings = Settings { initial: Initial::Joined, current: true };
+        }
+        Action::Switch => {
+            let before = node.program;
+            install(node, change);
+            node.needs_repair |= node.program != before;
+            for action in [Action::Authorities, Action::SettingsOfMember, Action::Start] {
+                change_node(node, action, change);
+            }
+        }
+        _ => {}
+    }
+}
+
+fn install(node: &mut Node, change: &Change) {
+    node.installed = change.version.or(node.installed).or(node.offered);
+    if change.version.is_some() {
+        node.program = Program::Release;
+    } else if node.program == Program::Foreign {
+        node.program = Program::Package;
     }
 }
 
 /// While some members accept only the old CA, they refuse those with a certificate of the new one.
 fn refused_members(observed: &Observed) -> Vec<MemberId> {
     let nodes = || observed.nodes.iter().flatten();
-    if nodes().all(|node| node.unit != Unit::Running || node.runs_with_new_ca) {
+    if nodes().all(|node| !node.unit.has_process() || node.runs_with_new_ca) {
         return Vec::new();
     }
     let new =
         |node: &&Node| matches!(node.certificate, Certificate::Current | Certificate::Differs);
     nodes().filter(new).filter_map(|node| Some(node.data?.member)).collect()
-}
-
-fn joined(at: NodeIndex, learner: bool) -> Listed {
-    Listed { id: unknown_member(at), node: Some(at), started: false, learner }
 }

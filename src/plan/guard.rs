@@ -2,16 +2,18 @@
 
 use super::{
     authority::accepts_newcomers,
-    change::{Change, Kind, Step},
-    observed::{Listed, NodeIndex, Place, Space},
+    change::{Action, Change, Kind},
+    observed::{Access, Listed, NodeIndex, Place, Space},
     reason::Reason,
     rules::Rule,
     situation::{Situation, quorum, voters},
+    version::with_release,
 };
 use crate::cluster::MemberId;
 
 pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
-    if change.kind.steps().contains(&Step::MoveAside) {
+    if change.kind.joins() {
+        with_release(s, change.clone())?;
         // While a join keeps the quorum away, a running member's own list has to do.
         let members = s.members_or_last_known();
         change.nodes.iter().try_for_each(|at| move_aside(s, *at, &members))?;
@@ -20,6 +22,13 @@ pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
     if s.observed.space != Space::Enough && !s.rules.has(Rule::ChangeWithoutSpace) {
         return Err(Reason::NoSpace);
     }
+    // Until the odd member is gone, the leader could pass its data on.
+    if s.observed.corrupt && !matches!(change.kind, Kind::Start | Kind::Remove) {
+        return Err(Reason::Corrupt);
+    }
+    if s.observed.access == Some(Access::Denied) && change.kind.actions().any(Action::is_request) {
+        return Err(Reason::AccessDenied);
+    }
     match change.kind {
         Kind::Remove => change.about.map_or(Ok(()), |id| remove(s, id, members)),
         Kind::FinishJoin if !accepts_newcomers(s, members) => Err(Reason::OldCa),
@@ -27,7 +36,7 @@ pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
         Kind::JoinAsVoter => add(s, members).and_then(|()| one_more_voter(s, members)),
         Kind::Promote => one_more_voter(s, members),
         Kind::FreeAddress => keep_one_in_place(s, change.about, members),
-        Kind::Restart => restart(s, change, members),
+        Kind::Restart | Kind::TakeOver => restart(s, change, members),
         Kind::Upgrade => all_healthy(s, members).and_then(|()| restart(s, change, members)),
         _ => Ok(()),
     }
@@ -41,6 +50,7 @@ fn without_quorum(change: &Change) -> Result<(), Reason> {
         | Kind::JoinAsVoter
         | Kind::Promote
         | Kind::Restart
+        | Kind::TakeOver
         | Kind::Upgrade => Err(Reason::NoQuorum),
         _ => Ok(()),
     }
@@ -90,11 +100,14 @@ fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), 
     if !s.rules.has(Rule::RestartWithQuorum) {
         return Ok(());
     }
+    if s.nodes().count() < quorum(s.observed.nodes.len()) {
+        return Err(Reason::TooFewReached);
+    }
     let own = change.nodes.first().and_then(|at| s.member_at(*at, members));
     let own = own.map(|member| member.id);
     let voters = voters(members);
     if voters <= 2 && s.rules.has(Rule::InterruptSmallClusters) {
-        return if s.request.interrupt { Ok(()) } else { Err(Reason::ConfirmInterruption) };
+        return Ok(());
     }
     enough(healthy(s, members, own), quorum(voters))
 }
@@ -103,7 +116,7 @@ fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), 
 fn all_healthy(s: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
     let down = members.iter().find(|member| !s.is_healthy(member.id));
     match down.filter(|_| s.rules.has(Rule::UpgradeAllMembers)) {
-        Some(member) => Err(Reason::not_answering(member)),
+        Some(member) => Err(Reason::waits_for(member)),
         None => Ok(()),
     }
 }
@@ -117,7 +130,7 @@ fn add(s: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
     }
     // etcd accepts one learner at a time.
     let dead = members.iter().find(|member| member.learner || !s.is_healthy(member.id));
-    dead.map_or(Ok(()), |member| Err(Reason::not_answering(member)))
+    dead.map_or(Ok(()), |member| Err(Reason::waits_for(member)))
 }
 
 /// The newcomer may fail at once. Growing from one member has no such way.
@@ -135,14 +148,15 @@ fn move_aside(s: Situation<'_>, at: NodeIndex, members: &[Listed]) -> Result<(),
     let Some(data) = s.node(at).and_then(|node| node.data) else { return Ok(()) };
     // Removed members can still be running, with data of their own.
     let others = || s.answers().filter(|answer| answer.id != data.member);
-    let serving = others().filter(|answer| answer.consistent).map(|answer| answer.revision).max();
-    let newest = || others().map(|answer| answer.revision).max();
-    let revision = serving.or_else(newest).unwrap_or_default();
+    let serving = others().filter(|answer| answer.consistent).filter_map(|a| a.revision).max();
+    let revision = serving.or_else(|| others().filter_map(|answer| answer.revision).max());
     if members.iter().any(|member| member.id == data.member) {
         return Err(Reason::DataInUse { node: at, member: data.member });
     }
-    if data.revision > revision && s.rules.has(Rule::KeepNewerData) {
-        return Err(Reason::NewerData { node: at, theirs: data.revision, ours: revision });
+    match data.revision.zip(revision) {
+        _ if !s.rules.has(Rule::KeepNewerData) => Ok(()),
+        Some((theirs, ours)) if theirs > ours => Err(Reason::NewerData { node: at, theirs, ours }),
+        None if !s.request.move_aside.contains(&at) => Err(Reason::UnknownRevision(at)),
+        _ => Ok(()),
     }
-    Ok(())
 }

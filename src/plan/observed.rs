@@ -5,27 +5,47 @@ use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 /// A node's place in the cluster file, from 0.
 pub type NodeIndex = usize;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observed {
-    /// `cluster.lock`: the cluster's ID, and its members at the last consistent read.
+    /// The file's cluster, if a node or the lock knows one.
+    pub cluster: Option<ClusterId>,
+    /// The ID that etcd would give a new cluster with the members in the file.
+    pub calculated: ClusterId,
+    /// Nothing shows that the cluster was set up from this file, and the user has not adopted it.
+    pub unconfirmed: bool,
+    /// `cluster.lock`: the members at the last consistent read.
     pub lock: Option<Lock>,
-    /// The serial number of the cluster file, and the highest one that a node has been changed with.
-    pub serial: u64,
-    pub newest_serial: u64,
+    /// Since this copy of the file was last applied, another copy has changed the cluster.
+    pub older_file: bool,
+    /// The release in the file. `None`: members keep their etcd, and new ones get the package.
+    pub wanted: Option<EtcdVersion>,
+    /// A member reports the alarm CORRUPT.
+    pub corrupt: bool,
+    /// `None`: no member answered a consistent read.
+    pub access: Option<Access>,
     pub space: Space,
-    /// In the order of the cluster file. `None`: not reached, or not read as root.
+    /// In the order of the cluster file. `None`: not reached, or its data disk is not mounted.
     pub nodes: Vec<Option<Node>>,
     /// Every running etcd that answered, directly or through another member, even if it is not in the
     /// file.
     pub answers: Vec<Answer>,
-    /// What can be installed: for each minor version, its best release.
-    pub releases: Vec<EtcdVersion>,
+    /// The first node whose data disk is in fstab, but not mounted.
+    pub unmounted: Option<NodeIndex>,
+}
+
+/// What etcd's own authentication means for quorate's certificate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Access {
+    /// Authentication is off.
+    Open,
+    Granted,
+    Denied,
 }
 
 /// Whether etcd accepts writes, as far as space goes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Space {
-    #[default]
+    /// No member reports the alarm NOSPACE.
     Enough,
     /// The alarm NOSPACE is set, and the database is larger than the quota in the file.
     Full,
@@ -35,11 +55,8 @@ pub enum Space {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lock {
-    /// Its setup has begun, and no member has answered a consistent read yet.
-    pub unfinished: bool,
-    pub cluster: ClusterId,
-    /// The last entry of the log at that time.
-    pub index: u64,
+    /// The last entry of the log at that time. Older locks do not have it.
+    pub index: Option<u64>,
     pub members: Vec<Listed>,
 }
 
@@ -55,9 +72,9 @@ pub struct Listed {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Node {
-    /// A restore or recovery left its note here.
-    pub restoring: bool,
-    /// quorate gave it an older address as a second one.
+    /// Its etcd runs with, or is set up for, another address than the one in the file.
+    pub old_address: Option<OldAddress>,
+    /// The machine has that old address, too.
     pub second_address: bool,
     pub unit: Unit,
     pub data: Option<Data>,
@@ -66,32 +83,68 @@ pub struct Node {
     pub trust: Trust,
     /// Its running etcd accepts the CA on this computer. It reads the CA file only when it starts.
     pub runs_with_new_ca: bool,
+    pub program: Program,
+    /// The version that starts there. `None`: no etcd is installed, or its version is unknown.
     pub installed: Option<EtcdVersion>,
-    /// The release that the file names, or else the one that the distribution offers.
-    pub wanted: EtcdVersion,
+    /// The version that it gets if it has none. `None`: apt has no package lists yet.
+    pub offered: Option<EtcdVersion>,
+    /// Something differs that needs no restart, such as a file's mode.
+    pub needs_repair: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OldAddress {
+    /// No node in the file has it.
+    Free,
+    TakenBy(NodeIndex),
+}
+
+/// Where a node's etcd and its unit come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Program {
+    Package,
+    Release,
+    /// Someone else installed it, with their own unit, flags or configuration file.
+    Foreign,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
     Stopped,
+    /// etcd runs, but has found no quorum since it started.
+    Starting,
     Running,
     /// It was started and ended by itself.
     Failed,
+}
+
+impl Unit {
+    #[must_use]
+    pub fn has_process(self) -> bool {
+        matches!(self, Self::Starting | Self::Running)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Data {
     pub cluster: ClusterId,
     pub member: MemberId,
-    pub revision: u64,
-    /// etcd refuses to start with it.
+    /// `None`: it could not be read in time.
+    pub revision: Option<u64>,
+    /// The cluster version stored in it. Read only while etcd is stopped.
+    pub version: Option<EtcdVersion>,
+    /// Its log shows that no client has ever written.
+    pub unused: bool,
+    /// It has keys of the v2 API. Checked only before an upgrade to 3.6.
+    pub has_v2_keys: Option<bool>,
+    /// etcd has refused to start with it.
     pub damaged: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
     pub initial: Initial,
-    /// Everything else in them is as the cluster file says.
+    /// etcd runs as the cluster file says, so it needs no restart.
     pub current: bool,
 }
 
@@ -129,15 +182,15 @@ pub enum Trust {
     New,
 }
 
-/// What a running etcd says.
+/// A running etcd. One that has never found a quorum answers no client, so little is known about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
     pub id: MemberId,
     pub cluster: ClusterId,
-    pub version: EtcdVersion,
-    pub revision: u64,
+    pub version: Option<EtcdVersion>,
+    pub revision: Option<u64>,
     /// The last entry of its log; 0 if it has just joined.
-    pub index: u64,
+    pub index: Option<u64>,
     pub leads: bool,
     pub place: Place,
     /// It accepts the CA on this computer, and has a valid certificate of it.
@@ -145,7 +198,7 @@ pub struct Answer {
     /// It answered a consistent read, which proves a quorum.
     pub consistent: bool,
     /// Its member list. Without a consistent read, it may be out of date.
-    pub members: Vec<Listed>,
+    pub members: Option<Vec<Listed>>,
 }
 
 /// Where a member answers.
@@ -153,25 +206,21 @@ pub struct Answer {
 pub enum Place {
     /// At its listed address.
     Listed,
-    /// Elsewhere, while no machine has its listed address.
+    /// Still at its old address, although the list has its new one.
     Moved,
-    /// Elsewhere, and another machine has its listed address.
-    Swapped,
 }
 
-/// What the person asked for and agreed to, beyond the cluster file.
+/// What the user asked for and agreed to, beyond the cluster file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
     /// Members whose machine was replaced: `quorate replace NODE`.
     pub replace: Vec<MemberId>,
     /// Members that may be removed although the file does not decide it: their names were typed.
     pub remove: Vec<MemberId>,
-    /// All others that the file lacks stay. Otherwise, each is a question.
-    pub keep_others: bool,
-    /// This cluster is the one in the file, although nothing on this computer says so.
-    pub adopt: Option<ClusterId>,
-    /// Writes may stop for a few seconds.
-    pub interrupt: bool,
+    /// Nodes whose data may be moved aside, even if it is damaged or its revision is unknown.
+    pub move_aside: Vec<NodeIndex>,
+    /// Members whose machines are off for good.
+    pub gone: Vec<MemberId>,
     /// If too few members have their data, the cluster continues with the newest that is left.
     pub recover: bool,
 }

@@ -7,13 +7,21 @@ use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 pub enum Reason {
     /// The cluster has already been changed with a newer file.
     OlderFile,
-    Restoring,
+    /// A data disk is in fstab, but not mounted.
+    NotMounted(NodeIndex),
+    /// etcd refuses the node's data, and the user has not agreed to move it aside.
+    Damaged(NodeIndex),
+    /// The alarm CORRUPT is set.
+    Corrupt,
+    /// etcd's authentication denies changes to the member list.
+    AccessDenied,
+    /// `recover` would lose writes that `up` keeps.
+    QuorumHasData,
+    UnknownRevision(NodeIndex),
     /// Others can join only once all members have the new CA.
     OldCa,
     /// The database is larger than its quota.
     NoSpace,
-    /// A setup was not finished, and the members in the file have changed since.
-    OtherSetup,
     SomeoneElses {
         node: NodeIndex,
         cluster: ClusterId,
@@ -39,6 +47,13 @@ pub enum Reason {
         member: MemberId,
         node: Option<NodeIndex>,
     },
+    /// A change needs all members, and this one does not answer.
+    WaitsFor {
+        member: MemberId,
+        node: Option<NodeIndex>,
+    },
+    /// Another run could lock the remaining nodes, and restart a member at the same time.
+    TooFewReached,
     TooFewHealthy {
         healthy: usize,
         needed: usize,
@@ -57,11 +72,20 @@ pub enum Reason {
         node: NodeIndex,
         member: MemberId,
     },
-    ConfirmRemoval(MemberId),
-    /// With one or two members, writes stop while one restarts.
-    ConfirmInterruption,
-    /// The cluster cannot go back to an older minor version.
-    Downgrade(EtcdVersion),
+    /// The cluster has this version. The file's is older, or more than one minor version newer.
+    OtherVersion(EtcdVersion),
+    /// Upstream supports the upgrade only from this patch release on.
+    PatchFirst(EtcdVersion),
+    /// Upstream does not support a rolling upgrade from 3.4 with authentication.
+    UpgradeWithUsers,
+    V2Keys(NodeIndex),
+    /// The node has no etcd of the cluster's version, and the file names none.
+    NeedsVersion {
+        node: NodeIndex,
+        cluster: EtcdVersion,
+    },
+    /// The next change is not in the plan that the user saw.
+    NotReviewed,
     /// Each change would lead to the next one, without end.
     Circle,
 }
@@ -71,11 +95,40 @@ impl Reason {
         Self::NotAnswering { member: member.id, node: member.node }
     }
 
-    /// You have to answer before anything changes.
-    pub(super) fn is_question(self) -> bool {
+    pub(super) fn waits_for(member: &Listed) -> Self {
+        Self::WaitsFor { member: member.id, node: member.node }
+    }
+
+    /// Whether the cluster is unhealthy, although no change is blocked. Verification finds the details.
+    #[must_use]
+    pub fn is_symptom(self) -> bool {
         matches!(
             self,
-            Self::ConfirmCluster(_) | Self::ConfirmRemoval(_) | Self::ConfirmInterruption
+            Self::NotAnswering { .. } | Self::NotReached(_) | Self::NoSpace | Self::Disconnected
         )
+    }
+
+    /// Whether the file asks for something impossible. Then no part of it is begun.
+    pub(super) fn rejects_file(self) -> bool {
+        matches!(
+            self,
+            Self::OtherVersion(_)
+                | Self::PatchFirst(_)
+                | Self::UpgradeWithUsers
+                | Self::V2Keys(_)
+                | Self::NeedsVersion { .. }
+                | Self::AccessDenied
+                | Self::NewerData { .. }
+                | Self::UnknownRevision(_)
+        )
+    }
+
+    /// Of several reasons, the first one with the highest rank is reported.
+    pub(super) fn rank(self) -> u8 {
+        match self {
+            _ if self.rejects_file() => 3,
+            Self::Damaged(_) | Self::Corrupt => 2,
+            _ => u8::from(!self.is_symptom()),
+        }
     }
 }

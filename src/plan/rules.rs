@@ -59,7 +59,7 @@ rules! {
     DamagedIsLost,
     /// A member restarts only if the others have a quorum.
     RestartWithQuorum,
-    /// One or two members may restart although that stops writes, if you agree. Otherwise, their
+    /// One or two members may restart although that pauses writes; the plan says so. Otherwise, their
     /// settings can never change.
     InterruptSmallClusters,
     /// A member joins in the cluster's version, not in the file's. Otherwise, it can kill the others.
@@ -74,9 +74,6 @@ rules! {
     /// Data of a higher revision than the cluster's stays where it is. Otherwise, after a member was
     /// forced to start alone, the lost writes are moved aside too.
     KeepNewerData,
-    /// An unfinished restore comes before anything else. Otherwise, the old cluster takes writes again,
-    /// which the restore then drops.
-    FinishRestoreFirst,
     /// A cluster without space may change. Otherwise, it can never get a larger quota.
     ChangeWithoutSpace,
     /// A cluster file that is older than the last one used is refused. Otherwise, two people undo each

@@ -4,27 +4,28 @@ use std::borrow::Cow;
 
 use super::{
     observed::{
-        Answer, Certificate, Data, Initial, Listed, Node, NodeIndex, Observed, Request, Unit,
+        Answer, Certificate, Data, Initial, Listed, Node, NodeIndex, Observed, OldAddress, Request,
+        Unit,
     },
     rules::{Rule, Rules},
 };
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 
 #[derive(Clone, Copy)]
-pub(super) struct Situation<'a> {
-    pub(super) observed: &'a Observed,
-    /// The ID that etcd would give a new cluster with the members in the file.
-    pub(super) calculated: ClusterId,
-    pub(super) request: &'a Request,
-    pub(super) rules: Rules,
+pub struct Situation<'a> {
+    pub observed: &'a Observed,
+    pub request: &'a Request,
+    pub rules: Rules,
 }
 
 /// More than half.
-pub(super) fn quorum(voters: usize) -> usize {
+#[must_use]
+pub fn quorum(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-pub(super) fn voters(members: &[Listed]) -> usize {
+#[must_use]
+pub fn voters(members: &[Listed]) -> usize {
     members.iter().filter(|member| !member.learner).count()
 }
 
@@ -41,17 +42,7 @@ impl<'a> Situation<'a> {
 
     /// The file's cluster, if there is one already.
     pub(super) fn cluster(self) -> Option<ClusterId> {
-        if let Some(lock) = &self.observed.lock {
-            return Some(lock.cluster);
-        }
-        let ours = |id: &ClusterId| *id == self.calculated || self.request.adopt == Some(*id);
-        self.found().find(ours)
-    }
-
-    /// Every cluster ID that a node or a member has.
-    pub(super) fn found(self) -> impl Iterator<Item = ClusterId> {
-        let data = self.nodes().filter_map(|(_, node)| Some(node.data?.cluster));
-        data.chain(self.observed.answers.iter().map(|answer| answer.cluster))
+        self.observed.cluster
     }
 
     /// Running members of the file's cluster.
@@ -72,32 +63,43 @@ impl<'a> Situation<'a> {
     /// The member list from a consistent read. `None`: no quorum answers.
     pub(super) fn members(self) -> Option<&'a [Listed]> {
         let any = !self.rules.has(Rule::ConsistentLists);
-        Some(self.answers().find(|answer| answer.consistent || any)?.members.as_slice())
+        let mut answers = self.answers().filter(|answer| answer.consistent || any);
+        answers.find_map(|answer| answer.members.as_deref())
     }
 
     /// The newest list there is without a quorum.
-    pub(super) fn last_known_members(self) -> Vec<Listed> {
-        // Without any entry, a member only repeats what it was told.
-        let lists = self.answers().filter(|answer| answer.index > 0);
-        let newest = lists.max_by_key(|answer| answer.index);
-        let known = self.rules.has(Rule::CountKnownMembers);
-        match (newest.filter(|_| known), self.observed.lock.as_ref().filter(|_| known)) {
-            (Some(newest), Some(lock)) if lock.index <= newest.index => {
-                return newest.members.clone();
-            }
-            (_, Some(lock)) => return lock.members.clone(),
-            (Some(newest), None) => return newest.members.clone(),
-            (None, None) => {}
+    #[must_use]
+    pub fn last_known_members(self) -> Vec<Listed> {
+        if !self.rules.has(Rule::CountKnownMembers) {
+            return self.presumed_members();
         }
+        // Without any entry, a member only repeats what it was told.
+        let answers = self.answers().filter(|answer| answer.index != Some(0));
+        let lists = answers.filter_map(|answer| Some((answer.index, answer.members.as_ref()?)));
+        let locked = self.observed.lock.iter().map(|lock| (lock.index, &lock.members));
+        let newest = locked.chain(lists).max_by_key(|(index, _)| *index);
+        newest.map_or_else(|| self.presumed_members(), |(_, members)| members.clone())
+    }
+
+    /// The members as far as the nodes tell. A node that was never set up counts only if the cluster's ID
+    /// shows that it began with the members in the file.
+    fn presumed_members(self) -> Vec<Listed> {
         let cluster = self.cluster();
+        let is_original = cluster == Some(self.observed.calculated);
+        let voter = |id, node| Listed { id, node, started: true, learner: false };
         let listed = |(at, node): (NodeIndex, &Option<Node>)| {
             let data = node.and_then(|node| node.data).filter(|data| Some(data.cluster) == cluster);
+            let is_bare = node.is_some_and(|node| node.settings.initial == Initial::Unwritten);
+            let place = match node.and_then(|node| node.old_address) {
+                None => Some(at),
+                Some(OldAddress::TakenBy(other)) => Some(other),
+                Some(OldAddress::Free) => None,
+            };
             let id = data.map_or(unknown_member(at), |data| data.member);
-            let fresh = |node: &Node| node.data.is_none() && node.settings.initial == Initial::New;
-            let started = !node.as_ref().is_some_and(fresh);
-            Listed { id, node: Some(at), started, learner: false }
+            (data.is_some() || !is_bare || is_original).then(|| voter(id, place))
         };
-        self.observed.nodes.iter().enumerate().map(listed).collect()
+        let gone = self.request.gone.iter().map(|id| voter(*id, None));
+        self.observed.nodes.iter().enumerate().filter_map(listed).chain(gone).collect()
     }
 
     /// From a consistent read, or else the newest list there is.
@@ -122,7 +124,8 @@ impl<'a> Situation<'a> {
         (expected && ours && self.is_accepted(&data)).then_some((at, data))
     }
 
-    /// Its etcd is running, and the others accept its certificate.
+    /// Its etcd is running, and the others accept its certificate. One that has never become ready, and
+    /// has outdated settings, is as good as stopped.
     pub(super) fn runs(self, at: NodeIndex) -> bool {
         let accepted = |node: &Node| match node.certificate {
             Certificate::Unusable => !self.rules.has(Rule::RenewFirst),
@@ -130,7 +133,12 @@ impl<'a> Situation<'a> {
             Certificate::OldCa => node.runs_with_new_ca || self.members().is_some(),
             Certificate::Current | Certificate::Differs => node.runs_with_new_ca,
         };
-        self.node(at).is_some_and(|node| node.unit == Unit::Running && accepted(node))
+        let runs = |node: &Node| match node.unit {
+            Unit::Running => true,
+            Unit::Starting => node.settings.current,
+            Unit::Stopped | Unit::Failed => false,
+        };
+        self.node(at).is_some_and(|node| runs(node) && accepted(node))
     }
 
     /// It answers, and the others accept its certificate.
@@ -164,14 +172,15 @@ impl<'a> Situation<'a> {
     }
 
     /// The cluster's version, in which members join and start: the lowest one that runs, or would.
-    pub(super) fn version(self) -> Option<EtcdVersion> {
-        if !self.rules.has(Rule::JoinInClusterVersion) {
-            return self.nodes().next().map(|(_, node)| node.wanted);
-        }
+    #[must_use]
+    pub fn version(self) -> Option<EtcdVersion> {
         // One that hangs, or was removed, can still be running.
         let version = |member: &Listed| {
-            let installed = || self.node(self.data_of(member)?.0)?.installed;
-            self.answer(member.id).map(|answer| answer.version).or_else(installed)
+            let stored = || {
+                let (at, data) = self.data_of(member)?;
+                self.node(at)?.installed.max(data.version)
+            };
+            self.answer(member.id).and_then(|answer| answer.version).or_else(stored)
         };
         self.members_or_last_known().iter().filter_map(version).min()
     }
@@ -189,6 +198,7 @@ impl<'a> Situation<'a> {
 }
 
 /// A placeholder for a member ID that is not known yet. Real ones are hashes.
-pub(super) fn unknown_member(at: NodeIndex) -> MemberId {
+#[must_use]
+pub fn unknown_member(at: NodeIndex) -> MemberId {
     MemberId(u64::MAX - at as u64)
 }

@@ -1,19 +1,17 @@
 //! What state the cluster is in.
 
 use super::{
-    observed::{Initial, Listed, Lock, Node, NodeIndex, Unit},
+    observed::{Initial, Listed, Lock, Node, NodeIndex},
     rules::Rule,
     situation::{Situation, quorum, voters},
 };
-use crate::cluster::MemberId;
+use crate::cluster::{ClusterId, MemberId};
 
 /// In the order in which they are tried: the first one that fits counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// A restore or recovery was started, but not finished.
-    HalfDone,
     /// A node has data of another cluster.
-    SomeoneElses,
+    SomeoneElses(NodeIndex, ClusterId),
     /// Consistent reads give different member lists, or two nodes have the same member ID.
     InConflict,
     /// A member answered a consistent read.
@@ -26,6 +24,7 @@ pub enum State {
     Waiting,
     /// A node that was not reached may have the data.
     Unclear,
+    /// No node has data, or a setup broke off before any client could write.
     New,
     /// Too few members still have their data.
     Lost,
@@ -33,11 +32,8 @@ pub enum State {
 
 impl State {
     pub(super) fn of(s: Situation<'_>) -> Self {
-        if s.nodes().any(|(_, node)| node.restoring) && s.rules.has(Rule::FinishRestoreFirst) {
-            return Self::HalfDone;
-        }
-        if someone_elses(s).is_some() {
-            return Self::SomeoneElses;
+        if let Some((node, cluster)) = someone_elses(s) {
+            return Self::SomeoneElses(node, cluster);
         }
         if same_member_twice(s).is_some() || copy_of_running(s).is_some() || has_two_lists(s) {
             return Self::InConflict;
@@ -46,20 +42,23 @@ impl State {
             return Self::Running;
         }
         let all_read = s.observed.nodes.iter().all(Option::is_some);
+        if all_read && is_new(s) {
+            return Self::New;
+        }
         if s.cluster().is_some() && (all_read || s.rules.has(Rule::StartWithoutTheRest)) {
             let members = s.last_known_members();
             if let Some(state) = without_quorum(s, &members) {
                 return state;
             }
-            let outside = |member: &Listed| member.node.is_none() && !has_data(s, member);
+            let outside = |member: &Listed| {
+                let is_gone = s.request.gone.contains(&member.id) && s.answer(member.id).is_none();
+                member.node.is_none() && s.data_of(member).is_none() && !is_gone
+            };
             if members.iter().any(|member| !member.learner && outside(member)) {
                 return Self::Unclear;
             }
         }
-        if !all_read {
-            return Self::Unclear;
-        }
-        if is_new(s) { Self::New } else { Self::Lost }
+        if all_read { Self::Lost } else { Self::Unclear }
     }
 }
 
@@ -76,7 +75,7 @@ fn without_quorum(s: Situation<'_>, members: &[Listed]) -> Option<State> {
         return None;
     }
     // Without any entry of the log, members cannot elect each other.
-    let can_lead = s.answers().any(|answer| answer.index > 0 && s.is_up(answer.id));
+    let can_lead = s.answers().any(|answer| answer.index != Some(0) && s.is_up(answer.id));
     if can_lead && count(&|member| s.is_up(member.id)) >= needed {
         return Some(State::Disconnected);
     }
@@ -95,7 +94,7 @@ pub(super) fn can_join(s: Situation<'_>, member: &Listed) -> Option<NodeIndex> {
     let at = member.node?;
     let node = s.node(at)?;
     let ran = member.started || has_data(s, member) || has_lost_data(s, member, node);
-    let fresh = !ran && node.unit != Unit::Running;
+    let fresh = !ran && !node.unit.has_process();
     (fresh && s.rules.has(Rule::FinishWaitingJoin)).then_some(at)
 }
 
@@ -111,19 +110,17 @@ fn has_lost_data(s: Situation<'_>, member: &Listed, node: &Node) -> bool {
 }
 
 /// The node with data of another cluster.
-pub(super) fn someone_elses(s: Situation<'_>) -> Option<NodeIndex> {
+fn someone_elses(s: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
     if !s.rules.has(Rule::KeepOthersData) {
         return None;
     }
-    let ours = s.cluster();
-    s.nodes()
-        .find(|(_, node)| node.data.is_some_and(|data| Some(data.cluster) != ours))
-        .map(|(at, _)| at)
+    let mut clusters = s.nodes().filter_map(|(at, node)| Some((at, node.data?.cluster)));
+    clusters.find(|(_, cluster)| Some(*cluster) != s.cluster())
 }
 
 /// A node that is stopped has the data of a member that runs elsewhere.
 pub(super) fn copy_of_running(s: Situation<'_>) -> Option<(NodeIndex, MemberId)> {
-    let stopped = s.nodes().filter(|(_, node)| node.unit != Unit::Running);
+    let stopped = s.nodes().filter(|(_, node)| !node.unit.has_process());
     let mut data = stopped.filter_map(|(at, node)| Some((at, node.data?.member)));
     data.find(|(_, member)| s.rules.has(Rule::OneNodePerMember) && s.answer(*member).is_some())
 }
@@ -141,7 +138,8 @@ pub(super) fn same_member_twice(s: Situation<'_>) -> Option<(NodeIndex, NodeInde
 }
 
 fn has_two_lists(s: Situation<'_>) -> bool {
-    let mut lists = s.answers().filter(|answer| answer.consistent).map(|answer| &answer.members);
+    let mut lists =
+        s.answers().filter(|answer| answer.consistent).filter_map(|answer| answer.members.as_ref());
     let first = lists.next();
     let same = |list: &Vec<Listed>| {
         first.is_some_and(|first| {
@@ -153,8 +151,8 @@ fn has_two_lists(s: Situation<'_>) -> bool {
 }
 
 fn is_new(s: Situation<'_>) -> bool {
-    let known =
-        s.observed.lock.as_ref().is_some_and(|lock| !lock.unfinished) || s.is_data_missing();
-    let empty = s.nodes().all(|(_, node)| node.data.is_none());
-    empty && s.observed.answers.is_empty() && !(known && s.rules.has(Rule::KnownClusterIsNotNew))
+    let known = s.observed.lock.is_some() || s.is_data_missing();
+    let mut data = s.nodes().filter_map(|(_, node)| node.data);
+    let unused = data.all(|data| data.unused && data.cluster == s.observed.calculated);
+    unused && !(known && s.rules.has(Rule::KnownClusterIsNotNew))
 }

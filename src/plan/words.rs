@@ -6,19 +6,21 @@ use super::{
     observed::NodeIndex,
     reason::Reason,
 };
-use crate::cluster::{Cluster, MemberName};
+use crate::cluster::{Cluster, MemberName, kubeadm};
 
 /// Names nodes as the cluster file does.
-pub(super) struct Names<'a> {
+pub struct Names<'a> {
     cluster: &'a Cluster,
 }
 
 impl<'a> Names<'a> {
-    pub(super) fn new(cluster: &'a Cluster) -> Self {
+    #[must_use]
+    pub fn new(cluster: &'a Cluster) -> Self {
         Self { cluster }
     }
 
-    pub(super) fn node(&self, at: NodeIndex) -> Option<&'a MemberName> {
+    #[must_use]
+    pub fn node(&self, at: NodeIndex) -> Option<&'a MemberName> {
         self.cluster.members.get(at).map(|member| &member.name)
     }
 
@@ -26,8 +28,9 @@ impl<'a> Names<'a> {
         self.node(at).map_or("a node", MemberName::as_str)
     }
 
-    /// Why a phase is needed.
-    pub(super) fn change(&self, change: &Change) -> String {
+    /// A line of the plan.
+    #[must_use]
+    pub fn change(&self, change: &Change) -> String {
         let nodes: Vec<_> = change.nodes.iter().map(|at| self.name(*at)).collect();
         let nodes = nodes.join(", ");
         let member = change.about.map_or_else(String::new, |id| id.to_string());
@@ -41,7 +44,6 @@ impl<'a> Names<'a> {
             Kind::ContinueAlone => {
                 format!("Continue with the data of {nodes}; what it lacks is lost")
             }
-            Kind::RenewCertificates if accepts => format!("Let {nodes} accept the new CA, too"),
             Kind::Restart if accepts => format!("Restart {nodes}, so that it accepts the new CA"),
             Kind::RenewCertificates => format!("Renew the certificates of {nodes}"),
             Kind::ProtectVotes => format!("Keep {nodes} from ever starting without its data"),
@@ -52,18 +54,17 @@ impl<'a> Names<'a> {
             Kind::Remove if change.nodes.is_empty() => format!("Remove member {member}"),
             Kind::Remove => format!("Remove {nodes}'s old entry"),
             Kind::MoveAddress => format!("Move {nodes} to its new address"),
-            Kind::Restart => format!("Restart {nodes} with its new settings"),
-            Kind::Upgrade => {
-                let version = change.version.map(|version| version.to_string()).unwrap_or_default();
-                format!("Upgrade {nodes} to {version}")
-            }
+            Kind::Restart => format!("Restart {nodes}"),
+            Kind::Upgrade => format!("Upgrade {nodes}"),
+            Kind::TakeOver => format!("Take over {nodes}, with its data and settings"),
+            Kind::Repair => format!("Update {nodes} without a restart"),
             Kind::Disarm => "Let clients write again, as there is space".to_owned(),
             Kind::BringBackAddress => {
+                let first = change.nodes.first().map_or("a node", |at| self.name(*at));
                 format!(
-                    "Give {nodes} its old address back as a second one, so that the others find it"
+                    "Give {first} its old address back, and restart the others to find it there"
                 )
             }
-            Kind::DropAddress => format!("Take the old address away from {nodes}"),
             Kind::FreeAddress => {
                 format!("Free the address of member {member}, which another one has now")
             }
@@ -72,16 +73,47 @@ impl<'a> Names<'a> {
 
     /// What is wrong, and what would be right.
     #[expect(clippy::too_many_lines, reason = "one arm for each reason")]
-    pub(super) fn reason(&self, reason: Reason) -> (String, String) {
+    #[must_use]
+    pub fn reason(&self, reason: Reason) -> (String, String) {
         let name = |node| self.name(node);
         let (wrong, right) = match reason {
             Reason::OlderFile => (
                 "the cluster has been changed with a newer version of this file".to_owned(),
                 "get that one",
             ),
-            Reason::Restoring => {
-                ("a restore was started, but not finished".to_owned(), "finish it first")
+            Reason::NotMounted(node) => {
+                (format!("the data disk of {} is not mounted", name(node)), "mount it")
             }
+            Reason::Damaged(node) => {
+                (format!("the data of {} is damaged", name(node)), "move it aside")
+            }
+            Reason::Corrupt => (
+                "the alarm CORRUPT is set, so the members may have different data".to_owned(),
+                "compare them with `etcdctl endpoint hashkv --cluster`, and remove any member that \
+                 differs. Then run `etcdctl alarm disarm`",
+            ),
+            Reason::AccessDenied => (
+                "etcd's authentication denies changes to the members".to_owned(),
+                "give the certificate's user the role root",
+            ),
+            Reason::QuorumHasData => (
+                "a quorum still has its data, and a recovery could lose writes".to_owned(),
+                "run `quorate up` instead",
+            ),
+            Reason::UnknownRevision(node) => {
+                let node = name(node);
+                return (
+                    format!("the revision of the data on {node} is unknown, and may be the newest"),
+                    format!(
+                        "run `systemctl stop etcd` on {node}, and try again. If the cluster is up and \
+                         you do not need that data, add --move-aside {node}"
+                    ),
+                );
+            }
+            Reason::TooFewReached => (
+                "half of the nodes or more cannot be reached".to_owned(),
+                "make them reachable, so that no other run can restart a member at the same time",
+            ),
             Reason::OldCa => (
                 "not all members have valid certificates of the CA on this computer".to_owned(),
                 "put all of them into the file, and repair those that are down",
@@ -89,10 +121,6 @@ impl<'a> Names<'a> {
             Reason::NoSpace => (
                 "the database is full, so writes fail".to_owned(),
                 "raise quota-backend-bytes in the file, or compact and defragment",
-            ),
-            Reason::OtherSetup => (
-                "a setup with other members was not finished".to_owned(),
-                "put them back into the file, or reset the nodes",
             ),
             Reason::SomeoneElses { node, cluster } => (
                 format!("{} has data of another cluster, {cluster}", name(node)),
@@ -134,10 +162,12 @@ impl<'a> Names<'a> {
             Reason::NotReached(node) => {
                 (format!("{} cannot be reached", name(node)), "switch it on, or replace it")
             }
-            Reason::NotAnswering { node: Some(node), .. } => {
+            Reason::NotAnswering { node: Some(node), .. }
+            | Reason::WaitsFor { node: Some(node), .. } => {
                 (format!("{} does not answer", name(node)), "repair or replace it")
             }
-            Reason::NotAnswering { member, node: None } => {
+            Reason::NotAnswering { member, node: None }
+            | Reason::WaitsFor { member, node: None } => {
                 let right = format!("repair it, or remove it with --remove {member}");
                 return (
                     format!("member {member}, which is not in the file, does not answer"),
@@ -165,18 +195,45 @@ impl<'a> Names<'a> {
                 format!("{} no longer runs member {member}", name(node)),
                 "put its new address into the file",
             ),
-            Reason::ConfirmRemoval(member) => (
-                format!("member {member} is not in the file"),
-                "confirm its removal, or put it into the file",
+            Reason::OtherVersion(version) => {
+                (format!("the cluster runs etcd {version}"), "put that version into the file")
+            }
+            Reason::PatchFirst(patch) => {
+                let newest = kubeadm::RELEASES.into_iter().find(|r| r.minor == patch.minor);
+                return (
+                    format!("etcd supports this upgrade only from {patch} on"),
+                    format!(
+                        "set version = \"{}\" under [etcd], and run `quorate up` first",
+                        newest.unwrap_or(patch)
+                    ),
+                );
+            }
+            Reason::UpgradeWithUsers => (
+                "etcd does not support a rolling upgrade from 3.4 with authentication".to_owned(),
+                "run `etcdctl auth disable`, upgrade, and then run `etcdctl auth enable`",
             ),
-            Reason::ConfirmInterruption => (
-                "writes will stop for a few seconds, as there is no quorum without each member"
-                    .to_owned(),
-                "confirm that this is a good time",
+            Reason::V2Keys(node) => (
+                format!(
+                    "etcd 3.6 has no v2 API, and this cluster uses it ({} has v2 keys)",
+                    name(node)
+                ),
+                "keep the current version in the cluster file until `etcdutl check v2store` finds nothing",
             ),
-            Reason::Downgrade(version) => (
-                format!("the cluster already runs {version}, and etcd does not go back"),
-                "put that version into the file",
+            Reason::NeedsVersion { node, cluster } => {
+                // Stored data tells only the minor version.
+                let newest = kubeadm::RELEASES.into_iter().find(|r| r.minor == cluster.minor);
+                let release = newest.filter(|_| cluster.patch == 0).unwrap_or(cluster);
+                return (
+                    format!(
+                        "the cluster runs etcd {cluster}, but {} would get another version",
+                        name(node)
+                    ),
+                    format!("set version = \"{release}\" under [etcd]; you can upgrade afterwards"),
+                );
+            }
+            Reason::NotReviewed => (
+                "the cluster is no longer as it was when you reviewed the plan".to_owned(),
+                "run `quorate up` again",
             ),
             Reason::Circle => {
                 ("these changes would never end".to_owned(), "report a bug, with this plan")

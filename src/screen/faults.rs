@@ -124,7 +124,7 @@ pub fn changed(cx: &Context) -> String {
 #[must_use]
 pub fn headline(cx: &Context) -> &'static str {
     match cx.run.ended {
-        Some(Ended::Stopped) => "You stopped the run. Nothing is half done.",
+        Some(Ended::Stopped) => "You stopped the run. `quorate up` continues from here.",
         Some(Ended::Refused) => "Something has to be fixed first. Nothing was changed.",
         _ => "Not every node finished.",
     }

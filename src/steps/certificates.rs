@@ -3,14 +3,10 @@
 //! The user etcd does not exist before the packages are installed, so at first only root can read the
 //! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
 
-use super::{
-    Facts, LocalFile, NodeContext, Script, Task, existing::apart::Apart, move_aside,
-    script::here_doc,
-};
+use super::{Facts, LocalFile, NodeContext, Script, Task, move_aside, script::here_doc};
 use crate::{
     cluster::{Digest, Etcd},
     event::Step,
-    plan::Authority,
 };
 
 pub use crate::cluster::etcd::{CLIENT_CERT, CLIENT_KEY};
@@ -33,10 +29,6 @@ pub fn client_pair(etcd: &Etcd) -> [&'static str; 2] {
 /// The directory, the three files, and those for clients.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    if node.facts.stage.apart == Some(Apart::Stays) {
-        // Its certificate is for its old address.
-        return Vec::new();
-    }
     let step = Step::Certificates;
     let directory = Task::new(
         step,
@@ -47,11 +39,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     );
     let mut tasks =
         vec![directory, public_file(step, "ca", "Copy ca.pem", CA, &node.files.ca, node.facts)];
-    if node.facts.stage.authority == Authority::AcceptBoth {
-        // The others do not accept a certificate of the new CA yet.
-        return tasks;
-    }
-    if node.facts.etcd_runs() && node.facts.installed.is_some() {
+    if node.facts.etcd_runs() && node.facts.installed.is_some() && !node.facts.is_foreign() {
         tasks.push(pair(node));
     } else {
         tasks.extend([
@@ -168,7 +156,7 @@ fn prepared(path: &str, owner: &str, mode: &str, make: impl FnOnce(&str) -> Stri
 }
 
 fn kept(path: &str, facts: &Facts) -> String {
-    if facts.has_file(path) { move_aside::keep(path) } else { String::new() }
+    if facts.has_file(path) { move_aside::keep_numbered(path) } else { String::new() }
 }
 
 /// The temporary name of a file. It contains the shell's process ID, so that no two writers share it,

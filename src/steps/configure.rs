@@ -4,24 +4,25 @@ use super::{
     Facts, NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_KEY, KEY, written},
     data_dir, env_file, etcdctl,
-    existing::{
-        Role,
-        apart::{Apart, second_address},
-    },
     facts::Data,
 };
 use crate::event::Step;
 
 const STEP: Step = Step::Configure;
 
-/// Moves other data aside, and sets up the directory, the key and two files. A node that the cluster has
-/// not added yet gets its settings later, because they name all members.
+/// Moves other data aside, and sets up the directory, the key and two files.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    if node.facts.stage.apart == Some(Apart::Stays) {
-        return vec![second_address(node.cluster, node.member.address)];
-    }
-    let foreign = node.facts.foreign_data(node.cluster).map(|data| {
+    let files = [settings(node), etcdctl::task(node)];
+    data_aside(node).into_iter().chain(permissions(node)).chain(files).collect()
+}
+
+pub(super) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {
+    [data_dir::made(node.cluster), key(node.facts)]
+}
+
+pub(super) fn data_aside(node: &NodeContext<'_>) -> Option<Task> {
+    node.facts.foreign_data(node.cluster).map(|data| {
         let removed = match data {
             Data::Of(member, cluster) if cluster == node.facts.cluster(node.cluster) => {
                 Some(member)
@@ -29,17 +30,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
             _ => None,
         };
         data_dir::aside(node.cluster, node.facts.cluster(node.cluster), removed)
-    });
-    let running = node.facts.existing.as_ref().filter(|existing| existing.members.is_some());
-    let outside = running.is_some_and(|existing| {
-        matches!(existing.role(&node.member.name), Role::Outside | Role::Removed(_) | Role::Lost(_))
-    });
-    let settings = (!outside).then(|| settings(node));
-    let mut tasks: Vec<_> =
-        foreign.into_iter().chain([data_dir::made(node.cluster), key(node.facts)]).collect();
-    tasks.extend(settings);
-    tasks.push(etcdctl::task(node));
-    tasks
+    })
 }
 
 fn key(facts: &Facts) -> Task {
@@ -62,7 +53,7 @@ fn key(facts: &Facts) -> Task {
         .undone_by(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 
-fn settings(node: &NodeContext<'_>) -> Task {
+pub(super) fn settings(node: &NodeContext<'_>) -> Task {
     let path = env_file::PATH;
     let holds = format!(
         "[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n{read} {path} | {compared}",

@@ -12,10 +12,21 @@ pub const PATH: &str = "/etc/default/etcd";
 
 /// The settings that quorate writes, as a regular expression. All others are the user's own, except
 /// for those that would make etcd ignore ours, or remove the other members at its next start.
-const OURS: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADVERTISE_CLIENT_URLS\
+pub(super) const OURS: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADVERTISE_CLIENT_URLS\
                     |INITIAL_(ADVERTISE_PEER_URLS|CLUSTER|CLUSTER_STATE|CLUSTER_TOKEN)\
                     |(PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|TRUSTED_CA_FILE)\
                     |FORCE_NEW_CLUSTER|CONFIG_FILE|DISCOVERY|DISCOVERY_SRV)";
+
+/// Whether a variable matches [`OURS`].
+pub(super) fn is_ours(variable: &str) -> bool {
+    let name = variable.strip_prefix("ETCD_").unwrap_or(variable);
+    let tls = ["CERT_FILE", "KEY_FILE", "CLIENT_CERT_AUTH", "TRUSTED_CA_FILE"];
+    let others = "NAME DATA_DIR LISTEN_PEER_URLS LISTEN_CLIENT_URLS ADVERTISE_CLIENT_URLS \
+                  INITIAL_ADVERTISE_PEER_URLS FORCE_NEW_CLUSTER CONFIG_FILE DISCOVERY DISCOVERY_SRV";
+    tls.contains(&name.strip_prefix("PEER_").unwrap_or(name))
+        || first_start_only(variable)
+        || others.split(' ').any(|other| other == name)
+}
 
 /// The line before what comes from `[etcd.settings]` names it: a key that is later taken out of the
 /// cluster file is taken out here too, and all others stay.
@@ -73,7 +84,7 @@ fn joined(member: &Member) -> [(&'static str, String); 2] {
 }
 
 /// Whether only an etcd without data reads that setting.
-fn first_start_only(key: &str) -> bool {
+pub(super) fn first_start_only(key: &str) -> bool {
     key.starts_with("ETCD_INITIAL_CLUSTER")
 }
 
@@ -103,7 +114,7 @@ fn from_file(facts: &Facts) -> impl Iterator<Item = Setting> {
 }
 
 /// Settings that quorate once took from the cluster file, and that are no longer in it.
-fn dropped(facts: &Facts) -> impl Iterator<Item = &String> {
+pub(super) fn dropped(facts: &Facts) -> impl Iterator<Item = &String> {
     facts
         .set_by_file
         .iter()
@@ -223,7 +234,8 @@ pub fn name(facts: &Facts) -> Option<MemberName> {
     value(facts, "ETCD_NAME")?.parse().ok()
 }
 
-fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
+/// The value of a variable in a node's file.
+pub(super) fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
     facts.settings_lines.iter().find_map(|line| line.strip_prefix(key)?.strip_prefix('='))
 }
 
@@ -287,18 +299,24 @@ fn without(keys: &str, others: &str) -> String {
 /// Writes the settings to `new`, followed by the rest of the file.
 #[must_use]
 pub fn written(node: &NodeContext<'_>, new: &str) -> String {
+    format!(
+        "{}# Comments and your own settings stay.\n[ ! -e {PATH} ] || {} >>{new}\n",
+        ours_written(node, new),
+        rest(node.facts),
+    )
+}
+
+/// Writes only the settings that come from the cluster file to `new`.
+pub(super) fn ours_written(node: &NodeContext<'_>, new: &str) -> String {
     let [(members_key, members), (state_key, state)] = joined(node.member);
     format!(
         "cat >{new} {doc}\n\
          # A member that has data must never start as a new one again.\n\
          ! {has_log} ||\n\
          \x20 sed -i -e 's|^{members_key}=.*|{members_key}=\"{members}\"|' \\\n\
-         \x20   -e 's|^{state_key}=.*|{state_key}=\"{state}\"|' {new}\n\
-         # Comments and your own settings stay.\n\
-         [ ! -e {PATH} ] || {rest} >>{new}\n",
+         \x20   -e 's|^{state_key}=.*|{state_key}=\"{state}\"|' {new}\n",
         doc = here_doc(&content(node)),
         has_log = data_dir::has_log(node.cluster),
-        rest = rest(node.facts),
     )
 }
 
@@ -364,8 +382,7 @@ mod tests {
     use crate::{
         cluster::{ClusterId, MemberId, file::tests::lab},
         event::observation::KnownMember,
-        plan::Plan,
-        steps::{Material, existing::Existing},
+        steps::{Material, reconcile::Existing},
     };
 
     /// A node's file and data directory, and texts that are run there by a real shell.
@@ -553,9 +570,7 @@ mod tests {
         let existing = Existing {
             id: ClusterId(1),
             members: Some(vec![known(10, 0), known(11, 1)]),
-            unknown: false,
             roles: [].into(),
-            changes: Plan::default(),
         };
         let facts = Facts { existing: Some(Arc::new(existing)), ..Facts::default() };
         let settings = own_settings(&cluster, &cluster.members[1], &facts);

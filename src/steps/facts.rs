@@ -13,14 +13,18 @@ use super::{
     Request,
     donation::Donation,
     env_file,
-    existing::{Existing, apart::Apart},
-    obstacles::Obstacles,
+    inspect::Inspection,
+    obstacles::{Obstacles, OwnUnit},
+    process::{self, Process},
+    reconcile::{Existing, FileVersion, Stage},
     wal,
 };
 use crate::{
-    cluster::{Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, Release},
-    event::{Step, observation::KnownMember},
-    plan::{Authority, Certificate, Trust},
+    cluster::{
+        Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, Release, kubeadm,
+    },
+    event::{Step, TaskId, observation::KnownMember},
+    plan::{Access, Certificate, Trust},
 };
 
 /// The result of a survey.
@@ -86,17 +90,31 @@ pub struct Facts {
     pub obstacles: Obstacles,
     /// Whose data is in the data directory.
     pub data: Option<Data>,
-    /// The revision of that data, if etcd is not running.
-    pub revision: Option<u64>,
+    /// The size of the database file.
+    pub db_bytes: Option<u64>,
+    /// A mount point at or above the data directory that is in fstab, but not mounted.
+    pub unmounted: Option<String>,
+    /// quorate has changed this member before, and keeps notes on the node.
+    pub has_state_dir: bool,
+    /// A switch began, but was neither proved nor rolled back.
+    pub interrupted: bool,
+    /// The cluster file with which this node was last changed.
+    pub applied: Option<FileVersion>,
+    pub process: Option<Process>,
+    pub inspection: Inspection,
+    /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
+    pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
     /// Data in another directory, where the node's own settings point.
     pub elsewhere: Option<Elsewhere>,
     /// The log in the data directory contains only members and elections, so no client has ever written to
     /// that cluster. Checked only if etcd is not running.
     pub never_written: bool,
-    /// Where others call the running etcd. It may have moved since, or its settings may have changed.
-    pub called_at: Option<Address>,
     /// The running etcd's own answers.
     pub running: Option<Running>,
+    /// The members that an etcd without a quorum lists on its peer port.
+    pub peer_members: Option<Vec<KnownMember>>,
+    /// The answers of members whose nodes are not surveyed, asked from this node.
+    pub others: Vec<Running>,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<Existing>>,
     /// The user agreed to move aside what is in the way.
@@ -107,43 +125,25 @@ pub struct Facts {
     pub donated: Vec<Donation>,
     /// What the cluster file says about etcd.
     pub etcd: Arc<Etcd>,
-    /// How far it is with a new CA, if running members still trust another one.
-    pub new_ca: Option<NewCa>,
-    /// The purpose of the steps, while an existing cluster changes.
-    pub stage: Stage,
+    /// `None`: the node has no data, or this computer has no certificates to compare.
+    pub tls: Option<Tls>,
+    /// The node's part in the current change to an existing cluster.
+    pub stage: Option<Stage>,
     /// Why the node cannot get its release.
     pub release_fault: Option<String>,
 }
 
-/// Part of a change to an existing cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Stage {
-    /// How far the nodes go with a new CA.
-    pub authority: Authority,
-    /// The release that they get.
-    pub upgrade: Option<EtcdVersion>,
-    /// All machines have new addresses, and have to find each other again.
-    pub apart: Option<Apart>,
-    /// The member forgets the others.
-    pub alone: bool,
-}
-
-/// The CA on this computer, on a node that had another one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NewCa {
-    /// Whose certificates the node's CA file accepts.
+/// A node's certificates, compared with those on this computer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tls {
     pub trust: Trust,
     pub certificate: Certificate,
-    /// The running etcd accepts certificates of the new CA.
-    pub accepted: bool,
-}
-
-impl NewCa {
-    /// Whether the member accepts the new CA, and has a certificate from it.
-    #[must_use]
-    pub fn is_used(self) -> bool {
-        self.accepted && self.certificate == Certificate::Current
-    }
+    /// Its CA files are exactly those on this computer.
+    pub has_same_cas: bool,
+    /// The CA certificates that only the node has, as PEM.
+    pub other_cas: BTreeSet<String>,
+    /// The names and addresses that only the node's certificate has.
+    pub other_names: BTreeSet<String>,
 }
 
 /// How a port answered the node.
@@ -180,7 +180,10 @@ pub struct Elsewhere {
 pub struct Running {
     pub cluster: ClusterId,
     pub id: MemberId,
-    /// The members it knows.
+    pub version: Option<EtcdVersion>,
+    /// The last entry of its log.
+    pub index: u64,
+    /// The members it knows. Empty if it did not list them.
     pub members: Vec<KnownMember>,
     /// The leader, as it says.
     pub leader: Option<MemberId>,
@@ -192,8 +195,9 @@ pub struct Running {
     pub db_bytes: u64,
     /// The alarm NOSPACE is set: no client can write.
     pub is_full: bool,
-    /// Members that the cluster file lacks, and that answer a consistent read.
-    pub others: Vec<MemberId>,
+    /// The alarm CORRUPT is set.
+    pub is_corrupt: bool,
+    pub access: Access,
     /// Why the certificates did not match, as a clause. Then it was asked with its own.
     pub distrust: Option<String>,
 }
@@ -250,6 +254,7 @@ impl Facts {
             facts.installed = version("etcd-server").and_then(|v| v.parse().ok());
         }
         facts.installed = facts.upstream.or(facts.installed);
+        facts.process = Process::read(output);
         facts.never_written = !log.is_empty() && wal::written_to(&log) == Some(false);
         Ok(facts)
     }
@@ -310,9 +315,12 @@ impl Facts {
             ("#", _) => self.set_by_file = env_file::marked(rest),
             ("upstream", [version]) => self.upstream = version.parse().ok(),
             ("ours", [path]) => drop(self.ours.insert((*path).to_owned())),
-            ("called", [url]) => self.called_at = Address::in_url(url),
             ("data", _) => self.data = Some(Data::in_log(rest)),
-            ("revision", [revision]) => self.revision = revision.parse().ok(),
+            ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
+            ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
+            ("state", ["there"]) => self.has_state_dir = true,
+            ("state", _) => self.interrupted = true,
+            ("applied", _) => self.applied = FileVersion::parse(rest),
             ("elsewhere", [log, dir @ ..]) => {
                 let dir = PathBuf::from(dir.join(" "));
                 self.elsewhere = Some(Elsewhere { dir, data: Data::in_log(log) });
@@ -340,15 +348,72 @@ impl Facts {
     pub fn wanting(mut self, etcd: &Arc<Etcd>) -> Self {
         self.etcd = Arc::clone(etcd);
         self.offered = etcd.version.or(self.offered);
+        self.follow_renames(self.installed.or(etcd.version));
         self
+    }
+
+    /// Gives the settings that quorate chose the names that they have in that version. A member that
+    /// already runs it with the old names is not restarted for that; it gets a warning.
+    pub(super) fn follow_renames(&mut self, version: Option<EtcdVersion>) {
+        let Some(renamed) = version.and_then(|version| kubeadm::renamed(&self.etcd, version))
+        else {
+            return;
+        };
+        if self.installed != version || env_file::lacks_settings(self) {
+            self.etcd = Arc::new(renamed);
+        }
+    }
+
+    /// Where others call the running etcd. It may have moved since, or its settings may have changed.
+    #[must_use]
+    pub fn called_at(&self) -> Option<Address> {
+        Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
+    }
+
+    /// Whether etcd runs at an address that its machine no longer has.
+    #[must_use]
+    pub fn is_stranded(&self) -> bool {
+        let is_gone = |own: Address| !self.addresses.contains(&own.ip());
+        !self.addresses.is_empty() && self.called_at().is_some_and(is_gone)
+    }
+
+    /// Whether etcd is started by someone else's unit, flags or configuration file.
+    #[must_use]
+    pub fn is_foreign(&self) -> bool {
+        self.obstacles.unit == Some(OwnUnit::Other)
+            || self.process.as_ref().is_some_and(Process::is_foreign)
+    }
+
+    /// Whether etcd has reported that it is ready. Only quorate's unit tells; any other etcd may be.
+    #[must_use]
+    pub fn may_be_ready(&self) -> bool {
+        let is_other = |process: &Process| process.unit.as_deref() != Some(process::UNIT);
+        self.unit.get("ActiveState").is_some_and(|state| state == "active")
+            || self.process.as_ref().is_some_and(is_other)
+    }
+
+    /// Whether etcd has ended by itself. A unit that tries again is never `failed`.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.process.is_none() && self.unit.get("Result").is_some_and(|result| result != "success")
+    }
+
+    /// The owner of the data. A running etcd knows better than a directory that may have been deleted.
+    #[must_use]
+    pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
+        let running = self.running.as_ref().map(|running| (running.id, running.cluster));
+        running.or(match self.data {
+            Some(Data::Of(member, cluster)) => Some((member, cluster)),
+            _ => None,
+        })
     }
 
     /// The upstream release that the node has or gets; `None`: the distribution's package. A member
     /// of the cluster keeps what it has.
     #[must_use]
     pub fn release(&self, cluster: &Cluster) -> Option<EtcdVersion> {
-        if self.stage.upgrade.is_some() {
-            return self.stage.upgrade;
+        if let Some(stage) = &self.stage {
+            return stage.version.or(self.upstream);
         }
         let member = self.data.is_some() && self.foreign_data(cluster).is_none();
         if member && self.installed.is_some() {
@@ -402,10 +467,10 @@ impl Facts {
         matches!(state, Some("active" | "activating" | "reloading"))
     }
 
-    /// Whether etcd runs, but says nothing about its data: it finds no quorum.
+    /// Whether etcd runs, but answers no client: it is starting, hangs, or finds no quorum.
     #[must_use]
     pub fn is_silent(&self) -> bool {
-        self.etcd_runs() && self.running.is_none() && self.revision.is_none()
+        self.process.is_some() && self.running.is_none() && !self.is_stranded()
     }
 
     /// The ID of the cluster that the node should belong to.

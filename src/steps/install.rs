@@ -27,7 +27,9 @@ const LONG: Duration = Duration::from_mins(20);
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = disk_space::task(node).into_iter().collect();
     tasks.extend(node.facts.donated.iter().filter_map(donation::file));
-    if obstacles::unit_in_the_way(node.cluster, node.facts) {
+    // Only a switch replaces the unit of a member that serves.
+    let serves = node.is_member() && node.facts.running.is_some();
+    if obstacles::unit_in_the_way(node.cluster, node.facts) && !serves {
         tasks.push(own_unit_aside());
     }
     if let Some(version) = node.facts.release(node.cluster) {

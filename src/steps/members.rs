@@ -170,7 +170,11 @@ pub fn placeholder_url(id: MemberId) -> String {
 pub fn disarm(host: &Host<'_>) -> Task {
     let holds =
         "! ctl $own alarm list | grep -q NOSPACE || { echo 'the alarm NOSPACE is set'; exit 1; }\n";
-    host.task("disarm", "Clear the alarm NOSPACE", holds, "ctl $own alarm disarm\n")
+    // etcdctl can only clear all alarms at once.
+    let change = "alarms=$(ctl $own alarm list) || exit 1\n\
+                  ! echo \"$alarms\" | grep CORRUPT || exit 1\n\
+                  ctl $own alarm disarm\n";
+    host.task("disarm", "Clear the alarm NOSPACE", holds, change)
 }
 
 #[cfg(test)]

@@ -11,6 +11,12 @@ pub fn keep(path: &str) -> String {
     format!("ln {0} {0}.{DATE}\n", quote(path))
 }
 
+/// The same for a file that may be replaced twice within a second.
+#[must_use]
+pub fn keep_numbered(path: &str) -> String {
+    format!("cp -p --backup=numbered {0} {0}.{DATE}\n", quote(path))
+}
+
 /// Renames the file, with the date added. An existing file of that name is not overwritten.
 #[must_use]
 pub fn take_away(path: &str) -> String {

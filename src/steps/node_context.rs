@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Facts, Material};
+use super::{Facts, Material, reconcile::Role};
 use crate::cluster::{Cluster, Member, MemberName};
 
 /// Everything that the tasks of a node depend on.
@@ -16,6 +16,13 @@ pub struct NodeContext<'a> {
 }
 
 impl<'a> NodeContext<'a> {
+    /// Whether the node has the data of a member of the existing cluster.
+    #[must_use]
+    pub fn is_member(&self) -> bool {
+        let role = self.facts.existing.as_ref().map(|existing| existing.role(&self.member.name));
+        matches!(role, Some(Role::Member(_)))
+    }
+
     /// The nodes that have both files and facts, in the order of the cluster file.
     pub fn all(
         cluster: &'a Cluster,

@@ -131,7 +131,9 @@ fn read_only(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 fn unit(node: &NodeContext<'_>) -> Option<Finding> {
-    let theirs = node.facts.obstacles.unit != Some(OwnUnit::Ours);
+    // A member with such a unit is taken over.
+    let is_taken_over = node.is_member() && node.facts.is_foreign();
+    let theirs = node.facts.obstacles.unit != Some(OwnUnit::Ours) && !is_taken_over;
     let from = if node.facts.release(node.cluster).is_some() { "quorate" } else { "the package" };
     (unit_in_the_way(node.cluster, node.facts) && theirs && !node.facts.aside_agreed).then(|| {
         finding(

@@ -51,7 +51,7 @@ pub const REPLACE: Operation = Operation {
     request: |node, _| Request { replace: node.cloned(), ..Request::default() },
 };
 
-/// After most disks are lost. Where a quorum still has its data, it is the same as [`APPLY`].
+/// After most disks are lost. Where a quorum still has its data, it is refused.
 pub const RECOVER: Operation = Operation {
     title: "Continue with the newest data",
     on_one_node: false,

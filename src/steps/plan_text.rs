@@ -8,15 +8,17 @@ pub mod review;
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use super::{
-    Facts, Material, NodeContext, Script, Task, disk_space, existing::Existing, preflight, tasks,
+    Facts, Material, NodeContext, Script, Task, disk_space, preflight,
+    reconcile::{self, Assessment, Existing},
+    tasks,
 };
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion, Identity, Member, MemberName, Release, kubeadm},
     event::{
-        FileChange, Step, TaskPlan,
+        FileChange, Finding, Step, TaskPlan,
         table::{member_table, predicted},
     },
-    plan,
+    plan::{Kind, Plan, Round},
 };
 
 /// What a plan is based on. Reads on from "For ".
@@ -58,8 +60,18 @@ pub struct PlanText<'a> {
     /// The etcd that the nodes will run; `None` where apt has not said yet.
     version: Option<EtcdVersion>,
     existing: Option<Arc<Existing>>,
-    /// The cluster runs, and is as its file says.
-    current: bool,
+    /// `None` for a new cluster.
+    changes: Option<Changes<'a>>,
+}
+
+/// What happens to an existing cluster, instead of the steps.
+#[derive(Clone, Debug)]
+struct Changes<'a> {
+    plan: Plan,
+    lines: Vec<String>,
+    /// The tasks of each change, as far as the current facts tell.
+    tasks: Vec<Vec<(&'a Member, Task)>>,
+    costs: Vec<Finding>,
 }
 
 impl<'a> PlanText<'a> {
@@ -101,16 +113,65 @@ impl<'a> PlanText<'a> {
             node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
         });
         let steps = Step::BOOTSTRAP.map(of).into();
-        let serves = existing.as_deref().is_some_and(|existing| {
-            existing.members.is_some() && existing.changes == plan::Plan::default()
-        });
-        let runs = |f: &Facts| {
-            f.running.is_some() && f.etcd.version.is_none_or(|wanted| f.upstream == Some(wanted))
+        Self {
+            cluster,
+            basis,
+            steps,
+            aside,
+            cleaned,
+            machines,
+            files,
+            version,
+            existing,
+            changes: None,
+        }
+    }
+
+    /// Shows the planner's changes instead of the steps, unless the cluster is new.
+    #[must_use]
+    pub fn with_changes(
+        self,
+        materials: &BTreeMap<MemberName, Material>,
+        all: &BTreeMap<MemberName, Facts>,
+        assessment: &Assessment,
+    ) -> Self {
+        let (cluster, plan) = (self.cluster, assessment.plan());
+        if self.existing.is_none() || plan.has(Kind::SetUp) {
+            return self;
+        }
+        let of_node = |(name, stage): (MemberName, reconcile::Stage)| {
+            let (member, files, facts) =
+                (cluster.member(&name)?, materials.get(&name)?, all.get(&name)?);
+            let node = NodeContext { cluster, member, files, facts };
+            let steps = Step::BOOTSTRAP.into_iter().chain([Step::Members]);
+            let tasks: Vec<_> =
+                steps.flat_map(|step| reconcile::tasks(step, &stage, &node)).collect();
+            Some(tasks.into_iter().map(move |task| (member, task)))
         };
-        let same = |file: &FileChange| file.diff.is_empty();
-        let current =
-            serves && files.iter().all(same) && nodes.iter().all(|(_, node)| runs(node.facts));
-        Self { cluster, basis, steps, aside, cleaned, machines, files, version, existing, current }
+        let tasks = plan.changes.iter().map(|change| {
+            let rounds = change.kind.rounds().iter();
+            let rounds = rounds.map(|actions| Round {
+                change: change.clone(),
+                actions,
+                nodes: change.nodes.clone(),
+            });
+            let stages =
+                rounds.filter_map(|round| reconcile::stages(cluster, assessment, all, &round));
+            stages.flatten().filter_map(of_node).flatten().collect()
+        });
+        let changes = Changes {
+            lines: reconcile::describe(cluster, all, &plan),
+            tasks: tasks.collect(),
+            costs: reconcile::costs(cluster, assessment, &plan),
+            plan,
+        };
+        Self { changes: Some(changes), ..self }
+    }
+
+    /// The changes to an existing cluster, one line each.
+    #[must_use]
+    pub fn change_lines(&self) -> &[String] {
+        self.changes.as_ref().map_or(&[], |changes| &changes.lines)
     }
 
     /// What becomes of each file on each node.
@@ -123,7 +184,10 @@ impl<'a> PlanText<'a> {
     #[must_use]
     pub fn table(&self) -> String {
         let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
-        if let Some(members) = self.existing.as_ref().and_then(|e| e.outcome(self.cluster)) {
+        let existing = self.existing.as_ref().zip(self.changes.as_ref());
+        if let Some(members) =
+            existing.and_then(|(e, changes)| e.outcome(self.cluster, &changes.plan))
+        {
             return member_table(&members, knows_learners);
         }
         let identity = Identity::predict(self.cluster);
@@ -167,8 +231,10 @@ impl<'a> PlanText<'a> {
     pub fn number(&self) -> String {
         let machines = self.machines.iter().flat_map(|(m, is)| [m.name.to_string(), is.clone()]);
         let machines = machines.chain(self.aside.iter().cloned());
-        // Most plans have none, and keep the number they always had.
-        let machines = machines.chain(Some(self.changes()).filter(|changes| !changes.is_empty()));
+        // Their order depends on who leads.
+        let mut changes = self.change_lines().to_vec();
+        changes.sort();
+        let machines = machines.chain(changes);
         // The lengths keep apart what would else read the same.
         let all: String = self
             .steps
@@ -199,18 +265,12 @@ impl<'a> PlanText<'a> {
             .zip(1..)
             .map(|((step, tasks), number)| {
                 let title = step.title();
-                let about = match step {
-                    Step::Start if self.existing.is_some() => "where needed, one member at a time",
-                    _ => about(*step),
-                };
+                let about = about(*step);
                 format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, texts))
             })
             .collect();
-        let steps = if self.current && !texts {
-            "\nNo changes: the machines are as the cluster file says.\n".to_owned()
-        } else {
-            steps
-        };
+        let steps = self.changes.as_ref().map_or(steps, |changes| self.changes(changes, texts));
+        let current = self.changes.as_ref().is_some_and(|changes| changes.lines.is_empty());
         let aside = if self.aside.is_empty() {
             "nothing".to_owned()
         } else {
@@ -220,16 +280,18 @@ impl<'a> PlanText<'a> {
             [] => "Nothing is deleted".to_owned(),
             nodes => format!("Deleted: only packages in apt's cache, on {}", nodes.join(", ")),
         };
-        let rules = format!(
-            "{deleted}. Moved aside: {aside}.\n\
-             Tasks that are already done are skipped. To undo everything: quorate reset {}\n",
-            c.name
-        );
+        let undo = match self.changes {
+            Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
+            None => format!(
+                "Tasks that are already done are skipped. To undo everything: quorate reset {}",
+                c.name
+            ),
+        };
+        let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
         format!(
             "Plan {number} for {name}: {members} members, quorum {quorum}, {can_fail} can fail\n\n\
              For {basis}:\n\
              {machines}\
-             {changes}\
              {steps}\n\
              {rules}\
              {kubernetes}\n\
@@ -237,9 +299,8 @@ impl<'a> PlanText<'a> {
              {table}\n",
             basis = self.basis,
             machines = self.machines(),
-            changes = self.changes(),
-            rules = if self.current { "" } else { rules.as_str() },
-            tense = if self.current { "as it is" } else { "you will get" },
+            rules = if current { "" } else { rules.as_str() },
+            tense = if current { "as it is" } else { "you will get" },
             kubernetes = self.kubernetes(),
             number = self.number(),
             name = c.name,
@@ -248,23 +309,26 @@ impl<'a> PlanText<'a> {
         )
     }
 
-    /// What changes in an existing cluster before its nodes go through the steps.
-    fn changes(&self) -> String {
-        let phases = self.existing.iter().flat_map(|existing| &existing.changes.phases);
-        let lines: String = phases
-            .zip(1..)
-            .map(|(phase, number)| format!("    {number}. {}\n", phase.why))
-            .collect();
-        if lines.is_empty() {
-            return lines;
+    fn changes(&self, changes: &Changes<'_>, texts: bool) -> String {
+        if changes.lines.is_empty() {
+            let verdict = match changes.plan.left {
+                None => "No changes: the machines are as the cluster file says",
+                Some(_) => "Nothing can be changed now, but the cluster needs attention",
+            };
+            return format!("\n{verdict}.\n");
         }
-        let upgrades = self.existing.iter().any(|existing| existing.changes.upgrades());
-        let no_return = if upgrades {
-            "    If that is a new minor version, there is no way back once the last member has it.\n"
-        } else {
-            ""
-        };
-        format!("\nFirst, the cluster changes, one member at a time:\n{lines}{no_return}")
+        let lines =
+            changes.lines.iter().zip(&changes.tasks).zip(1..).map(|((line, tasks), number)| {
+                let tasks = if texts { self.tasks(tasks, true) } else { String::new() };
+                format!("    {number}. {line}\n{tasks}")
+            });
+        let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
+        let costs = changes.costs.iter().map(|cost| format!("{} {}\n", cost.says, cost.remedy));
+        format!(
+            "\nThe cluster changes, one member at a time:\n{}\nRestarts of running members: {restarts}.\n{}",
+            lines.collect::<String>(),
+            costs.collect::<String>(),
+        )
     }
 
     /// Whether kubeadm accepts this etcd, and what it says if not.

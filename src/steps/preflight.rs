@@ -4,13 +4,14 @@ use super::{
     NodeContext,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     disk_space, env_file, etcdctl,
-    existing::Role,
     facts::{Data, Reach},
     obstacles,
+    reconcile::Role,
 };
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion, Member},
     event::{Finding, Severity, observation::NodeSeen},
+    findings::found,
 };
 
 /// Less than this is not enough to install etcd and start it, in KiB.
@@ -32,6 +33,7 @@ pub fn node(node: &NodeContext<'_>) -> Vec<Finding> {
         reach(node),
         foreign_data(node),
         foreign_files(node),
+        data_elsewhere(node),
     ];
     let own = obstacles::findings(node);
     looks.into_iter().flatten().chain(own).chain(ports(node)).collect()
@@ -163,7 +165,10 @@ fn lock(node: &NodeContext<'_>) -> Option<Finding> {
 
 fn ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
     let main = node.facts.unit.get("MainPID");
-    let others = node.facts.listeners.iter().filter(move |(pid, _)| main != Some(&pid.to_string()));
+    let member = node.facts.process.as_ref().filter(|_| node.is_member());
+    let others = node.facts.listeners.iter().filter(move |(pid, _)| {
+        main != Some(&pid.to_string()) && member.is_none_or(|process| process.pid != *pid)
+    });
     others.map(|(pid, name)| {
         finding(
             node.member,
@@ -244,8 +249,11 @@ fn reach(node: &NodeContext<'_>) -> Option<Finding> {
 fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
     // Data that nobody has written to is no loss; an etcd that runs on it is found by itself.
     let harmless = node.facts.never_written || node.facts.running.is_some();
-    let in_cluster =
-        node.facts.existing.as_ref().is_some_and(|existing| existing.members.is_some());
+    // The planner decides about the data of removed members, and about damaged data.
+    let in_cluster = node.facts.existing.as_ref().is_some_and(|existing| {
+        matches!(existing.role(&node.member.name), Role::Lost(_))
+            || node.facts.owner().is_some_and(|(_, cluster)| cluster == existing.id)
+    });
     let data = node
         .facts
         .foreign_data(node.cluster)
@@ -277,12 +285,20 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
+/// An etcd that someone has used stays out of the new cluster, and so does its data.
+fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
+    let is_new = node.facts.existing.is_none() && node.facts.running.is_none();
+    let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
+    Some(found("data-elsewhere", Some(&node.member.name), &[("dir", &dir)]))
+}
+
 fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
     let others = other_files(node);
     let existing = node.facts.existing.as_ref();
     // An etcd that somebody uses comes first: nothing suggests to move its files away.
     if others.is_empty()
         || node.facts.aside_agreed
+        || node.is_member() && node.facts.is_foreign()
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
         || node.facts.others_etcd(node.cluster).is_some()
     {
@@ -343,7 +359,8 @@ fn other_files(node: &NodeContext<'_>) -> Vec<String> {
     };
     // A member's certificates are its cluster's own: the file says which ones it should have.
     let role = node.facts.existing.as_ref().map(|existing| existing.role(&node.member.name));
-    let renewed = |path: &str| matches!(role, Some(Role::Member(_))) && path != etcdctl::PROFILE;
+    let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
+    let renewed = |path: &str| is_ours && path != etcdctl::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
     let are_others = |member: &Member| env_file::differs(node.cluster, member, node.facts);
     // So are its settings for an old address or name.

@@ -3,7 +3,7 @@
 
 mod findings;
 mod texts;
-mod unit;
+pub(super) mod unit;
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::{
 pub const ARCHITECTURES: [(&str, &str); 4] =
     [("amd64", "x86_64"), ("arm64", "aarch64"), ("ppc64le", "ppc64le"), ("s390x", "s390x")];
 /// Where each version has its folder; `current` is the link to the one that runs.
-const ROOT: &str = "/opt/etcd";
+pub(super) const ROOT: &str = "/opt/etcd";
 /// Where an archive comes to, for root alone, until it is whole and unpacked.
 const NEW: &str = "/opt/etcd/.new";
 /// Keeps apt from installing its etcd on top: its removal would delete the data.
@@ -57,9 +57,13 @@ pub fn program(cluster: &Cluster, facts: &Facts, name: &str) -> String {
 /// What `/proc/PID/exe` says of the etcd that should run.
 #[must_use]
 pub fn executable(cluster: &Cluster, facts: &Facts) -> String {
-    facts
-        .release(cluster)
-        .map_or_else(|| "/usr/bin/etcd".to_owned(), |version| format!("{ROOT}/{version}/etcd"))
+    path(facts.release(cluster), "etcd")
+}
+
+/// Where a program of that release is; `None`: of the package.
+#[must_use]
+pub fn path(release: Option<EtcdVersion>, name: &str) -> String {
+    release.map_or_else(|| format!("/usr/bin/{name}"), |version| format!("{ROOT}/{version}/{name}"))
 }
 
 /// Where the nodes download an archive; `None`: this computer sends it.
@@ -92,17 +96,38 @@ pub fn trial(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Script
 
 /// The release with all that the package would bring: user, programs, unit.
 pub(super) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
+    let mut tasks = download(node, version);
+    if node.facts.stage.is_some() {
+        tasks.extend([user(), current(version), retire_package(node)]);
+    } else {
+        tasks.extend([package_away(node.cluster, node.member), user(), current(version)]);
+    }
+    tasks.extend([unit::task(node), pin(node.facts)]);
+    tasks
+}
+
+/// Unpacks a release without using it yet.
+pub(super) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     let url = url(&node.files.etcd, version);
     let mut tasks = Vec::new();
     if url.as_ref().is_some_and(|url| url.starts_with("https:")) {
         tasks.push(trust(version));
     }
-    // A member that is upgraded is down only from here on.
+    tasks.push(unpacked(node, version, url.as_deref()));
     tasks
-        .extend([unpacked(node, version, url.as_deref()), package_away(node.cluster, node.member)]);
-    tasks.extend([user(), current(version)]);
-    tasks.extend([unit::task(node), pin(node.facts)]);
-    tasks
+}
+
+/// Removes the package from a member, which keeps running, and keeps its user and data where they are.
+fn retire_package(node: &NodeContext<'_>) -> Task {
+    let task = package_away(node.cluster, node.member);
+    let holds = task.holds.text.clone()
+        + "[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }\n";
+    let change = format!(
+        "{}{}",
+        include_str!("release/retire_package.sh"),
+        super::unit::removed(node.cluster, node.member)
+    );
+    Task { holds: Script::new(holds), change: Script::new(change).within(LONG), ..task }
 }
 
 /// The package stops etcd when it is removed, and deletes `/var/lib/etcd` when it is purged, even
@@ -160,7 +185,7 @@ install || { apt-get update -q && install; }
     )
 }
 
-fn user() -> Task {
+pub(super) fn user() -> Task {
     let holds = "getent group etcd >/dev/null && getent passwd etcd >/dev/null || \
                  { echo 'there is no user etcd'; exit 1; }\n";
     let change = "\

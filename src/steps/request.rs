@@ -18,6 +18,10 @@ pub struct Request {
     pub restart_unix: Option<i64>,
     /// If too few members have their data, the cluster continues with the newest that is left.
     pub recover: bool,
+    /// Members whose machines are off for good: names or IDs.
+    pub gone: Vec<String>,
+    /// Apply this file although another copy of it has changed the cluster since.
+    pub accept_older_file: bool,
     /// `reset` removes the packages too.
     pub packages: bool,
 }

@@ -26,6 +26,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
     tasks.extend(clients.map(|(name, path)| file(name, path)));
     tasks.extend(release::reset(node.cluster, node.facts));
+    tasks.extend(node.facts.has_state_dir.then(super::reconcile::reset));
     if node.facts.request.packages {
         tasks.push(packages());
     }

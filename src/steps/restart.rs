@@ -19,8 +19,7 @@ const STOPS_CUT_OFF: u64 = 3;
 ///
 /// systemd would kill it only after 90 s.
 pub(super) fn old_one_ends(facts: &Facts) -> String {
-    let is_cut_off = facts.called_at.is_some_and(|own| !facts.addresses.contains(&own.ip()));
-    let limit = if is_cut_off { STOPS_CUT_OFF } else { STOPS };
+    let limit = if facts.is_stranded() { STOPS_CUT_OFF } else { STOPS };
     format!(
         "\
 # An etcd that has lost its address may wait for answers to it. What it has acknowledged is on its disk.
@@ -29,13 +28,8 @@ pub(super) fn old_one_ends(facts: &Facts) -> String {
     )
 }
 
-/// Restarts etcd if it is a member that serves, and ends the text then: with 0 once all members are
-/// healthy again, with 1 and the reason if it must not be restarted. Needs `$ActiveState` and
-/// `$MainPID`.
-///
-/// Whom to ask is what the members say, not the plan. Each answers a read that needs a quorum.
-#[must_use]
-pub fn if_serving(node: &NodeContext<'_>) -> String {
+/// The client URLs of all members, as one quoted word.
+pub(super) fn endpoints(node: &NodeContext<'_>) -> String {
     let file = node.cluster.members.iter().map(|member| member.address.client_url());
     // Those that will move are still at their old addresses.
     let known = node.facts.existing.iter().flat_map(|existing| existing.members.iter().flatten());
@@ -46,6 +40,11 @@ pub fn if_serving(node: &NodeContext<'_>) -> String {
             urls.push(url);
         }
     }
+    quote(&urls.join(",")).into_owned()
+}
+
+/// Defines the shell functions `silent` and `settled`, and those of [`voters::functions`].
+pub(super) fn quorum_check(node: &NodeContext<'_>) -> String {
     format!(
         r#"# A member that serves is restarted only while the others have a quorum without it.
 {functions}# silent URLS: the members that do not answer, apart from the one with one of these URLs.
@@ -72,7 +71,21 @@ settled() {{
   echo "$3: no answer from" $who
   return 1
 }}
-if [ "$ActiveState" = active ] && {has_log}; then
+"#,
+        functions = voters::functions(node.cluster, node.facts),
+        urls = endpoints(node),
+    )
+}
+
+/// For a start that finds its member serving after all, as an exported script may. Restarts it, and exits: with 0 once all members are
+/// healthy again, with 1 and the reason if it must not be restarted. Needs `$ActiveState` and
+/// `$MainPID`.
+///
+/// Whom to ask is what the members say, not the plan. Each answers a read that needs a quorum.
+#[must_use]
+pub fn if_serving(node: &NodeContext<'_>) -> String {
+    format!(
+        r#"{functions}if [ "$ActiveState" = active ] && {has_log}; then
   end=$(($(date +%s) + {PATIENCE}))
   members=$(ctl {urls} member list 2>/dev/null)
   all=$(voters | wc -l)
@@ -87,10 +100,10 @@ if [ "$ActiveState" = active ] && {has_log}; then
   exit
 fi
 "#,
-        functions = voters::functions(node.cluster, node.facts),
+        functions = quorum_check(node),
         ends =
             old_one_ends(node.facts).lines().map(|line| format!("  {line}\n")).collect::<String>(),
-        urls = quote(&urls.join(",")),
+        urls = endpoints(node),
         // A member that has moved is listed with one of them first.
         own = quote(&format!(
             "{} {}",

@@ -1,75 +1,111 @@
-//! An etcd that does not accept our certificates is asked with its own, on its node.
+//! Asks etcd with etcdctl on a node: the node's own if it refuses this computer's certificate, and members
+//! whose nodes are not surveyed.
 
 use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{Script, facts::Running, verify};
+use super::{
+    Facts, Script,
+    certificates::{CA, client_pair},
+    facts::Running,
+    process::Process,
+    release,
+    script::quote,
+    verify, voters,
+};
 use crate::{
-    cluster::{ClusterId, MemberId},
+    cluster::{Address, CLIENT_PORT},
     event::observation::MemberSeen,
+    plan::Access,
     sanitize,
 };
 
-/// As etcd calls the alarm.
-const NO_SPACE: &str = "NOSPACE";
+/// Labels the answers of the node's own etcd. Those of others are labeled with their address.
+pub const OWN: &str = "own";
 
-/// Asks the running etcd who it is. Its answer reads with [`read`].
-#[must_use]
-pub fn script() -> Script {
-    Script::new(include_str!("running.sh")).within(Duration::from_secs(20))
+fn script(facts: &Facts, calls: &str) -> Script {
+    let own = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
+    let own = own.unwrap_or_else(|| release::path(facts.upstream, "etcdctl"));
+    let text = format!(
+        "{}etcdctl={}\n[ -x \"$etcdctl\" ] || etcdctl=etcdctl\n{calls}",
+        include_str!("running.sh"),
+        quote(&own),
+    );
+    Script::new(text).within(Duration::from_secs(30))
 }
 
-/// What it answered; `None` if it did not.
+/// Asks the node's etcd with its own settings and files.
 #[must_use]
-pub fn read(output: &str) -> Option<Running> {
-    let answer = |key: &str| -> Option<Value> {
-        let line = output.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(' '))?;
-        serde_json::from_str(line).ok().map(sanitize::answer)
+pub fn own(facts: &Facts, process: &Process) -> Script {
+    let urls = process.setting("ETCD_LISTEN_CLIENT_URLS").and_then(|urls| urls.split(',').next());
+    let url = urls.unwrap_or("http://localhost:2379");
+    let url = url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]");
+    let pair = |cert, key| process.setting(cert).zip(process.setting(key));
+    // Clients may have a CA of their own.
+    let pair = pair("ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE")
+        .or(pair("ETCD_CERT_FILE", "ETCD_KEY_FILE"));
+    let tls = match pair {
+        _ if !url.starts_with("https:") => String::new(),
+        Some((cert, key)) => {
+            format!("--insecure-skip-tls-verify --cert {} --key {}", quote(cert), quote(key))
+        }
+        None => "--insecure-skip-tls-verify".to_owned(),
     };
-    let status = answer("status")?;
-    let header = |key: &str| status.pointer(&format!("/0/Status/header/{key}"))?.as_u64();
-    let read = answer("read");
-    let members = answer("members").map(|list| verify::known_members(&list)).unwrap_or_default();
-    Some(Running {
-        cluster: ClusterId(header("cluster_id")?),
-        id: MemberId(header("member_id")?),
-        members,
-        leader: status.pointer("/0/Status/leader").and_then(Value::as_u64).map(MemberId),
-        quorum: read.is_some(),
-        revision: header("revision"),
-        db_bytes: status.pointer("/0/Status/dbSize").and_then(Value::as_u64).unwrap_or_default(),
-        is_full: status.pointer("/0/Status/errors").is_some_and(is_full),
-        others: Vec::new(),
-        distrust: None,
-    })
+    let url = quote(&url);
+    script(facts, &format!("is_local {url} && ask {OWN} \"$etcdctl\" --endpoints {url} {tls}\n"))
 }
 
-fn is_full(errors: &Value) -> bool {
-    errors.as_array().is_some_and(|all| {
-        all.iter().filter_map(Value::as_str).any(|error| error.contains(NO_SPACE))
-    })
-}
-
-/// The CA certificates that the running etcd trusts, as base64, if they are where quorate puts them.
+/// Asks all of them at once, since each may be down. A tunnel without an answer would block the connection.
 #[must_use]
-pub fn trusted(output: &str) -> Option<&str> {
-    output.lines().find_map(|line| line.strip_prefix("ca "))
+pub fn others(facts: &Facts, addresses: &[Address]) -> Script {
+    let [cert, key] = client_pair(&facts.etcd);
+    let ask = |address: &Address| {
+        format!(
+            "{} && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
+            voters::listens(*address, CLIENT_PORT),
+            address.client_url(),
+        )
+    };
+    script(facts, &(addresses.iter().map(ask).collect::<String>() + "wait\n"))
 }
 
-impl From<&MemberSeen> for Running {
-    fn from(seen: &MemberSeen) -> Self {
+/// The answers with that label; `None` if that etcd gave none.
+#[must_use]
+pub fn read(output: &str, label: &str) -> Option<Running> {
+    let line = |key: &str| {
+        let prefix = format!("{label} {key} ");
+        output.lines().find_map(|line| line.strip_prefix(&prefix))
+    };
+    let json = |key| serde_json::from_str::<Value>(line(key)?).ok().map(sanitize::answer);
+    let status = json("status")?;
+    let status = status.pointer("/0/Status")?;
+    let list = json("members").unwrap_or_else(|| verify::of_peers(&Value::Null));
+    let mut seen = verify::member(&OWN.parse().ok()?, status, &list)?;
+    let is_denied = line("read").is_some_and(verify::is_denial);
+    seen.reads = is_denied || json("read").is_some_and(|read| read.get("header").is_some());
+    let access = if is_denied { Access::Denied } else { Access::Open };
+    Some(Running::new(&seen, status, access))
+}
+
+impl Running {
+    /// `status` is etcd's answer from which `seen` was made.
+    #[must_use]
+    pub fn new(seen: &MemberSeen, status: &Value, access: Access) -> Self {
         Self {
             cluster: seen.cluster,
             id: seen.id,
+            version: Some(seen.version),
+            index: verify::raft_index(status),
             members: seen.knows.clone(),
             leader: seen.leader,
-            quorum: seen.reads && seen.leader.is_some(),
-            revision: None,
+            quorum: seen.reads && seen.leader.is_some() && !seen.knows.is_empty(),
+            revision: Some(verify::revision(status)),
             db_bytes: seen.db_bytes,
-            is_full: seen.has_alarm(NO_SPACE),
-            others: Vec::new(),
-            distrust: None,
+            is_full: seen.has_alarm("NOSPACE"),
+            is_corrupt: seen.has_alarm("CORRUPT"),
+            access,
+            distrust: seen.errors.iter().find(|error| *error == verify::OLD_CA).cloned(),
         }
     }
 }

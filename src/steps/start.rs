@@ -14,9 +14,9 @@ use super::{
     NodeContext, Script, Task,
     certificates::{CA, CLIENT_CA, client_pair},
     data_dir, env_file, release, restart, unit,
-    verify::Question,
+    verify::{DENIALS, Question},
 };
-use crate::event::Step;
+use crate::{event::Step, plan::Kind};
 
 /// Sets `ActiveState` and `MainPID`: two words, by one question.
 const UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
@@ -25,18 +25,17 @@ const UNIT_OF_RELEASE: &str = "eval \"$(systemctl show etcd -p ActiveState,SubSt
 /// systemd gives etcd 90 s (`DefaultTimeoutStartSec=`), and may have begun before.
 const WAIT: Duration = Duration::from_secs(100);
 
+/// The task whose probe says whether etcd needs a start or a restart.
+pub const STARTED: &str = "started";
+
 /// Settings loaded, started now, started at boot, ready.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     // Enabling takes the machines longest, and the members need a moment to elect: at the same time.
-    let mut tasks = vec![loaded(), started(node), enabled(), ready(node)];
-    if node.facts.stage.alone {
-        tasks.insert(1, alone(node));
-    }
-    tasks
+    vec![loaded(), started(node), enabled(), ready(node)]
 }
 
-fn loaded() -> Task {
+pub(super) fn loaded() -> Task {
     // systemd does not notice the first drop-in of a unit by itself.
     let holds = format!(
         "case $(systemctl show etcd -p NeedDaemonReload,DropInPaths) in\n\
@@ -61,19 +60,19 @@ fn loaded() -> Task {
 /// must not be told again: others may have joined since. So it runs once outside of its unit.
 ///
 /// First it starts as usual. If there is a quorum after all, it finds it; if it was removed, it ends.
-fn alone(node: &NodeContext<'_>) -> Task {
+pub(super) fn alone(node: &NodeContext<'_>) -> Task {
     let read = Question::Read.etcdctl(node.member.address, client_pair(&node.facts.etcd));
-    let read = read.trim_end();
-    let holds = format!(
-        "{read} >/dev/null 2>&1 || {{ echo 'it waits for members that are gone'; exit 1; }}\n"
-    );
+    let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
+    let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
+    let holds = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
     let change = format!(
-        "systemctl start --no-block etcd\n\
+        "systemctl daemon-reload\n\
+         systemctl start --no-block etcd\n\
          for try in $(seq 50); do\n\
          \x20 {UNIT}\
          \x20 case $ActiveState in\n\
          \x20   activating) sleep 0.2 ;;\n\
-         \x20   active) {read} >/dev/null 2>&1 && exit 0; break ;;\n\
+         \x20   active) {read} && exit 0; break ;;\n\
          \x20   *) echo \"etcd is $ActiveState: it was removed from the cluster, or cannot start\"; exit 1 ;;\n\
          \x20 esac\n\
          done\n\
@@ -94,7 +93,7 @@ fn alone(node: &NodeContext<'_>) -> Task {
     )
 }
 
-fn enabled() -> Task {
+pub(super) fn enabled() -> Task {
     let holds = "state=$(systemctl is-enabled etcd 2>/dev/null)\n\
                  [ \"$state\" = enabled ] || \
                  { echo \"etcd is ${state:-unknown} at boot, should be enabled\"; exit 1; }\n";
@@ -115,7 +114,7 @@ fn enabled() -> Task {
 /// before its settings were written is green and wrong. It also reads the CA file only at its start.
 ///
 /// What another environment file sets is left out: no restart would change it.
-fn started(node: &NodeContext<'_>) -> Task {
+pub(super) fn started(node: &NodeContext<'_>) -> Task {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
     let (release, executable) =
@@ -170,8 +169,12 @@ fn started(node: &NodeContext<'_>) -> Task {
     } else {
         String::new()
     };
-    // Nobody has a quorum if all have moved.
-    let serves = node.facts.stage.apart.is_none();
+    // A member may have come up since it was observed, unless there is no quorum that it could be part of.
+    let serves = node
+        .facts
+        .stage
+        .as_ref()
+        .is_none_or(|stage| !matches!(stage.kind, Kind::StartQuorum | Kind::BringBackAddress));
     let change = format!(
         "\
 systemctl reset-failed etcd 2>/dev/null
@@ -192,7 +195,7 @@ done
     );
     Task::new(
         Step::Start,
-        "started",
+        STARTED,
         "Start etcd, without waiting",
         Script::new(holds),
         Script::new(change).within(restart::LIMIT),

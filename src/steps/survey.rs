@@ -1,7 +1,8 @@
 //! The one read-only script that says what is there on a node.
 
 use super::{
-    Script, data_dir, env_file, etcdctl, preflight::DISK_LEAST, release, script::quote, wal,
+    Script, data_dir, env_file, etcdctl, preflight::DISK_LEAST, reconcile::STATE_DIR, release,
+    script::quote, wal,
 };
 use crate::cluster::{Cluster, Member};
 
@@ -24,6 +25,7 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         .replace("@EFFECTIVE@", &format!("{} {}", env_file::READ, env_file::PATH))
         .replace("@READ@", env_file::READ)
         .replace("@LEAST@", &DISK_LEAST.to_string())
+        .replace("@STATE@", STATE_DIR)
         .replace("@MARK@", env_file::MARK)
         .replace("@UNIT@", release::BEGINS)
         .replace("@OURS@", &etcdctl::is_ours());

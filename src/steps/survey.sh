@@ -2,7 +2,7 @@
 echo "survey 1"
 echo "clock $(date +%s.%N)"
 main=0 state=unknown files=
-for line in $(systemctl show etcd -p LoadState,ActiveState,UnitFileState,MainPID,NRestarts,EnvironmentFiles); do
+for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,EnvironmentFiles); do
   case $line in
     EnvironmentFiles=*) files="$files ${line#*=}"; continue ;;
     MainPID=*) main=${line#MainPID=} ;;
@@ -109,6 +109,8 @@ if [ $# -gt 0 ]; then
     comm=
     read -r comm <"/proc/$pid/comm"
     echo "port $pid $comm"
+    # Another unit may have started it.
+    [ "$comm" != etcd ] || main=$pid
   done
 fi
 sha256sum /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
@@ -142,18 +144,36 @@ if [ -d @DATA@/member ] && ! { @NOBODYS@; }; then
     *' 0000000000000000-'*) head -c 32768 "$1" | base64 -w 3000 | sed 's/^/log /' ;;
   esac
 fi
-# How new the data is. A running etcd says it itself, and keeps others out.
-if [ "$main" = 0 ] && [ -e @DATA@/member/snap/db ]; then
-  for ctl in /opt/etcd/current/etcdutl /usr/bin/etcdutl /usr/bin/etcdctl; do [ -x $ctl ] && break; done
-  ETCDCTL_API=3 timeout 10 $ctl snapshot status @DATA@/member/snap/db -w json 2>/dev/null |
-    sed -n 's/.*"revision":\([0-9]*\).*/revision \1/p'
-fi
+[ ! -e @DATA@/member/snap/db ] || echo "db $(stat -c %s @DATA@/member/snap/db)"
+[ ! -r /etc/fstab ] || while read -r device target _ || [ -n "$device" ]; do
+  case $device in '#'* | '') continue ;; esac
+  case $target in /?*) target=${target%/} ;; *) continue ;; esac
+  case $(readlink -m @DATA@)/ in "$target"/*) mountpoint -q "$target" || echo "unmounted $target" ;; esac
+done </etc/fstab
+[ ! -d @STATE@ ] || echo "state there"
+[ ! -d @STATE@/old ] || echo "state interrupted"
+[ -r @STATE@/applied ] && read -r line <@STATE@/applied && echo "applied $line"
 # Where the node's own settings point, and Debian's unit where they are silent.
-if [ "$main" -gt 0 ]; then
-  # An option wins over its variable.
-  own=$(cat "/proc/$main/cmdline" "/proc/$main/environ" | tr '\0' '\n' |
-    sed -n -e '/^--*data-dir$/{n;p;q;}' -e 's/^--*data-dir=//p;t end' -e 's/^ETCD_DATA_DIR=//p;t end' -e 'b' -e ':end' -e 'q')
-  tr '\0' '\n' <"/proc/$main/environ" | sed -n 's/^ETCD_INITIAL_ADVERTISE_PEER_URLS=/called /p'
+if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
+  echo "process $main $exe"
+  sed -n 's|^.*/system.slice/\(.*/\)*\([^/]*\.service\)$|process-unit \2|p' "/proc/$main/cgroup"
+  started=$(
+    sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline" | tr '\0' '\n'
+    sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ" | tr '\0' '\n'
+  )
+  echo "$started"
+  # setting FLAG VARIABLE: a flag wins over its variable.
+  setting() {
+    echo "$started" | sed -n -e "/^process-arg --*$1\$/{n;s/^process-arg //p;q;}" \
+      -e "/^process-arg --*$1=\|^process-env $2=/{s/^[^=]*=//p;q;}"
+  }
+  own=$(setting data-dir ETCD_DATA_DIR)
+  case $started in *config-file* | *CONFIG_FILE=?*)
+    config=$(cd "/proc/$main/cwd" && head -c 100000 "$(setting config-file ETCD_CONFIG_FILE)")
+    echo "$config" | base64 -w 3000 | sed 's/^/process-config /'
+    own=$(echo "$config" | tr -d "\"'" | sed -n 's/^ *data-dir: *\([^ ,]*\).*/\1/p') ;;
+  esac
+  case $own in /* | '') ;; *) own=$(readlink -m "/proc/$main/cwd/$own") ;; esac
 elif [ -e /etc/default/etcd ]; then
   own=$(@EFFECTIVE@ | sed -n 's/^ETCD_DATA_DIR=//p')
 else

@@ -3,7 +3,8 @@
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use super::{
-    LocalFile, NodeContext, Script, certificates, configure, install, reset, start, unit, verify,
+    LocalFile, NodeContext, Script, certificates, configure, install, reconcile, reset, start,
+    unit, verify,
 };
 use crate::{
     cluster::{Digest, Etcd, MemberName},
@@ -147,6 +148,9 @@ pub fn by_hand(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
 /// What a step consists of on a node, in order. Preflight and verify change nothing and have none.
 #[must_use]
 pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+    if let Some(stage) = &node.facts.stage {
+        return reconcile::tasks(step, stage, node);
+    }
     match step {
         // The engine hands out those of the others, one by one.
         Step::Preflight | Step::Members | Step::Verify | Step::Drill => Vec::new(),

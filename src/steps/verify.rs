@@ -121,6 +121,22 @@ pub fn revision(status: &Value) -> u64 {
     number(status.pointer("/header/revision"))
 }
 
+/// The last entry of the log in the answer to [`status`].
+#[must_use]
+pub fn raft_index(status: &Value) -> u64 {
+    number(status.get("raftIndex"))
+}
+
+/// How etcd's own authentication refuses a read. It does so only after a quorum has confirmed the request
+/// (`Range` in etcd's `v3_server.go`).
+pub const DENIALS: [&str; 3] =
+    ["etcdserver: permission denied", "user name is empty", "user name not found"];
+
+#[must_use]
+pub fn is_denial(error: &str) -> bool {
+    DENIALS.iter().any(|denial| error.contains(denial))
+}
+
 /// The members in the answer to [`member_list`], or in etcdctl's own JSON.
 #[must_use]
 pub fn known_members(list: &Value) -> Vec<KnownMember> {

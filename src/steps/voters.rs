@@ -24,7 +24,11 @@ pub(crate) fn listens(address: Address, port: u16) -> String {
 /// - `answers URL`: the member answers a consistent read, so it has a quorum.
 #[must_use]
 pub(super) fn functions(cluster: &Cluster, facts: &Facts) -> String {
-    let etcdctl = release::program(cluster, facts, "etcdctl");
+    let etcdctl = match facts.stage.as_ref().filter(|stage| stage.kind.switches()) {
+        // The link to the current release changes during a switch.
+        Some(_) => release::path(facts.release(cluster), "etcdctl"),
+        None => release::program(cluster, facts, "etcdctl"),
+    };
     let ask = |[cert, key]: [&str; 2]| {
         format!(
             "  ETCDCTL_API=3 timeout 10 {etcdctl} --cacert {CA} --cert {cert} --key {key} --endpoints \"$@\""

@@ -194,8 +194,7 @@ fn try_node(
     let tried = match connect.connect(&member, cancel) {
         Ok(mut entry) => {
             let took_ms = u64::try_from(began.elapsed().as_millis()).ok();
-            let seen =
-                observe::survey(entry.host.as_mut(), &row.sketch, &member, &Arc::default(), None);
+            let seen = observe::survey(entry.host.as_mut(), &row.sketch, &member, &Arc::default());
             let facts = seen.ok().and_then(Result::ok).map(Box::new);
             let Connection { user, with, root, .. } = entry;
             Tried::In { user, with, root, took_ms, facts }

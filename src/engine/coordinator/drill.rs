@@ -171,7 +171,10 @@ impl Coordinator {
             self.drilled(Drilled::Starting { node: node.clone() });
             self.send_drill(node, Job::Apply(Box::new(drill::start())));
         } else {
-            self.send_drill(node, Job::Survey { after: Duration::from_secs(2) });
+            self.send_drill(
+                node,
+                Job::Survey { after: Duration::from_secs(2), unreachable: Vec::new() },
+            );
         }
     }
 

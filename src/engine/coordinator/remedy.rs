@@ -37,6 +37,7 @@ impl Coordinator {
         };
         if tried {
             self.verdict = None;
+            self.overview.take_if(|_| self.run.round.is_some() || !self.run.cleared);
             self.tell(RunEvent::Retried { node, with });
         }
     }

@@ -1,22 +1,26 @@
 //! Asking a single member: over its JSON gateway, or with `etcdctl` on its node where that is off.
 
-use std::{net::SocketAddr, time::Instant};
+use std::{
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
 
 use serde_json::Value;
 
-use super::{LIMIT, fatal, micros, run};
+use super::{LIMIT, micros, run};
 use crate::{
-    cluster::{Address, CLIENT_PORT, EtcdVersion, Member, MemberId, MemberName, PEER_PORT},
+    cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
     engine::{identity::Identity, vault::Vault},
     event::observation::{KnownMember, MemberSeen},
+    plan::Access,
     sanitize,
     ssh::{
         Answer, Host, HostError, Wire,
         https::{Connection, PathError, Request, TlsFault},
     },
     steps::{
+        facts::Running,
         verify::{self, Question},
-        voters,
     },
 };
 
@@ -55,11 +59,9 @@ impl NoAnswer {
         matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
     }
 
-    /// A refusal of etcd's own users and roles. It comes only after a quorum has confirmed the
-    /// request (`Range` in etcd's `v3_server.go`).
+    /// A refusal of etcd's own users and roles.
     pub(super) fn is_authorization(&self) -> bool {
-        let Self::Unusable(said) = self else { return false };
-        ["permission denied", "user name is empty"].iter().any(|words| said.contains(words))
+        matches!(self, Self::Unusable(error) if verify::is_denial(error))
     }
 
     /// The JSON gateway is switched off, or takes no certificate with a common name once etcd has
@@ -103,10 +105,20 @@ pub fn ask_member(
     member: &Member,
     version: EtcdVersion,
     vault: &Vault,
-) -> Result<(MemberSeen, u64), NoAnswer> {
+) -> Result<Running, NoAnswer> {
     let identity = identity_for(vault, &member.name)?;
-    either(identity, |identity| Asked { host, member, version, identity }.member(false))
-        .map(|told| (told.seen, told.revision))
+    either(identity, |identity| Asked { host, member, version, identity }.member(false)).map(
+        |told| {
+            let access = if told.seen.errors.iter().any(|error| error == verify::USERS) {
+                Access::Denied
+            } else if told.has_users {
+                Access::Granted
+            } else {
+                Access::Open
+            };
+            Running::new(&told.seen, &told.status, access)
+        },
+    )
 }
 
 /// What to show to that member. One that the file lacks accepts the same clients as the others.
@@ -152,55 +164,37 @@ fn either<T>(
     }
 }
 
-/// Which of these members answer a consistent read. Asked from a node, with its member's certificate.
-///
-/// # Errors
-/// If the connection to the node is gone.
-pub fn answering(
+/// The member list of an etcd that finds no quorum, and so answers only its peers.
+pub fn members_without_quorum(
     host: &mut dyn Host,
-    own: &Member,
+    member: &Member,
     vault: &Vault,
-    members: &[&KnownMember],
-) -> Result<Vec<MemberId>, HostError> {
-    let Some(Ok(identity)) = Identity::of(vault, &own.name) else { return Ok(Vec::new()) };
-    // Not through a tunnel: one that gets no answer blocks the connection to the node. All at the same time,
-    // since each may be dead.
-    let ask = |(at, known): (usize, &&KnownMember)| {
-        let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
-        let read = Question::Read.etcdctl(address, identity.on_node());
-        let read = read.trim_end();
-        let listens = voters::listens(address, CLIENT_PORT);
-        Some(format!("{listens} && printf '{at} %s\\n' \"$({read} 2>&1 | tail -n 1)\" &\n"))
-    };
-    let asked: String = members.iter().enumerate().filter_map(ask).collect();
-    if asked.is_empty() {
-        return Ok(Vec::new());
-    }
-    let said = match run(host, &[&format!("{asked}wait\n")]) {
-        Err(error) if fatal(&error) => return Err(error),
-        said => said.ok().and_then(|mut answers| answers.pop()).map(|answer| answer.stdout),
-    };
-    let answers = |line: &str| {
-        let (at, said) = line.split_once(' ')?;
-        let known = members.get(at.parse::<usize>().ok()?)?;
-        let own = |read: Value| read.pointer("/header/member_id")?.as_u64();
-        let is_own = serde_json::from_str(said).ok().and_then(own) == Some(known.id.0);
-        let is_refusal = || NoAnswer::Unusable(said.to_owned()).is_authorization();
-        (is_own || is_refusal()).then_some(known.id)
-    };
-    Ok(said.iter().flat_map(|said| said.lines()).filter_map(answers).collect())
+) -> Option<Vec<KnownMember>> {
+    let members = ask_as_peer(host, member, vault, &got("/members"), LIMIT)?;
+    Some(verify::known_members(&verify::of_peers(&members))).filter(|members| !members.is_empty())
 }
 
-/// How new the data of a member is that finds no quorum, and so answers only its peers. It reads all of its
-/// data for that.
-pub fn revision_without_quorum(host: &mut dyn Host, member: &Member, vault: &Vault) -> Option<u64> {
-    let identity = Identity::of(vault, &member.name)?.ok()?;
-    let version = EtcdVersion::new(3, 5, 0);
-    let mut asked = Asked { host, member, version, identity: &identity };
-    let body = Some(r#"{"revision":0}"#.to_owned());
-    let request = Request { method: "GET", path: "/members/hashkv".to_owned(), body };
-    let answer = json(&asked.open(PEER_PORT).ok()?.send(&request).ok()?).ok()?;
-    answer.pointer("/header/revision")?.as_u64()
+/// The revision of such an etcd. It reads all of its data for that.
+pub fn revision_without_quorum(
+    host: &mut dyn Host,
+    member: &Member,
+    vault: &Vault,
+    timeout: Duration,
+) -> Option<u64> {
+    let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..got("/members/hashkv") };
+    ask_as_peer(host, member, vault, &request, timeout)?.pointer("/header/revision")?.as_u64()
+}
+
+fn ask_as_peer(
+    host: &mut dyn Host,
+    member: &Member,
+    vault: &Vault,
+    request: &Request,
+    timeout: Duration,
+) -> Option<Value> {
+    let (identity, ip) = (Identity::of(vault, &member.name)?.ok()?, member.address.ip());
+    let wire = host.dial(SocketAddr::new(ip, PEER_PORT), timeout).ok()?;
+    json(&identity.on(PEER_PORT).send(wire, ip, request).ok()?).ok()
 }
 
 type Open<'h> = Connection<Box<dyn Wire + 'h>>;
@@ -217,8 +211,9 @@ pub(super) struct Metrics {
 /// All that a member says about itself.
 pub(super) struct Told {
     pub(super) seen: MemberSeen,
-    /// 1 if nobody has ever written to it.
-    pub(super) revision: u64,
+    status: Value,
+    /// The gateway's refusal shows that authentication is on.
+    has_users: bool,
     pub(super) metrics: Metrics,
 }
 
@@ -242,6 +237,7 @@ impl Asked<'_> {
         match self.by_gateway(with_metrics) {
             Err(refusal) if refusal.is_gateway() => {
                 let mut told = self.by_etcdctl()?;
+                told.has_users = refusal.to_string().contains("CommonName");
                 told.seen.errors.push(verify::NO_GATEWAY.to_owned());
                 if with_metrics
                     && let Ok(mut open) = self.open(CLIENT_PORT)
@@ -316,8 +312,7 @@ impl Asked<'_> {
         let seen = seen(member, &status, &list, read.as_ref())?;
         let errors = alarms.as_ref().map(verify::alarms).unwrap_or_default();
         let errors = seen.errors.iter().cloned().chain(errors).collect();
-        let revision = verify::revision(&status);
-        Ok(Told { seen: MemberSeen { took_us, errors, ..seen }, revision, metrics })
+        Ok(Told { seen: MemberSeen { took_us, errors, ..seen }, status, has_users: false, metrics })
     }
 
     fn by_etcdctl(&mut self) -> Result<Told, NoAnswer> {
@@ -328,7 +323,7 @@ impl Asked<'_> {
         let (status, read, list) = (next()?, next(), next()?);
         let seen = seen(member, &status, &list, Some(&read))?;
         let seen = MemberSeen { took_us: micros(began), ..seen };
-        Ok(Told { seen, revision: verify::revision(&status), metrics: Metrics::default() })
+        Ok(Told { seen, status, has_users: false, metrics: Metrics::default() })
     }
 
     /// `etcdctl` on the node, with the member's own files.

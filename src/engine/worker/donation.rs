@@ -24,7 +24,7 @@ impl Worker {
             answers.first().and_then(|answer| steps::compare_nodes::resolved(&answer.stdout));
         let Some(host) = self.host.as_mut() else { return };
         let (cluster, etcd) = (&self.config.cluster, self.config.vault.etcd());
-        if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd, None) {
+        if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {
             let node = self.member.name.clone();
             // Nobody is left to tell, if that fails.
             let _ = self.reports.send(Message::Resurveyed(node, Box::new(facts), resolved));

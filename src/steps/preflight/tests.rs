@@ -6,8 +6,7 @@ use super::{
 };
 use crate::{
     cluster::{ClusterId, MemberId, Release, file::tests::lab},
-    plan::Plan,
-    steps::{Facts, Material, existing::Existing, facts::Elsewhere},
+    steps::{Facts, Material, facts::Elsewhere, reconcile::Existing},
 };
 
 fn found(mend: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
@@ -133,8 +132,7 @@ fn a_members_own_settings_are_not_in_the_way() {
     let with = |role: Role, change: &dyn Fn(&mut Facts)| {
         let was = Member { name: "old".parse().unwrap(), ..first.clone() };
         let roles = [(first.name.clone(), role)].into();
-        let existing =
-            Existing { id, members: None, roles, unknown: false, changes: Plan::default() };
+        let existing = Existing { id, members: None, roles };
         found(|f| {
             f.data = Some(own_data());
             let settings = env_file::settings(&c, &was).into_iter();

@@ -19,7 +19,7 @@ pub const BEGINS: &str = "# etcd from an upstream release, set up by quorate";
 
 /// etcd has no capabilities, and can write only to its data. `ProtectHome`, `PrivateTmp` and the like
 /// would add little to that, and made `up` 0.1 to 0.2 s slower on five machines.
-fn content(cluster: &Cluster) -> String {
+pub(in crate::steps) fn content(cluster: &Cluster) -> String {
     let data = cluster.data_dir.display();
     // systemd makes etcd's usual directory, and gives it to etcd; any other is only made writable.
     let place = if cluster.data_dir.as_os_str() == DATA_DIR {

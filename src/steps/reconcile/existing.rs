@@ -3,21 +3,19 @@
 //! IDs calculated from the file belong to a cluster that has never changed. For any other, its own
 //! member list counts, matched by the member ID in each node's data.
 
-pub mod apart;
-mod findings;
-mod planned;
-
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
 };
 
-pub use self::findings::findings;
-use super::{Facts, Request, facts::Data};
 use crate::{
     cluster::{Cluster, ClusterId, Identity, Member, MemberId, MemberName},
     event::{observation::KnownMember, table::predicted},
-    plan::{Kind, Phase, Plan},
+    plan::{Kind, Plan, quorum},
+    steps::{
+        Facts,
+        facts::{Data, Running},
+    },
 };
 
 /// An existing cluster.
@@ -30,10 +28,6 @@ pub struct Existing {
     pub members: Option<Vec<KnownMember>>,
     /// The role of each node in the cluster file.
     pub roles: BTreeMap<MemberName, Role>,
-    /// Nothing shows that it was set up from the cluster file; it may be another one on the same machines.
-    pub unknown: bool,
-    /// What has to change before the nodes can go through the steps.
-    pub changes: Plan,
 }
 
 /// The role of a node in an existing cluster.
@@ -69,11 +63,10 @@ impl Existing {
     pub fn of(
         cluster: &Cluster,
         all: &BTreeMap<MemberName, Facts>,
-        request: &Request,
         known: Option<ClusterId>,
     ) -> Option<Self> {
         let mut held: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
-        for (member, cluster) in all.values().filter_map(owner) {
+        for (member, cluster) in all.values().filter_map(Facts::owner) {
             held.entry(cluster).or_default().push(member);
         }
         // When Debian's package starts etcd, it creates the same cluster of one on every machine.
@@ -91,22 +84,14 @@ impl Existing {
             })
             .max_by_key(|(id, ids)| (serves(**id), **id == calculated, ids.len()))
             .map(|(id, _)| *id)?;
-        // The token is chosen when a cluster is set up, and no other cluster should have it.
-        let token = format!("ETCD_INITIAL_CLUSTER_TOKEN={}", cluster.token);
-        let has_token = |f: &Facts| {
-            owner(f).is_some_and(|(_, of)| of == id) && f.settings_lines.contains(&token)
-        };
-        let expected = [Some(calculated), known, request.adopt].contains(&Some(id));
-        let unknown = !expected && !all.values().any(has_token);
-        let members = serving(all, id).or_else(|| waiting_for_new(all, id));
+        let members =
+            serving(all, id).map(|etcd| etcd.members.clone()).or_else(|| waiting_for_new(all, id));
         let role = |m: &Member| {
-            let own = all.get(&m.name).and_then(owner).filter(|(_, of)| *of == id);
+            let own = all.get(&m.name).and_then(Facts::owner).filter(|(_, of)| *of == id);
             (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), all))
         };
         let roles = cluster.members.iter().map(role).collect();
-        let existing = Self { id, members, roles, unknown, changes: Plan::default() };
-        let changes = planned::planned(cluster, &existing, all, request);
-        Some(Self { changes, ..existing })
+        Some(Self { id, members, roles })
     }
 
     /// The role of that node.
@@ -117,11 +102,11 @@ impl Existing {
 
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].
     #[must_use]
-    pub fn outcome(&self, cluster: &Cluster) -> Option<Vec<KnownMember>> {
-        let mut members = self.members.clone().or_else(|| self.alone(cluster))?;
-        for Phase { change, nodes, .. } in &self.changes.phases {
+    pub fn outcome(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
+        let mut members = self.members.clone().or_else(|| self.alone(cluster, plan))?;
+        for change in &plan.changes {
             let id = change.about.unwrap_or(MemberId::NONE);
-            let of_file = nodes.iter().filter_map(|node| cluster.member(node));
+            let of_file = change.nodes.iter().filter_map(|at| cluster.members.get(*at));
             let of_file: Vec<_> = of_file.map(|m| (m.name.clone(), m.address, id)).collect();
             let of_file = predicted(&of_file);
             match change.kind {
@@ -147,39 +132,10 @@ impl Existing {
         Some(members)
     }
 
-    /// The node with whose data the cluster continues, if most others have lost theirs.
-    #[must_use]
-    pub fn continues_on(&self) -> Option<&MemberName> {
-        let first = self.changes.phases.first()?;
-        first.nodes.first().filter(|_| first.change.kind == Kind::ContinueAlone)
-    }
-
-    fn alone(&self, cluster: &Cluster) -> Option<Vec<KnownMember>> {
-        let member = cluster.member(self.continues_on()?)?;
+    fn alone(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
+        let member = cluster.members.get(plan.survivor()?)?;
         let id = self.role(&member.name).entry()?;
         Some(predicted(&[(member.name.clone(), member.address, id)]))
-    }
-
-    /// Whether the cluster removes that member, because its data is gone or its machine is new.
-    #[must_use]
-    pub fn removes(&self, id: MemberId) -> bool {
-        let removes = |phase: &Phase| phase.change.kind == Kind::Remove;
-        self.changes.phases.iter().any(|p| removes(p) && p.change.about == Some(id))
-    }
-
-    /// Whether a node is no member that can run, and will not become one.
-    #[must_use]
-    pub fn is_stuck(&self, node: &MemberName) -> bool {
-        let joins = |phase: &Phase| phase.nodes.contains(node) && phase.change.kind.joins();
-        !matches!(self.role(node), Role::Member(_)) && !self.changes.phases.iter().any(joins)
-    }
-
-    /// Whether the cluster serves, or can start, although these nodes were not reached.
-    #[must_use]
-    pub fn has_quorum_without(&self, cluster: &Cluster, absent: &BTreeSet<MemberName>) -> bool {
-        let member = |name: &MemberName| matches!(self.role(name), Role::Member(_));
-        let there = cluster.members.iter().filter(|m| !absent.contains(&m.name) && member(&m.name));
-        self.members.is_some() || there.count() >= cluster.quorum()
     }
 
     /// Where a node has its data, if that is not the directory in the cluster file.
@@ -197,31 +153,32 @@ impl Existing {
     }
 }
 
-/// The owner of a node's data. A running etcd knows better than a directory that may have been deleted.
-fn owner(facts: &Facts) -> Option<(MemberId, ClusterId)> {
-    let running = facts.running.as_ref().map(|running| (running.id, running.cluster));
-    running.or(match facts.data {
-        Some(Data::Of(member, cluster)) => Some((member, cluster)),
-        _ => None,
-    })
+/// Every etcd that answered: those on the nodes first.
+pub(super) fn answers(all: &BTreeMap<MemberName, Facts>) -> impl Iterator<Item = &Running> {
+    let own = all.values().filter_map(|facts| facts.running.as_ref());
+    own.chain(all.values().flat_map(|facts| &facts.others))
 }
 
-/// The member list of that cluster, if it has a quorum.
-fn serving(all: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<Vec<KnownMember>> {
-    let running = all.values().filter_map(|f| f.running.as_ref());
-    let found = running.filter(|running| running.cluster == id).find(|running| running.quorum)?;
-    Some(found.members.clone())
+/// A member of that cluster that answered a consistent read.
+pub(super) fn serving(all: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<&Running> {
+    answers(all).find(|etcd| etcd.cluster == id && etcd.quorum)
+}
+
+/// The members that a node's etcd lists, with or without a quorum.
+pub(super) fn own_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
+    let listed = facts.running.as_ref().map(|etcd| &etcd.members).filter(|list| !list.is_empty());
+    listed.or(facts.peer_members.as_ref())
 }
 
 /// The member list of that cluster, if it can have no quorum before a member starts that was added and has never
 /// run: so nobody can have changed the list since.
 fn waiting_for_new(all: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<Vec<KnownMember>> {
-    let running = all.values().filter_map(|f| f.running.as_ref());
-    let mut lists = running.filter(|running| running.cluster == id).map(|running| &running.members);
+    let members = all.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
+    let mut lists = members.filter_map(own_list);
     let waits = |members: &&Vec<KnownMember>| {
         let voters = members.iter().filter(|member| !member.learner);
         let started = voters.clone().filter(|member| !member.name.is_empty()).count();
-        started > 0 && started < voters.count() / 2 + 1
+        started > 0 && started < quorum(voters.count())
     };
     lists.find(waits).cloned()
 }
@@ -243,7 +200,8 @@ fn role(
         return Role::Member(id);
     }
     // An entry belongs to the node that has its ID, whatever its address is.
-    let taken = |id: MemberId| all.values().filter_map(owner).any(|(member, _)| member == id);
+    let taken =
+        |id: MemberId| all.values().filter_map(Facts::owner).any(|(member, _)| member == id);
     let here = members.iter().find(|entry| entry.peer_urls.contains(&url) && !taken(entry.id));
     match (here, own) {
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),
@@ -252,6 +210,3 @@ fn role(
         (None, None) => Role::Outside,
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,0 +1,92 @@
+//! `cluster.lock` for the engine.
+
+use std::{
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use color_eyre::eyre::Result;
+
+use super::{find::Found, wrong};
+use crate::{
+    cluster::Digest,
+    engine::config::LockFile,
+    event::observation::KnownMember,
+    history::cluster_lock::{self, ClusterLock, Locked},
+    steps::reconcile::{FileVersion, KnownCluster},
+};
+
+struct StoredLock {
+    cluster_file: PathBuf,
+    content: Mutex<Option<ClusterLock>>,
+}
+
+/// `None` for a practice cluster.
+pub(super) fn open(found: &Found) -> Result<Option<Arc<dyn LockFile>>> {
+    if found.practice {
+        return Ok(None);
+    }
+    let lock = cluster_lock::read(&found.file).map_err(|error| {
+        wrong(format!(
+            "{} cannot be read: {error}; restore it from a backup, or delete it if the cluster does \
+             not exist",
+            cluster_lock::place(&found.file).display()
+        ))
+    })?;
+    Ok(Some(Arc::new(StoredLock { cluster_file: found.file.clone(), content: Mutex::new(lock) })))
+}
+
+impl LockFile for StoredLock {
+    fn path(&self) -> PathBuf {
+        cluster_lock::place(&self.cluster_file)
+    }
+
+    fn read(&self) -> Option<KnownCluster> {
+        let lock = self.content.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        let member = |Locked { name, id, peer_urls, learner }| KnownMember {
+            id,
+            name,
+            peer_urls,
+            client_urls: Vec::new(),
+            learner,
+        };
+        let file = lock.serial.zip(lock.digest.as_deref().and_then(Digest::read));
+        Some(KnownCluster {
+            cluster: lock.cluster,
+            members: lock.members.into_iter().map(member).collect(),
+            index: lock.index,
+            file: file.map(|(serial, digest)| FileVersion { serial, digest }),
+        })
+    }
+
+    fn write(&self, known: Option<KnownCluster>) {
+        let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = known.as_ref().and_then(|known| known.index);
+        let mut new = known.map(|known| {
+            let member = |KnownMember { name, id, peer_urls, learner, .. }| Locked {
+                name,
+                id,
+                peer_urls,
+                learner,
+            };
+            let mut lock =
+                ClusterLock::new(known.cluster, known.members.into_iter().map(member).collect());
+            (lock.serial, lock.digest) =
+                known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
+            lock.index = content.as_ref().and_then(|old| old.index);
+            lock
+        });
+        // The index grows with every write, which alone should not change a file in version control.
+        if new == *content {
+            return;
+        }
+        if let Some(lock) = &mut new {
+            lock.index = index;
+        }
+        // A folder that cannot be written is no reason to stop a run.
+        if let Err(error) = cluster_lock::write(&self.cluster_file, new.as_ref()) {
+            tracing::warn!(%error, "failed to write cluster.lock");
+        }
+        *content = new;
+    }
+}

@@ -1,0 +1,148 @@
+//! The loop that changes an existing cluster: survey all nodes, ask the planner, run one round.
+
+use super::Coordinator;
+use crate::{
+    engine::{
+        evaluate::{self, Overview},
+        round::Round,
+    },
+    event::{Ended, Finding, Intent, Observation, RunEvent},
+    plan::{Decision, Reason, Reconciler},
+    steps::reconcile::{self, FileVersion, KnownCluster},
+};
+
+impl Coordinator {
+    /// Evaluates the latest survey. `None`: the nodes are surveyed again first.
+    pub(super) fn assess(&mut self) -> Option<Overview> {
+        self.run.observing = false;
+        let overview = Overview::new(&self.config, self.run.facts());
+        self.run.set_existing(overview.assessment.existing.clone());
+        if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
+            if self.run.asked_through_others != self.run.unreachable() {
+                self.run.observe();
+                return None;
+            }
+            let patient = self.is_patient();
+            let (run, config) = (&mut self.run, &self.config);
+            if patient
+                && (run.survey_electing_members(config) || run.survey_starting_members(config))
+            {
+                return None;
+            }
+        }
+        if let Some(what) = evaluate::changed_since(&self.config, &overview) {
+            self.tell(RunEvent::Seen { what });
+        }
+        Some(overview)
+    }
+
+    /// Shows the changes and what they cost.
+    pub(super) fn review_changes(&mut self, overview: &Overview) {
+        let Overview { facts, assessment, plan, .. } = overview;
+        self.reconciler = Some(Reconciler::new(plan));
+        if plan.changes.is_empty() {
+            return;
+        }
+        // An empty round: all nodes wait for go, and are then surveyed again.
+        self.run.round = Some(Round::default());
+        let changes = reconcile::describe(&self.config.cluster, facts, plan);
+        self.tell(RunEvent::Seen { what: Observation::Changes { changes } });
+        for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
+            self.tell(RunEvent::Found { finding });
+        }
+    }
+
+    /// Begins the next survey or round if all nodes are idle. False if there is none.
+    pub(super) fn next_round(&mut self) -> bool {
+        let busy = self.run.nodes.values().any(|progress| progress.busy);
+        if self.run.round.is_none() || busy || self.run.stopping || !self.state.went {
+            return false;
+        }
+        if !self.run.observing {
+            // After a failure, the summary needs one more survey. Then the user can try the node again.
+            if self.run.has_ended_round() {
+                self.run.round = Some(Round::default());
+            } else if self.overview.is_some() {
+                return false;
+            }
+            self.surveyed_at = None;
+            self.run.observe();
+            return true;
+        }
+        let Some(overview) = self.assess() else { return true };
+        self.store_lock(overview.assessment.known.clone());
+        if !self.run.has_ended_round() {
+            self.overview = Some(overview);
+            return false;
+        }
+        self.run.absent = self.run.unreachable().into_iter().collect();
+        self.decide(overview);
+        true
+    }
+
+    fn decide(&mut self, overview: Overview) {
+        let patient = self.is_patient();
+        let Some(reconciler) = &mut self.reconciler else { return };
+        match reconciler.decide(overview.assessment.situation()) {
+            Decision::Run(round) => {
+                let Overview { facts, assessment, .. } = &overview;
+                if let Some(stages) =
+                    reconcile::stages(&self.config.cluster, assessment, facts, &round)
+                {
+                    self.overview = None;
+                    return self.run.begin(Round::new(stages));
+                }
+                self.stop_changes(&overview, Reason::NoQuorum);
+            }
+            // Members need a moment to notice a change, and systemd to restart one that has crashed.
+            Decision::Stop(reason) if patient && !reconciler.has_foreseen(reason) => {
+                self.run.observe()
+            }
+            Decision::Stop(reason) if !reason.is_symptom() => self.stop_changes(&overview, reason),
+            Decision::Stop(_) | Decision::Done => self.run.begin_verification(),
+        }
+        self.overview = Some(overview);
+    }
+
+    fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
+        self.tell(RunEvent::Found { finding: overview.explain(&self.config, reason) });
+        self.run.stopping = true;
+    }
+
+    /// Who serves and what was done, for a run that did not finish.
+    pub(super) fn summary(&self) -> Option<Finding> {
+        let (overview, reconciler) = self.overview.as_ref().zip(self.reconciler.as_ref())?;
+        let (finished, current) = (reconciler.finished(), reconciler.current());
+        Some(reconcile::summary(&self.config.cluster, &overview.assessment, finished, current))
+    }
+
+    /// Writes `cluster.lock` once a member has been verified, and removes it after a reset.
+    pub(super) fn update_lock(&self, event: &RunEvent) {
+        match (event, self.config.intent, &self.overview, &self.config.lock) {
+            (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview), _)
+                if seen.reads && !seen.knows.is_empty() =>
+            {
+                let assessment = &overview.assessment;
+                self.store_lock(Some(KnownCluster {
+                    cluster: seen.cluster,
+                    members: seen.knows.clone(),
+                    index: assessment.known.as_ref().and_then(|known| known.index),
+                    file: Some(FileVersion::seen(&assessment.file.digest, &overview.facts)),
+                }));
+            }
+            (
+                RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
+                Intent::Reset,
+                _,
+                Some(lock),
+            ) => lock.write(None),
+            _ => {}
+        }
+    }
+
+    fn store_lock(&self, known: Option<KnownCluster>) {
+        if let Some((lock, known)) = self.config.lock.as_ref().zip(known) {
+            lock.write(Some(known));
+        }
+    }
+}

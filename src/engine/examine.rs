@@ -1,0 +1,141 @@
+//! Completes a node's survey with everything else that the planner needs. Read-only.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use super::{
+    observe::{read_only, run_one, unix_ms},
+    prove, running, tls,
+    vault::Vault,
+    worker::lines,
+};
+use crate::{
+    cluster::{Cluster, Member, MemberName},
+    event::{Intent, TaskId},
+    plan::Rules,
+    ssh::{Answer, Host, HostError},
+    steps::{
+        self, Facts, Material, NodeContext, Script,
+        inspect::{self, Inspection},
+        reconcile::{self, KnownCluster},
+    },
+};
+
+/// Only `up` waits longer than this for the revision of a large database.
+const QUICK_READ: Duration = Duration::from_secs(10);
+/// How long a node that looks unchanged is not probed again.
+const MAX_DRIFT_AGE: Duration = Duration::from_secs(30);
+/// How long an answer can stand in for running its probe again.
+const MAX_ANSWER_AGE: Duration = Duration::from_secs(3);
+
+pub(super) struct Examination<'a> {
+    pub(super) cluster: &'a Cluster,
+    pub(super) member: &'a Member,
+    pub(super) files: &'a Material,
+    /// `None`: this computer has no certificates yet.
+    pub(super) vault: Option<&'a Vault>,
+    pub(super) known: Option<&'a KnownCluster>,
+    pub(super) unreachable: &'a [MemberName],
+    pub(super) intent: Intent,
+}
+
+/// The last probes of a node. They are valid only until a task changes it.
+pub(super) struct Probes {
+    at: Instant,
+    facts: Facts,
+    /// By the probe's script.
+    answers: BTreeMap<String, (TaskId, Answer)>,
+}
+
+impl Probes {
+    pub(super) fn recent_answer(&self, script: &Script) -> Option<Answer> {
+        let (_, answer) = self.answers.get(&script.text)?;
+        (self.at.elapsed() < MAX_ANSWER_AGE).then(|| answer.clone())
+    }
+
+    fn still_apply(&self, now: &Facts) -> bool {
+        let old = &self.facts;
+        self.at.elapsed() < MAX_DRIFT_AGE
+            && (&old.unit, &old.process, &old.files, &old.settings_lines, old.interrupted)
+                == (&now.unit, &now.process, &now.files, &now.settings_lines, now.interrupted)
+    }
+
+    fn drift(&self) -> BTreeMap<TaskId, Vec<String>> {
+        let failed = self.answers.values().filter(|(_, answer)| answer.status != 0);
+        failed.map(|(id, answer)| (id.clone(), lines(answer))).collect()
+    }
+}
+
+impl Examination<'_> {
+    pub(super) fn run(
+        &self,
+        host: &mut dyn Host,
+        facts: &mut Facts,
+        probes: &mut Option<Probes>,
+    ) -> Result<(), HostError> {
+        let timeout =
+            if self.intent == Intent::Up { inspect::read_timeout(facts) } else { QUICK_READ };
+        if facts.data.is_some() {
+            self.inspect(host, facts, probes, timeout)?;
+        }
+        facts.running = running::ask(host, self.member, facts, self.vault)?;
+        let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
+        let listens = facts.process.is_some() && !facts.is_stranded();
+        if let Some(vault) =
+            self.vault.filter(|_| listens && !has_list && self.intent == Intent::Up)
+        {
+            facts.peer_members = prove::members_without_quorum(host, self.member, vault);
+            if facts.is_silent() && facts.peer_members.is_some() {
+                facts.inspection.revision =
+                    prove::revision_without_quorum(host, self.member, vault, timeout);
+            }
+        }
+        let others = reconcile::addresses_to_ask(
+            self.cluster,
+            facts,
+            self.known,
+            self.unreachable,
+            Rules::ALL,
+        );
+        if !others.is_empty() && facts.owner().is_some() {
+            let output = run_one(host, &steps::running::others(facts, &others))?;
+            let answer = |address: &_| steps::running::read(&output, &format!("{address}"));
+            facts.others = others.iter().filter_map(answer).collect();
+        }
+        Ok(())
+    }
+
+    /// The inspection and all probes take one round trip.
+    fn inspect(
+        &self,
+        host: &mut dyn Host,
+        facts: &mut Facts,
+        probes: &mut Option<Probes>,
+        timeout: Duration,
+    ) -> Result<(), HostError> {
+        probes.take_if(|probes| !probes.still_apply(facts));
+        let Self { cluster, member, files, .. } = *self;
+        let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
+        let tasks =
+            is_due.then(|| reconcile::probes(&NodeContext { cluster, member, files, facts }));
+        let script = inspect::script(cluster, facts, timeout);
+        let scripts = tasks.iter().flatten().map(|task| &task.holds).chain([&script]);
+        let mut answers =
+            host.run(&scripts.map(read_only).collect::<Vec<_>>(), &mut |_, _, _| {})?;
+        if let Some(answer) = answers.pop() {
+            facts.inspection = Inspection::read(&answer.stdout);
+        }
+        if let Some(tasks) = tasks {
+            let answers = tasks.into_iter().zip(answers);
+            let answers =
+                answers.map(|(task, answer)| (task.holds.text, (task.id, answer))).collect();
+            *probes = Some(Probes { at: Instant::now(), facts: facts.clone(), answers });
+        }
+        facts.drift = probes.as_ref().map(Probes::drift);
+        facts.tls =
+            self.vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
+        Ok(())
+    }
+}

@@ -1,0 +1,94 @@
+//! Compares the certificates on a node with those on this computer.
+
+use std::collections::BTreeSet;
+
+use openssl::{
+    asn1::Asn1Time,
+    nid::Nid,
+    x509::{X509, X509VerifyResult},
+};
+
+use crate::{
+    cluster::Digest,
+    pki::describe,
+    plan::{Certificate, Trust},
+    sanitize,
+    steps::{
+        Facts, Material,
+        certificates::{CA, CERT, CLIENT_CA, KEY},
+        facts::Tls,
+        inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
+    },
+};
+
+/// `now_unix` is by the node's clock.
+pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
+    let on_node = |(setting, _): (&str, &str)| {
+        facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
+    };
+    let has = |path: &str, digest: &Digest| {
+        facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
+    };
+    let has_text = |path, text: &str| has(path, &Digest::of(text.as_bytes()));
+    let (our_cas, our_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
+    let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
+    let for_clients = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
+    let for_clients = parse(for_clients.as_bytes());
+    let clients = on_node(CLIENTS_CA);
+    let others = cas.iter().filter(|ca| !our_cas.contains(ca));
+    let others = others.chain(clients.iter().filter(|ca| !for_clients.contains(ca)));
+    let other_cas: BTreeSet<_> =
+        others.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect();
+    let trust = if !cas.is_empty() && !is_signed(&our_chain, &cas) {
+        Trust::Old
+    } else if other_cas.is_empty() {
+        Trust::New
+    } else {
+        Trust::Both
+    };
+    let now = Asn1Time::from_unix(now_unix).ok();
+    let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
+    let certificate = match (has_text(CERT, &files.cert), has(KEY, &files.key.digest)) {
+        _ if facts.is_foreign() && is_signed(&chain, &our_cas) => Certificate::Differs,
+        (true, true) => Certificate::Current,
+        (true, false) => Certificate::Unusable,
+        _ if !chain.first().is_some_and(is_valid) => Certificate::Unusable,
+        _ if is_signed(&chain, &our_cas) => Certificate::Differs,
+        _ => Certificate::OldCa,
+    };
+    let theirs = &names(&chain) | &names(&on_node(SERVER_CERT));
+    Tls {
+        trust,
+        certificate,
+        has_same_cas: has_text(CA, &files.ca)
+            && files.client.as_ref().is_none_or(|client| has_text(CLIENT_CA, &client.ca)),
+        other_cas,
+        other_names: &theirs - &names(&our_chain),
+    }
+}
+
+/// The user that etcd's authentication sees in a node's requests.
+pub(super) fn client_name(files: &Material) -> Option<String> {
+    let chain = parse(files.client.as_ref().map_or(&files.cert, |client| &client.cert).as_bytes());
+    let name = chain.first()?.subject_name().entries_by_nid(Nid::COMMONNAME).next()?;
+    Some(sanitize::line(name.data().as_slice()))
+}
+
+/// A file that cannot be parsed has no certificate that etcd could use.
+fn parse(pem: &[u8]) -> Vec<X509> {
+    X509::stack_from_pem(pem).into_iter().flatten().collect()
+}
+
+/// Whether one of the CAs has signed a certificate of the chain.
+fn is_signed(chain: &[X509], cas: &[X509]) -> bool {
+    let signs = |ca: &X509, certificate: &X509| {
+        ca.issued(certificate) == X509VerifyResult::OK
+            && ca.public_key().and_then(|key| certificate.verify(&key)).is_ok_and(|valid| valid)
+    };
+    chain.iter().any(|certificate| cas.iter().any(|ca| ca == certificate || signs(ca, certificate)))
+}
+
+fn names(chain: &[X509]) -> BTreeSet<String> {
+    let Some(names) = chain.first().map(describe::names) else { return BTreeSet::new() };
+    names.ips.iter().map(ToString::to_string).chain(names.dns).collect()
+}

@@ -1,0 +1,157 @@
+//! The loop's decisions: given a fresh observation, which round runs next.
+//!
+//! The engine and the simulation both observe, call [`Reconciler::decide`], and carry out the round.
+
+use super::{
+    change::{Action, Change, Kind},
+    forecast::Plan,
+    guard,
+    next::next,
+    observed::{NodeIndex, Request},
+    reason::Reason,
+    rules::Rule,
+    situation::Situation,
+};
+use crate::cluster::MemberId;
+
+/// Carries out a reviewed plan, and nothing beyond it.
+#[derive(Clone, Debug)]
+pub struct Reconciler {
+    /// Each is used once, so the loop always ends.
+    permits: Vec<Permit>,
+    foreseen: Option<Reason>,
+    /// The change in progress, and the index of its next round.
+    current: Option<(Change, usize)>,
+    finished: Vec<Change>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Decision {
+    Run(Round),
+    /// The cluster matches its file.
+    Done,
+    /// Nothing can be done now. A later observation may allow more.
+    Stop(Reason),
+}
+
+/// Actions that run on these nodes side by side, or a request to the cluster about them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Round {
+    pub change: Change,
+    pub actions: &'static [Action],
+    pub nodes: Vec<NodeIndex>,
+}
+
+/// What the user agreed to for one node. The order may differ from the plan's, as the leader can change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Permit {
+    kind: Kind,
+    node: Option<NodeIndex>,
+    /// A member that has no node.
+    member: Option<MemberId>,
+    pauses_writes: bool,
+}
+
+impl Permit {
+    fn all_for(change: &Change) -> Vec<Self> {
+        let kind = match change.kind {
+            Kind::StartQuorum => Kind::Start,
+            kind if kind.joins() => Kind::FinishJoin,
+            kind => kind,
+        };
+        let permit =
+            |node, member| Self { kind, node, member, pauses_writes: change.pauses_writes };
+        match change.nodes.as_slice() {
+            // Either of two members that swapped addresses can go first.
+            _ if kind == Kind::FreeAddress => vec![permit(None, None)],
+            [] => vec![permit(None, change.about)],
+            nodes => nodes.iter().map(|node| permit(Some(*node), None)).collect(),
+        }
+    }
+}
+
+impl Reconciler {
+    #[must_use]
+    pub fn new(plan: &Plan) -> Self {
+        // A change includes cleaning up after it.
+        let cleanup = |change: &Change| Change::on(Kind::Repair, change.nodes.clone());
+        let permits = plan.changes.iter().flat_map(|change| {
+            [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
+        });
+        Self {
+            permits: permits.collect(),
+            foreseen: plan.left,
+            current: None,
+            finished: Vec::new(),
+        }
+    }
+
+    /// Call this at the start, and after each round that succeeded.
+    pub fn decide(&mut self, s: Situation<'_>) -> Decision {
+        self.next_round(s)
+            .map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
+    }
+
+    /// The change that has begun, but is not finished.
+    #[must_use]
+    pub fn current(&self) -> Option<&Change> {
+        self.current.as_ref().map(|(change, _)| change)
+    }
+
+    #[must_use]
+    pub fn finished(&self) -> &[Change] {
+        &self.finished
+    }
+
+    /// Whether the plan said that it would end for this reason.
+    #[must_use]
+    pub fn has_foreseen(&self, reason: Reason) -> bool {
+        self.foreseen == Some(reason)
+    }
+
+    fn next_round(&mut self, s: Situation<'_>) -> Result<Option<Round>, Reason> {
+        if let Some((change, index)) = self.current.clone() {
+            let actions = change.kind.rounds().get(index);
+            if let Some(actions) = actions.filter(|actions| !is_needless(s, &change, actions)) {
+                // A member that was added has to start, whatever has happened since.
+                if s.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
+                    guard::check(s, &change)?;
+                }
+                return Ok(self.begin(change, index));
+            }
+            self.current = None;
+            self.finished.push(change);
+        }
+        let recover = self.permits.iter().any(|permit| permit.kind == Kind::ContinueAlone);
+        let request = &Request { recover, ..s.request.clone() };
+        let Some(change) = next(Situation { request, ..s })? else { return Ok(None) };
+        let mut unused = self.permits.clone();
+        for needed in Permit::all_for(&change) {
+            let index = unused.iter().position(|permit| *permit == needed);
+            let rejected = self.foreseen.filter(|reason| reason.rejects_file());
+            unused.remove(index.ok_or(rejected.unwrap_or(Reason::NotReviewed))?);
+        }
+        self.permits = unused;
+        Ok(self.begin(change, 0))
+    }
+
+    fn begin(&mut self, change: Change, index: usize) -> Option<Round> {
+        let actions = *change.kind.rounds().get(index)?;
+        let mut nodes = change.nodes.clone();
+        if actions == [Action::Download] {
+            // All nodes have the release before the first member stops.
+            let later = self.permits.iter().filter(|permit| permit.kind == change.kind);
+            nodes.extend(later.filter_map(|permit| permit.node));
+        }
+        self.current = Some((change.clone(), index + 1));
+        Some(Round { change, actions, nodes })
+    }
+}
+
+/// A member that already runs at its new address needs no restart there.
+pub(super) fn is_needless(s: Situation<'_>, change: &Change, actions: &[Action]) -> bool {
+    let has_arrived = |at: &NodeIndex| s.node(*at).is_some_and(|node| node.old_address.is_none());
+    change.kind == Kind::MoveAddress
+        && actions.contains(&Action::Switch)
+        && change.nodes.iter().all(has_arrived)
+}

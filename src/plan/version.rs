@@ -1,0 +1,80 @@
+//! Which etcd a node may run, and which upgrades upstream supports.
+
+use super::{
+    change::{Change, Kind},
+    observed::{Access, Node, NodeIndex, Program, Unit},
+    reason::Reason,
+    rules::Rule,
+    situation::Situation,
+};
+use crate::cluster::EtcdVersion;
+
+/// The oldest patch releases from which upstream's upgrade guides allow the next minor version.
+const MIN_PATCH_RELEASES: [EtcdVersion; 2] =
+    [EtcdVersion::new(3, 5, 32), EtcdVersion::new(3, 6, 11)];
+
+/// Adds the release that the nodes need in order to start, join or be taken over.
+pub(super) fn with_release(s: Situation<'_>, change: Change) -> Result<Change, Reason> {
+    let mut version = None;
+    for at in &change.nodes {
+        version = version.or(release(s, change.kind, *at)?);
+    }
+    Ok(change.in_version(version))
+}
+
+fn release(s: Situation<'_>, kind: Kind, at: NodeIndex) -> Result<Option<EtcdVersion>, Reason> {
+    let wanted = s.observed.wanted;
+    let cluster = s.version().filter(|_| s.rules.has(Rule::JoinInClusterVersion));
+    let (Some(cluster), Some(node)) = (cluster, s.node(at)) else { return Ok(wanted) };
+    let fits = |version: EtcdVersion| version.minor == cluster.minor;
+    let refusal = Err(Reason::NeedsVersion { node: at, cluster });
+    if node.program == Program::Foreign && !kind.joins() {
+        // Installing the package would restart the running etcd.
+        let keeps = |version: EtcdVersion| fits(version) && version >= cluster;
+        return if wanted.or(node.installed).is_some_and(keeps) { Ok(wanted) } else { refusal };
+    }
+    if let Some(installed) = node.installed.filter(|_| !kind.joins()) {
+        // The cluster's version may have gone up while this member was rolled back.
+        let others_have_it = s.members().is_some() && s.answers().all(|a| a.version == wanted);
+        if node.unit == Unit::Failed && others_have_it && needs_upgrade(s, node) {
+            return Ok(wanted);
+        }
+        let is_ahead = installed.minor == cluster.minor + 1 && !wanted.is_some_and(fits);
+        if fits(installed) || is_ahead {
+            return Ok(None);
+        }
+    }
+    if wanted.is_some_and(fits) {
+        return Ok(wanted);
+    }
+    // An unknown package is checked again once it is installed, before the member is added.
+    if node.installed.or(node.offered).is_none_or(fits) { Ok(None) } else { refusal }
+}
+
+pub(super) fn needs_upgrade(s: Situation<'_>, node: &Node) -> bool {
+    let runs = node.data.and_then(|data| s.answer(data.member)?.version);
+    let has = |wanted| node.installed == Some(wanted) && runs.is_none_or(|runs| runs == wanted);
+    s.observed.wanted.is_some_and(|wanted| node.program != Program::Release || !has(wanted))
+}
+
+/// Members can go back to the cluster's minor version as long as one of them still has it.
+pub(super) fn check_upgrade(s: Situation<'_>) -> Result<(), Reason> {
+    let (Some(cluster), Some(wanted)) = (s.version(), s.observed.wanted) else { return Ok(()) };
+    if wanted.major != cluster.major || !(cluster.minor..=cluster.minor + 1).contains(&wanted.minor)
+    {
+        return Err(Reason::OtherVersion(cluster));
+    }
+    if wanted.minor == cluster.minor {
+        return Ok(());
+    }
+    let lacks = |patch: &EtcdVersion| patch.minor == cluster.minor && cluster < *patch;
+    if let Some(patch) = MIN_PATCH_RELEASES.into_iter().find(lacks) {
+        return Err(Reason::PatchFirst(patch));
+    }
+    if cluster.minor == 4 && s.observed.access > Some(Access::Open) {
+        return Err(Reason::UpgradeWithUsers);
+    }
+    // If that could not be checked, the first member finds out, and is rolled back.
+    let has_v2_keys = |node: &Node| node.data.is_some_and(|data| data.has_v2_keys == Some(true));
+    s.nodes().find(|(_, node)| has_v2_keys(node)).map_or(Ok(()), |(at, _)| Err(Reason::V2Keys(at)))
+}

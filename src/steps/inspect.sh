@@ -1,0 +1,50 @@
+# A closer look at a node that has data. Read-only; one fact a line.
+pem() {
+  sed -n '/-----BEGIN CERTIFICATE/,/-----END CERTIFICATE/p' "$2" 2>/dev/null | head -c 400000 |
+    base64 -w 3000 | sed "s/^/pem $1 /"
+}
+
+# etcd reads its CA file only when it starts. The start is known in ticks after the boot.
+ca_changed() {
+  start=$(awk '/^btime / { boot = $2 }
+    FILENAME != "/proc/stat" { sub(/.*\) /, ""); print boot + 1 + int($20 / 100) }' /proc/stat "/proc/$1/stat")
+  [ "$(stat -c %Y "$2")" -le "$start" ] || echo 'ca changed'
+}
+
+# stopped_data DIR SECONDS: only while etcd is stopped, as it locks its database.
+stopped_data() {
+  db=$1/member/snap/db
+  for ctl in /opt/etcd/current/etcdutl /usr/bin/etcdutl /usr/bin/etcdctl /usr/local/bin/etcdutl; do
+    [ -x $ctl ] && break
+  done
+  status=$(ETCDCTL_API=3 timeout "$2" $ctl snapshot status "$db" -w json 2>&1)
+  echo "$status" | sed -n -e 's/^{"hash.*"revision":\([0-9]*\).*/revision \1/p' -e 's/^Error: /failure /p'
+  echo "$status" | fatal | sed 's/^/failure /'
+  timeout "$2" grep -aoz 'clusterVersion3\.[0-9]\.0' "$db" | tr '\0' '\n' | sed 's/^clusterVersion/data-version /' | sort -u
+}
+
+# last_failure DIR: why etcd ended, unless someone has changed its data since.
+last_failure() {
+  ended=$(TZ=UTC systemctl show etcd -p ExecMainExitTimestamp --value)
+  [ -n "$ended" ] && ended=$(date -d "$ended" +%s) || return 0
+  [ -z "$(find "$1/member" -newerct "@$((ended + 1))" -print -quit)" ] || return 0
+  id=$(systemctl show etcd -p InvocationID --value)
+  [ -z "$id" ] || journalctl _SYSTEMD_INVOCATION_ID="$id" -n 2000 --no-pager -o cat | fatal | sed 's/^/failure /'
+}
+
+v2_keys() {
+  case $(timeout "$2" /opt/etcd/current/etcdutl check v2store --data-dir "$1" 2>&1) in
+    *'No custom content'*) echo 'v2 none' ;;
+    *'custom '*'content'*) echo 'v2 found' ;;
+  esac
+}
+
+# flags PROGRAM FLAG…: etcd parses its flags before it prints its version.
+flags() {
+  program=$1
+  shift
+  env -i "$program" "$@" --version >/dev/null 2>&1 && return
+  for flag; do
+    env -i "$program" "$flag" --version 2>&1 | fatal | sed "s/^/rejected ${flag%%=*} /"
+  done
+}

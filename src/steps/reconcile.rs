@@ -1,0 +1,108 @@
+//! Connects the planner to the nodes: facts become an observation, and planned actions become tasks.
+
+pub mod address;
+mod describe;
+mod existing;
+mod file_version;
+mod findings;
+mod observe;
+mod preflight;
+mod rehearsal;
+mod round;
+mod switch;
+mod takeover;
+mod tasks;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+pub use self::{
+    describe::{costs, describe, summary},
+    existing::{Existing, Role},
+    file_version::FileVersion,
+    findings::{LocalNames, findings, reason},
+    observe::addresses_to_ask,
+    preflight::findings as preflight,
+    round::{Stage, stages},
+    switch::{explain_failure, reset},
+    tasks::{probes, tasks},
+};
+use super::{Facts, Request};
+use crate::{
+    cluster::{Cluster, ClusterId, Digest, MemberName},
+    event::observation::KnownMember,
+    plan::{self, Observed, Plan, Rules, Situation},
+};
+
+/// Where a node keeps staged files, those that a switch has replaced, and its [`FileVersion`].
+pub const STATE_DIR: &str = "/var/lib/quorate-node";
+
+/// The content of `cluster.lock`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownCluster {
+    pub cluster: ClusterId,
+    pub members: Vec<KnownMember>,
+    /// The last entry of the log when the members were listed.
+    pub index: Option<u64>,
+    /// This copy of the cluster file at its last run, with the newest serial on the nodes then.
+    pub file: Option<FileVersion>,
+}
+
+/// What this computer contributes to a plan.
+#[derive(Clone, Copy, Debug)]
+pub struct Inputs<'a> {
+    pub cluster: &'a Cluster,
+    pub request: &'a Request,
+    pub known: Option<&'a KnownCluster>,
+    /// See [`FileVersion::digest`].
+    pub digest: &'a Digest,
+    pub rules: Rules,
+}
+
+/// What one survey of all nodes means.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Assessment {
+    /// `None`: no node belongs to the file's cluster.
+    pub existing: Option<Arc<Existing>>,
+    pub observed: Observed,
+    pub request: plan::Request,
+    pub rules: Rules,
+    /// What `cluster.lock` should say now. `None`: no quorum answers.
+    pub known: Option<KnownCluster>,
+    /// What a node notes once it has been changed with this file.
+    pub file: FileVersion,
+}
+
+impl Assessment {
+    /// Also adds the existing cluster to each node's facts, as its tasks depend on that.
+    pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, Facts>) -> Self {
+        let locked = inputs.known.map(|known| known.cluster);
+        let existing = Existing::of(inputs.cluster, all, locked).map(Arc::new);
+        for facts in all.values_mut() {
+            facts.existing.clone_from(&existing);
+        }
+        let observer = observe::Observer { inputs, all, existing: existing.as_deref() };
+        let serving = existing.as_ref().and_then(|existing| existing::serving(all, existing.id));
+        let known = serving.map(|etcd| KnownCluster {
+            cluster: etcd.cluster,
+            members: etcd.members.clone(),
+            index: Some(etcd.index),
+            file: Some(FileVersion::seen(inputs.digest, all)),
+        });
+        let (observed, request) = (observer.observe(), observer.request());
+        let file = FileVersion::next(inputs.digest, all);
+        Self { existing, observed, request, rules: inputs.rules, known, file }
+    }
+
+    #[must_use]
+    pub fn situation(&self) -> Situation<'_> {
+        Situation { observed: &self.observed, request: &self.request, rules: self.rules }
+    }
+
+    #[must_use]
+    pub fn plan(&self) -> Plan {
+        plan::plan(self.situation())
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,167 @@
+//! A plan for its reader: old and new values, what it costs, and what became of it.
+
+use std::{collections::BTreeMap, fmt::Display};
+
+use super::{Assessment, takeover};
+use crate::{
+    cluster::{Cluster, Member, MemberName},
+    event::Finding,
+    findings::found,
+    plan::{Authority, Change, Kind, Plan, Trust, words::Names},
+    steps::{Facts, env_file},
+};
+
+/// One line for each change.
+#[must_use]
+pub fn describe(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>, plan: &Plan) -> Vec<String> {
+    let names = Names::new(cluster);
+    let mut configured = Vec::new();
+    let line = |change: &Change| {
+        let mut details = Vec::new();
+        for at in &change.nodes {
+            let Some(member) = cluster.members.get(*at) else { continue };
+            let Some(facts) = all.get(&member.name) else { continue };
+            let is_first = !configured.contains(at);
+            if is_first && (change.kind.switches() || change.kind.starts()) {
+                configured.push(*at);
+                details.extend(new_settings(cluster, member, facts, change));
+            }
+            let reasons = reasons(facts, change, is_first && details.is_empty());
+            details.extend(reasons);
+        }
+        details.sort();
+        details.dedup();
+        let title = match removed_name(all, change) {
+            Some(name) => format!("Remove {name}"),
+            None => names.change(change),
+        };
+        if details.is_empty() { title } else { format!("{title}: {}", details.join("; ")) }
+    };
+    plan.changes.iter().map(line).collect()
+}
+
+fn removed_name<'a>(all: &'a BTreeMap<MemberName, Facts>, change: &Change) -> Option<&'a str> {
+    let id = change.about.filter(|_| change.kind == Kind::Remove && change.nodes.is_empty())?;
+    let members = all.values().find_map(|facts| facts.existing.as_ref()?.members.as_ref())?;
+    members.iter().find(|known| known.id == id && !known.name.is_empty()).map(|known| &*known.name)
+}
+
+fn flag(variable: &str) -> String {
+    variable.trim_start_matches("ETCD_").to_ascii_lowercase().replace('_', "-")
+}
+
+fn new_settings(cluster: &Cluster, member: &Member, facts: &Facts, change: &Change) -> Vec<String> {
+    let mut facts = facts.clone();
+    facts.follow_renames(change.version);
+    let old = |key: &str| match &facts.process {
+        Some(process) => process.setting(key),
+        None => env_file::value(&facts, key),
+    };
+    let wanted = env_file::planned(cluster, member, &facts);
+    let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
+    let dropped = env_file::dropped(&facts).map(|key| (key.as_str(), None));
+    // A move changes four URLs in the same way, and a takeover all paths.
+    let is_implied = |key: &str| match change.kind {
+        Kind::TakeOver => env_file::is_ours(key),
+        Kind::MoveAddress => key.ends_with("_URLS") && key != "ETCD_LISTEN_PEER_URLS",
+        _ => false,
+    };
+    wanted
+        .chain(dropped)
+        .filter(|(key, new)| {
+            old(key) != *new && !env_file::first_start_only(key) && !is_implied(key)
+        })
+        .map(|(key, new)| {
+            format!(
+                "{} {} → {}",
+                flag(key),
+                old(key).unwrap_or("default"),
+                new.unwrap_or("default")
+            )
+        })
+        .collect()
+}
+
+/// What else a change does on a node. `needs_reason`: nothing explains the change yet.
+fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
+    let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
+    let probes = facts.drift.iter().flatten().filter_map(|(_, lines)| lines.first().cloned());
+    match change.kind {
+        Kind::Upgrade => {
+            let versions = facts.installed.zip(change.version);
+            versions.map(|(old, new)| format!("etcd {old} → {new}")).into_iter().collect()
+        }
+        Kind::TakeOver => {
+            let kept: Vec<_> = takeover::kept(facts).map(|(key, _)| flag(key)).collect();
+            (!kept.is_empty()).then(|| format!("keeps {}", kept.join(", "))).into_iter().collect()
+        }
+        Kind::Restart if change.authority != Authority::OnlyNew => Vec::new(),
+        Kind::Restart if has_old_ca => vec!["it stops accepting the old CA".to_owned()],
+        Kind::Restart | Kind::Repair if needs_reason => probes.collect(),
+        Kind::Repair
+            if facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign() =>
+        {
+            vec!["remove the package".to_owned()]
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// What the user agrees to by starting the plan, beyond the restarts in it.
+#[must_use]
+pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Finding> {
+    let mut costs = Vec::new();
+    if plan.changes.iter().any(|change| change.pauses_writes) {
+        costs.push(found("writes-pause", None, &[]));
+    }
+    let mut nodes = assessment.observed.nodes.iter().flatten();
+    let is_member = |trust, has_data| has_data && trust != Trust::New;
+    if plan.has(Kind::Restart) && nodes.any(|node| is_member(node.trust, node.data.is_some())) {
+        costs.push(found("clients-need-new-ca", None, &[]));
+    }
+    let last = plan.changes.iter().rfind(|change| change.kind == Kind::Upgrade);
+    if let Some((last, old)) = last.zip(assessment.situation().version())
+        && last.version.is_some_and(|new| new.minor > old.minor)
+    {
+        costs.push(found("no-way-back", None, &[("version", &old), ("name", &cluster.name)]));
+    }
+    costs.extend(plan.has(Kind::ContinueAlone).then(|| found("restart-clients", None, &[])));
+    costs
+}
+
+/// The state in which an unfinished run leaves the cluster, from a fresh observation.
+#[must_use]
+pub fn summary(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    finished: &[Change],
+    failed: Option<&Change>,
+) -> Finding {
+    let (names, observed) = (Names::new(cluster), &assessment.observed);
+    let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    for (member, node) in cluster.members.iter().zip(&observed.nodes) {
+        let id =
+            assessment.existing.as_ref().and_then(|existing| existing.role(&member.name).entry());
+        let serves =
+            observed.answers.iter().any(|answer| Some(answer.id) == id && answer.consistent);
+        let group = match node {
+            _ if serves => (0, "serving"),
+            Some(_) => (1, "not serving"),
+            None => (2, "could not be asked"),
+        };
+        groups.entry(group).or_default().push(member.name.as_str());
+    }
+    let groups = groups.iter().map(|((_, label), nodes)| format!("{label}: {}", nodes.join(", ")));
+    let done = finished.iter().map(|change| format!("done: {}", names.change(change)));
+    let failed = failed.map(|change| format!("not done: {}", names.change(change)));
+    let state = if assessment.known.is_some() {
+        "has a quorum"
+    } else {
+        "did not answer a consistent read"
+    };
+    let values: [(&str, &dyn Display); 2] = [("state", &state), ("name", &cluster.name)];
+    Finding {
+        evidence: groups.chain(done).chain(failed).collect(),
+        ..found("unfinished", None, &values)
+    }
+}

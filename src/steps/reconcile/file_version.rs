@@ -1,0 +1,80 @@
+//! Recognizes a copy of the cluster file that would undo what another copy has changed.
+
+use std::collections::BTreeMap;
+
+use super::{Inputs, STATE_DIR};
+use crate::{
+    cluster::{Cluster, Digest, MemberName},
+    event::Step,
+    steps::{Facts, Material, Script, Task},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileVersion {
+    /// Counts the different files that have changed the cluster since its setup.
+    pub serial: u64,
+    pub digest: Digest,
+}
+
+impl FileVersion {
+    /// Covers what reaches the nodes. Comments, paths and logins may differ between copies.
+    #[must_use]
+    pub fn digest(cluster: &Cluster, materials: &BTreeMap<MemberName, Material>) -> Digest {
+        let mut lines = Vec::new();
+        for (name, files) in materials {
+            lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
+            lines.extend([files.ca.clone(), files.cert.clone()]);
+            lines.extend(files.client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
+            lines.extend(files.etcd.version.map(|version| version.to_string()));
+            lines.extend(files.etcd.variables().map(|(key, value)| format!("{key}={value}")));
+        }
+        Digest::of(lines.join("\n").as_bytes())
+    }
+
+    /// Reads the line that [`Self::task`] writes.
+    #[must_use]
+    pub fn parse(line: &str) -> Option<Self> {
+        let (serial, digest) = line.split_once(' ')?;
+        Some(Self { serial: serial.parse().ok()?, digest: Digest::read(digest)? })
+    }
+
+    /// This file, with the newest serial on the nodes.
+    #[must_use]
+    pub fn seen(digest: &Digest, all: &BTreeMap<MemberName, Facts>) -> Self {
+        Self { serial: newest(all).map_or(0, |newest| newest.serial), digest: digest.clone() }
+    }
+
+    pub(super) fn next(digest: &Digest, all: &BTreeMap<MemberName, Facts>) -> Self {
+        let is_other = newest(all).is_none_or(|newest| newest.digest != *digest);
+        let seen = Self::seen(digest, all);
+        Self { serial: seen.serial.saturating_add(u64::from(is_other)), ..seen }
+    }
+
+    pub(super) fn task(&self, step: Step) -> Task {
+        let (line, path) =
+            (format!("{} {}", self.serial, self.digest), format!("{STATE_DIR}/applied"));
+        let holds = format!("grep -qsx '{line}' {path} || {{ echo 'not noted yet'; exit 1; }}\n");
+        let change = format!(
+            "set -e\nmkdir -p {STATE_DIR}\necho {line} >{path}.new\nmv -f {path}.new {path}\n"
+        );
+        let title = "Note which cluster file was applied";
+        Task::new(step, "applied", title, Script::new(holds), Script::new(change))
+    }
+}
+
+fn newest(all: &BTreeMap<MemberName, Facts>) -> Option<&FileVersion> {
+    all.values().filter_map(|facts| facts.applied.as_ref()).max_by_key(|version| version.serial)
+}
+
+/// Whether another copy has changed the cluster since this one's last run.
+pub(super) fn is_behind(inputs: Inputs<'_>, all: &BTreeMap<MemberName, Facts>) -> bool {
+    let Some((known, newest)) = inputs.known.zip(newest(all)) else { return false };
+    let has_seen_it = known.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
+    !has_seen_it && newest.digest != *inputs.digest && !inputs.request.accept_older_file
+}
+
+/// A file that is behind, but was edited since, may be the newest: a pipeline need not commit its lock.
+pub(super) fn is_older(inputs: Inputs<'_>, all: &BTreeMap<MemberName, Facts>) -> bool {
+    let last = inputs.known.and_then(|known| known.file.as_ref());
+    is_behind(inputs, all) && last.is_some_and(|last| last.digest == *inputs.digest)
+}

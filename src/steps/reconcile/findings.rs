@@ -1,0 +1,356 @@
+//! What is wrong, or different from the cluster file, in a cluster that already exists.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    path::Path,
+};
+
+use super::{
+    Assessment, Existing, Inputs, Role, file_version,
+    observe::{Observer, damage},
+};
+use crate::{
+    cluster::{Cluster, EtcdVersion, Member, MemberName},
+    event::{Finding, observation::KnownMember},
+    findings::found,
+    plan::{Kind, Listed, NodeIndex, Plan, Reason, quorum, voters, words::Names},
+    steps::{Facts, script::quote},
+};
+
+type AllFacts = BTreeMap<MemberName, Facts>;
+
+/// How the cluster differs from its file. `changes`: the run may change something.
+#[must_use]
+pub fn findings(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    all: &AllFacts,
+    plan: &Plan,
+    changes: bool,
+) -> Vec<Finding> {
+    let cluster = inputs.cluster;
+    let nodes = || cluster.members.iter().filter_map(|m| Some((m, all.get(&m.name)?)));
+    let mut findings: Vec<_> = nodes().filter_map(|(m, f)| foreign_etcd(cluster, m, f)).collect();
+    let Some(existing) = assessment.existing.as_deref() else { return findings };
+    findings.extend(nodes().filter_map(|(m, f)| other_data_dir(cluster, m, f, existing)));
+    findings.extend(new_ca(cluster, all, existing));
+    if changes && file_version::is_behind(inputs, all) && !assessment.observed.older_file {
+        findings.push(found("changed-elsewhere", None, &[]));
+    }
+    let Some(members) = &existing.members else {
+        if plan.survivor().is_some() {
+            findings.push(lost_quorum(inputs, assessment, all, plan.survivor()));
+        } else if plan.has(Kind::Remove) {
+            let missing = missing_data(cluster, existing, plan).into_iter();
+            findings.extend(missing.map(|finding| if changes { finding.look() } else { finding }));
+        }
+        return findings;
+    };
+    for (m, f) in nodes().filter(|(_, f)| f.unmounted.is_none()) {
+        let finding = member(cluster, m, f, existing.role(&m.name));
+        // `up` resolves it. A node that is in the file and not in the cluster is a matter of the file.
+        let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
+        findings.extend(
+            finding.map(|finding| if calm(&finding.id) { finding.look() } else { finding }),
+        );
+    }
+    let staying = existing.others().filter(|other| !assessment.request.remove.contains(&other.id));
+    findings.extend(staying.map(|other| unlisted(cluster, other, members)));
+    let observer = Observer { inputs, all, existing: Some(existing) };
+    let unknown = inputs.request.remove.iter().filter_map(|word| observer.to_remove(word).err());
+    findings.extend(unknown.map(|(wrong, right)| cannot_change(&wrong, right).look()));
+    findings
+}
+
+/// Names on this computer that remedies mention.
+#[derive(Clone, Copy, Debug)]
+pub struct LocalNames<'a> {
+    /// The common names in the certificates with which the nodes connect to etcd.
+    pub users: &'a [String],
+    pub lock: Option<&'a Path>,
+}
+
+/// The finding for a reason of the planner.
+#[must_use]
+pub fn reason(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    all: &AllFacts,
+    reason: Reason,
+    local: LocalNames<'_>,
+) -> Finding {
+    let (cluster, existing) = (inputs.cluster, assessment.existing.as_deref());
+    let name = &cluster.name;
+    let node = |at: NodeIndex| all.get_key_value(&cluster.members.get(at)?.name);
+    let special = || match reason {
+        Reason::OlderFile => Some(found("older-file", None, &[("name", name)])),
+        Reason::AccessDenied => {
+            let users: BTreeSet<_> = local.users.iter().map(|user| quote(user)).collect();
+            let grant = |user| {
+                format!(
+                    "etcdctl user add {user} --no-password; etcdctl user grant-role {user} root"
+                )
+            };
+            let commands = users.iter().map(grant).collect::<Vec<_>>().join("; ");
+            Some(found("access-denied", None, &[("commands", &commands), ("name", name)]))
+        }
+        Reason::ConfirmCluster(_) => Some(unknown(cluster, existing?)),
+        Reason::SameMember { .. } => twice(cluster, existing?),
+        Reason::OtherVersion(has) => Some(other_version(all, has, assessment.observed.wanted?)),
+        Reason::NotMounted(at) => {
+            let (node, facts) = node(at)?;
+            Some(found(
+                "not-mounted",
+                Some(node),
+                &[("dir", facts.unmounted.as_ref()?), ("name", name)],
+            ))
+        }
+        Reason::Damaged(at) => {
+            let (node, facts) = node(at)?;
+            damage(node, facts).or_else(|| Some(found("damaged-data", Some(node), &[])))
+        }
+        Reason::Lost | Reason::Unclear(_) if existing.is_some() => {
+            Some(lost_quorum(inputs, assessment, all, None))
+        }
+        _ if existing.is_none() => no_data_left(cluster, all).or_else(|| {
+            let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
+            let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
+            Some(found(
+                "known-cluster",
+                None,
+                &[("members", &members.join(", ")), ("file", &local.lock?.display())],
+            ))
+        }),
+        _ => None,
+    };
+    special().unwrap_or_else(|| {
+        let (wrong, right) = Names::new(cluster).reason(reason);
+        cannot_change(&wrong, &right)
+    })
+}
+
+fn cannot_change(wrong: &str, right: &str) -> Finding {
+    let mut right = right.to_owned();
+    if let Some(first) = right.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    found("cannot-change", None, &[("wrong", &wrong), ("right", &right)])
+}
+
+fn other_version(all: &AllFacts, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {
+    let (has, remedy) = if all.values().any(|facts| facts.upstream == Some(installed)) {
+        (installed.to_string(), format!("set version = \"{installed}\" under [etcd]"))
+    } else {
+        let package = format!("{installed} from the distribution's package");
+        (package, "remove `version` from [etcd]".to_owned())
+    };
+    let mut remedy = format!("To keep what the cluster has, {remedy} in the cluster file.");
+    if wanted.minor > installed.minor + 1 {
+        let next = format!("{}.{}", installed.major, installed.minor + 1);
+        remedy = format!("To upgrade, start with a release of etcd {next}. {remedy}");
+    }
+    found("other-version", None, &[("has", &has), ("wanted", &wanted), ("remedy", &remedy)])
+}
+
+fn member(cluster: &Cluster, member: &Member, facts: &Facts, role: Role) -> Option<Finding> {
+    let (id, listed) = match role {
+        Role::Member(id) if facts.runs_on_deleted_data() => ("deleted-data", Some(id)),
+        Role::Joining(_) if facts.data.is_some() => ("old-data", None),
+        Role::Member(_) | Role::Joining(_) => return None,
+        Role::Removed(id) => ("removed-member", Some(id)),
+        // Its log cannot be read, which the planner reports.
+        Role::Lost(_) if facts.data.is_some() => return None,
+        Role::Lost(id) => ("lost-data", Some(id)),
+        Role::Outside => ("not-a-member", None),
+    };
+    let listed = listed.map(|id| id.to_string()).unwrap_or_default();
+    Some(found(id, Some(&member.name), &[("id", &listed), ("name", &cluster.name)]))
+}
+
+fn unlisted(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Finding {
+    let url = other.peer_urls.join(", ");
+    if !other.name.is_empty() {
+        let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
+        let address = host.map_or(url.as_str(), |(host, _)| host.trim_matches(['[', ']']));
+        return found(
+            "unlisted-member",
+            None,
+            &[("member", &other.name), ("address", &address), ("name", &cluster.name)],
+        );
+    }
+    let voters = members.iter().filter(|member| !member.learner).count();
+    let quorum = quorum(voters);
+    let down = members.iter().filter(|m| !m.learner && m.name.is_empty()).count();
+    let spare = match (voters - down).saturating_sub(quorum) {
+        0 => "none".to_owned(),
+        1 => "one".to_owned(),
+        2 => "two".to_owned(),
+        more => more.to_string(),
+    };
+    found(
+        "never-started",
+        None,
+        &[
+            ("url", &url),
+            ("id", &other.id),
+            ("name", &cluster.name),
+            ("quorum", &quorum),
+            ("count", &voters),
+            ("spare", &spare),
+        ],
+    )
+}
+
+/// It may be another cluster with machines that are in this file, too.
+fn unknown(cluster: &Cluster, existing: &Existing) -> Finding {
+    let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
+    let listed: Vec<_> = listed.collect();
+    let held = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
+    let held: Vec<_> = held.map(|(name, _)| name.as_str()).collect();
+    let members = if listed.is_empty() { held } else { listed }.join(", ");
+    found(
+        "unknown-cluster",
+        None,
+        &[("cluster", &existing.id), ("members", &members), ("name", &cluster.name)],
+    )
+}
+
+/// A running etcd of somebody else's; not what Debian's package starts by itself.
+fn foreign_etcd(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Finding> {
+    let running = facts.others_etcd(cluster)?;
+    if facts.aside_agreed {
+        return None;
+    }
+    let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
+    let finding = found(
+        "foreign-etcd",
+        Some(&member.name),
+        &[("cluster", &running.cluster), ("dir", &dir.display()), ("name", &cluster.name)],
+    );
+    let names: Vec<_> = running.members.iter().map(|member| member.name.as_str()).collect();
+    let mut evidence = vec![format!("its members: {}", names.join(", "))];
+    evidence.extend(running.revision.map(|revision| format!("its revision: {revision}")));
+    Some(Finding { evidence, ..finding })
+}
+
+fn other_data_dir(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    existing: &Existing,
+) -> Option<Finding> {
+    let own = existing.other_data_dir(facts)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("own", &own.display()), ("dir", &cluster.data_dir.display())];
+    Some(found("other-data-dir", Some(&member.name), &values))
+}
+
+fn twice(cluster: &Cluster, existing: &Existing) -> Option<Finding> {
+    let members: Vec<_> = existing
+        .roles
+        .iter()
+        .filter_map(|(name, role)| match role {
+            Role::Member(id) => Some((name, *id)),
+            _ => None,
+        })
+        .collect();
+    members.iter().enumerate().find_map(|(at, (name, id))| {
+        let (other, _) = members.iter().skip(at + 1).find(|(_, theirs)| theirs == id)?;
+        Some(found(
+            "same-member-twice",
+            Some(name),
+            &[("other", other), ("id", id), ("dir", &cluster.data_dir.display())],
+        ))
+    })
+}
+
+/// A member refuses this computer's certificate, and not because of a CA that `up` can replace.
+fn new_ca(cluster: &Cluster, all: &AllFacts, existing: &Existing) -> Option<Finding> {
+    if all.values().filter_map(|facts| facts.tls.as_ref()).any(|tls| !tls.other_cas.is_empty()) {
+        return None;
+    }
+    let running = all.values().filter_map(|facts| facts.running.as_ref());
+    let reason = running
+        .filter(|etcd| etcd.cluster == existing.id)
+        .find_map(|etcd| etcd.distrust.as_ref())?;
+    Some(found("new-ca", None, &[("reason", reason), ("name", &cluster.name)]))
+}
+
+/// The members of a stopped cluster that will join again, once the others have started.
+fn missing_data(cluster: &Cluster, existing: &Existing, plan: &Plan) -> Vec<Finding> {
+    let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
+    let others: Vec<_> = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).collect();
+    let others = others.join(", ");
+    let removed = plan.changes.iter().filter(|change| change.kind == Kind::Remove);
+    let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
+    let missing = |member: &Member| {
+        found("missing-data", Some(&member.name), &[("others", &others), ("name", &cluster.name)])
+    };
+    nodes.filter(|member| !has_data(member)).map(missing).collect()
+}
+
+/// Too few of the last known members have their data on the nodes that were read.
+fn lost_quorum(
+    inputs: Inputs<'_>,
+    assessment: &Assessment,
+    all: &AllFacts,
+    survivor: Option<NodeIndex>,
+) -> Finding {
+    let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
+    let observer = Observer { inputs, all, existing: assessment.existing.as_deref() };
+    let members = assessment.situation().last_known_members();
+    let has_data = |member: &&Listed| {
+        let mut data = nodes.iter().flatten().filter_map(|node| node.data);
+        data.any(|data| data.member == member.id && !data.damaged)
+    };
+    let (with, without): (Vec<_>, Vec<_>) =
+        members.iter().filter(|m| !m.learner).partition(has_data);
+    let is_unread = |member: &&Listed| {
+        member.node.and_then(|at| *nodes.get(at)?).is_none()
+            && !assessment.request.gone.contains(&member.id)
+    };
+    let unread: Vec<_> = without.iter().copied().filter(is_unread).collect();
+    let names = |members: &[&Listed], separator: &str| {
+        let name = |member: &&Listed| {
+            let in_file =
+                member.node.and_then(|at| cluster.members.get(at)).map(|m| m.name.to_string());
+            let listed =
+                observer.entries().find(|known| known.id == member.id && !known.name.is_empty());
+            in_file
+                .or(listed.map(|known| known.name.clone()))
+                .unwrap_or_else(|| member.id.to_string())
+        };
+        members.iter().map(name).collect::<Vec<_>>().join(separator)
+    };
+    let (id, missing) = match survivor {
+        Some(_) => ("newest-data-left", &without),
+        None if unread.is_empty() => ("lost-quorum", &without),
+        None => ("members-unread", &unread),
+    };
+    found(
+        id,
+        survivor.and_then(|at| cluster.members.get(at)).map(|member| &member.name),
+        &[
+            ("count", &with.len()),
+            ("all", &voters(&members)),
+            ("quorum", &quorum(voters(&members))),
+            ("missing", &names(missing, ", ")),
+            ("gone", &names(&unread, " --gone ")),
+            ("others", &names(&with, ", ")),
+            ("name", &cluster.name),
+        ],
+    )
+}
+
+/// Settings say `existing` only once their member has joined.
+fn no_data_left(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
+    let joined = |f: &Facts| {
+        f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
+    };
+    let nodes: Vec<_> =
+        all.iter().filter(|(_, f)| joined(f)).map(|(name, _)| name.as_str()).collect();
+    let nodes = nodes.join(", ");
+    (!nodes.is_empty())
+        .then(|| found("no-data-left", None, &[("nodes", &nodes), ("name", &cluster.name)]))
+}

@@ -1,0 +1,420 @@
+//! Turns facts and `cluster.lock` into the planner's observation. What was not seen stays unknown.
+
+use std::collections::BTreeMap;
+
+use super::{
+    Existing, Inputs, KnownCluster, Role, address,
+    existing::{answers, own_list},
+    file_version,
+};
+use crate::{
+    cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName},
+    event::{Finding, Step, TaskId, observation::KnownMember},
+    findings,
+    plan::{
+        self, Answer, Certificate, Initial, Listed, Lock, Node, Observed, OldAddress, Place,
+        Program, Request, Rule, Rules, Settings, Space, Trust, Unit, unknown_member,
+    },
+    steps::{
+        Facts, env_file,
+        facts::{Data, Running},
+        members::placeholder_url,
+        start::STARTED,
+    },
+};
+
+/// etcd's quota unless a setting changes it.
+const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
+
+#[derive(Clone, Copy)]
+pub(super) struct Observer<'a> {
+    pub(super) inputs: Inputs<'a>,
+    pub(super) all: &'a BTreeMap<MemberName, Facts>,
+    pub(super) existing: Option<&'a Existing>,
+}
+
+impl<'a> Observer<'a> {
+    pub(super) fn observe(self) -> Observed {
+        let members = &self.inputs.cluster.members;
+        let calculated = Identity::predict(self.inputs.cluster).cluster;
+        let is_unmounted = |member: &Member| self.all.get(&member.name).is_some_and(lacks_disk);
+        Observed {
+            cluster: self.cluster(),
+            calculated,
+            unconfirmed: self.is_unconfirmed(calculated),
+            lock: self.lock().map(|lock| Lock { index: lock.index, members: self.locked(lock) }),
+            older_file: file_version::is_older(self.inputs, self.all),
+            wanted: self.all.values().find_map(|facts| facts.etcd.version),
+            corrupt: self.running().any(|etcd| etcd.is_corrupt),
+            access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
+            space: self.space(),
+            nodes: members.iter().map(|member| self.node(member)).collect(),
+            answers: self.answers(),
+            unmounted: members.iter().position(is_unmounted),
+        }
+    }
+
+    /// The user's request, with IDs instead of names.
+    pub(super) fn request(self) -> Request {
+        let (asked, members) = (self.inputs.request, &self.inputs.cluster.members);
+        let listed = self.existing.and_then(|existing| existing.members.as_ref());
+        let replaced = listed
+            .into_iter()
+            .flatten()
+            .filter(|known| asked.replace.as_ref().is_some_and(|name| name.as_str() == known.name));
+        let remove = asked.remove.iter().filter_map(|word| self.to_remove(word).ok());
+        // Without any list, they still count as members that the cluster had.
+        let gone = asked.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
+            let named = self.entries().filter(|known| is_called(known, word));
+            let ids: Vec<_> = named.map(|known| known.id).collect();
+            if ids.is_empty() { vec![unknown_member(index)] } else { ids }
+        });
+        let agreed = members.iter().enumerate().filter(|(_, m)| asked.move_aside.contains(&m.name));
+        Request {
+            replace: replaced.map(|known| known.id).collect(),
+            remove: remove.collect(),
+            move_aside: agreed.map(|(at, _)| at).collect(),
+            gone: gone.collect(),
+            recover: asked.recover,
+        }
+    }
+
+    /// The member that `--remove` names, or what is wrong and what would be right.
+    pub(super) fn to_remove(self, word: &str) -> Result<MemberId, (String, &'static str)> {
+        let listed = self.existing.and_then(|existing| existing.members.as_ref());
+        let listed = listed.or(self.lock().map(|lock| &lock.members));
+        let found: Vec<_> = listed.into_iter().flatten().filter(|m| is_called(m, word)).collect();
+        match found.as_slice() {
+            // It may have left in a run that was interrupted.
+            [] => Err((
+                format!("the cluster has no member {word}"),
+                "run `quorate members` to see who is in it",
+            )),
+            [known] if self.member_with(known.id).is_some() => {
+                Err((format!("{word} is in the cluster file"), "remove it from the file first"))
+            }
+            [known] => Ok(known.id),
+            _ => Err((
+                format!("{} members are called {word}", found.len()),
+                "use the ID of the one that should leave: `quorate members` lists them",
+            )),
+        }
+    }
+
+    /// The entries of all member lists, old ones included.
+    pub(super) fn entries(self) -> impl Iterator<Item = &'a KnownMember> {
+        let own = self.nodes().filter_map(|(_, facts)| own_list(facts));
+        let answered = self.running().map(|etcd| &etcd.members);
+        own.chain(answered).chain(self.lock().map(|lock| &lock.members)).flatten()
+    }
+
+    fn cluster(self) -> Option<ClusterId> {
+        self.existing.map(|existing| existing.id).or(self.inputs.known.map(|known| known.cluster))
+    }
+
+    /// A cluster that was restored from a snapshot has another ID than its old lock.
+    fn lock(self) -> Option<&'a KnownCluster> {
+        self.inputs.known.filter(|known| Some(known.cluster) == self.cluster())
+    }
+
+    fn running(self) -> impl Iterator<Item = &'a Running> {
+        answers(self.all).filter(move |etcd| Some(etcd.cluster) == self.cluster())
+    }
+
+    /// The nodes with an etcd or data of this cluster.
+    fn nodes(self) -> impl Iterator<Item = (&'a Member, &'a Facts)> {
+        let nodes = self.inputs.cluster.members.iter();
+        let nodes = nodes.filter_map(move |member| Some((member, self.all.get(&member.name)?)));
+        nodes.filter(move |(_, facts)| {
+            facts.owner().is_some_and(|(_, id)| Some(id) == self.cluster())
+        })
+    }
+
+    fn member_with(self, id: MemberId) -> Option<(usize, &'a Member)> {
+        let existing = self.existing?;
+        let mut members = self.inputs.cluster.members.iter().enumerate();
+        members.find(|(_, member)| existing.role(&member.name).entry() == Some(id))
+    }
+
+    fn is_unconfirmed(self, calculated: ClusterId) -> bool {
+        let expected = [None, Some(calculated), self.inputs.request.adopt];
+        // The token is chosen when a cluster is set up, and no other cluster should have it.
+        let has_token = |facts| {
+            env_file::value(facts, "ETCD_INITIAL_CLUSTER_TOKEN")
+                == Some(self.inputs.cluster.token.as_str())
+        };
+        self.lock().is_none()
+            && !expected.contains(&self.cluster())
+            && !self.nodes().any(|(_, facts)| has_token(facts))
+    }
+
+    /// A database that is nearly as large as the quota in the file would soon be full again.
+    fn space(self) -> Space {
+        let fits = |etcd: &Running| self.nodes().all(|(_, facts)| has_room(facts, etcd.db_bytes));
+        if !self.running().any(|etcd| etcd.is_full) {
+            Space::Enough
+        } else if self.running().all(fits) {
+            Space::OnlyAlarm
+        } else {
+            Space::Full
+        }
+    }
+
+    /// The lock's members. One that was replaced without this lock has a new ID on the same node.
+    fn locked(self, lock: &KnownCluster) -> Vec<Listed> {
+        let successor = |entry: &Listed| {
+            let node = self.inputs.cluster.members.get(entry.node?)?;
+            let (id, cluster) = self.all.get(&node.name)?.owner()?;
+            let is_new = cluster == lock.cluster && lock.members.iter().all(|known| known.id != id);
+            (is_new && entry.started && self.member_with(entry.id).is_none()).then_some(id)
+        };
+        let entries = self.list(&lock.members).into_iter();
+        entries.map(|entry| Listed { id: successor(&entry).unwrap_or(entry.id), ..entry }).collect()
+    }
+
+    /// In the order of the file, as people expect it.
+    fn list(self, members: &[KnownMember]) -> Vec<Listed> {
+        let mut list: Vec<_> = members.iter().map(|known| self.entry(known)).collect();
+        list.sort_by_key(|member| (member.node.is_none(), member.node));
+        list
+    }
+
+    /// An entry belongs to the node that has its address; if it has a host name instead, to the node with its
+    /// data. One with a placeholder, or that has not restarted at its new address, belongs to none yet.
+    fn entry(self, known: &KnownMember) -> Listed {
+        let has_address = |member: &Member| known.peer_urls.contains(&member.address.peer_url());
+        let is_name =
+            |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(known.id);
+        let by_address = self.inputs.cluster.members.iter().position(has_address);
+        let by_name = || self.member_with(known.id).filter(|_| known.peer_urls.iter().any(is_name));
+        Listed {
+            id: known.id,
+            node: by_address.filter(|_| !self.is_late(known)).or_else(|| Some(by_name()?.0)),
+            started: !known.name.is_empty(),
+            learner: known.learner,
+        }
+    }
+
+    fn is_late(self, known: &KnownMember) -> bool {
+        self.member_with(known.id).is_some_and(|(_, member)| {
+            self.all.get(&member.name).is_some_and(|f| address::must_follow(member, f, known))
+        })
+    }
+
+    fn answers(self) -> Vec<Answer> {
+        let with_data = self.nodes().filter(|(_, facts)| !facts.runs_on_deleted_data());
+        let mut answers: Vec<_> =
+            with_data.filter_map(|(_, facts)| self.own_answer(facts)).collect();
+        // The others were asked with the nodes' certificates.
+        let has_new_ca = self.nodes().all(|(_, facts)| trust(facts) == Trust::New);
+        let mut others: Vec<_> = self.nodes().flat_map(|(_, facts)| &facts.others).collect();
+        others.sort_by_key(|etcd| !etcd.quorum);
+        for etcd in others.into_iter().filter(|etcd| Some(etcd.cluster) == self.cluster()) {
+            if answers.iter().all(|answer| answer.id != etcd.id) {
+                let list = Some(&etcd.members).filter(|list| !list.is_empty());
+                answers.push(self.answer(etcd, list, has_new_ca));
+            }
+        }
+        answers
+    }
+
+    fn own_answer(self, facts: &Facts) -> Option<Answer> {
+        let is_new = matches!(certificate(facts), Certificate::Current | Certificate::Differs);
+        let has_new_ca = is_new && runs_with_new_ca(facts);
+        if let Some(etcd) = &facts.running {
+            return Some(self.answer(etcd, own_list(facts), has_new_ca));
+        }
+        let (id, cluster) = facts.owner().filter(|_| facts.is_silent())?;
+        Some(Answer {
+            id,
+            cluster,
+            version: None,
+            revision: facts.inspection.revision,
+            index: None,
+            leads: false,
+            place: self.place(id),
+            has_new_ca,
+            consistent: false,
+            members: own_list(facts).map(|members| self.list(members)),
+        })
+    }
+
+    fn answer(self, etcd: &Running, list: Option<&Vec<KnownMember>>, has_new_ca: bool) -> Answer {
+        // A learner answers no reads. It has caught up, as far as it can tell, once it knows the leader.
+        let learns = self.listed(etcd.id).is_some_and(|known| known.learner);
+        let follows = learns && etcd.leader.is_some() && self.running().any(|other| other.quorum);
+        Answer {
+            id: etcd.id,
+            cluster: etcd.cluster,
+            version: etcd.version,
+            revision: etcd.revision,
+            index: Some(etcd.index),
+            leads: etcd.leader == Some(etcd.id),
+            place: self.place(etcd.id),
+            has_new_ca,
+            consistent: etcd.quorum || follows,
+            members: list.filter(|_| !follows).map(|members| self.list(members)),
+        }
+    }
+
+    fn listed(self, id: MemberId) -> Option<&'a KnownMember> {
+        self.existing?.members.as_ref()?.iter().find(|known| known.id == id)
+    }
+
+    fn place(self, id: MemberId) -> Place {
+        if self.listed(id).is_some_and(|known| self.is_late(known)) {
+            Place::Moved
+        } else {
+            Place::Listed
+        }
+    }
+
+    fn node(self, member: &Member) -> Option<Node> {
+        let facts = self.all.get(&member.name).filter(|facts| !lacks_disk(facts))?;
+        let data = self.data(member, facts);
+        let old = address::old_address(member, facts).filter(|_| data.is_some());
+        let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
+        let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != STARTED);
+        let is_renewed = |id: &TaskId| {
+            id.step == Step::Certificates && certificate(facts) != Certificate::Current
+        };
+        let mut drift = facts.drift.iter().flat_map(BTreeMap::keys);
+        Some(Node {
+            old_address: old.map(|old| taker(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
+            second_address: old.is_some_and(|old| facts.addresses.contains(&old.ip())),
+            unit: match facts.process {
+                // Such as the etcd that the package starts by itself.
+                _ if data.is_none() && !self.nodes().any(|(own, _)| own == member) => Unit::Stopped,
+                Some(_) if facts.may_be_ready() => Unit::Running,
+                Some(_) => Unit::Starting,
+                None if facts.has_failed() => Unit::Failed,
+                None => Unit::Stopped,
+            },
+            data,
+            settings: Settings {
+                initial: initial(facts),
+                // While the CA changes, its files differ on purpose.
+                current: facts.drift.as_ref().is_some_and(is_proved)
+                    && facts
+                        .tls
+                        .as_ref()
+                        .is_none_or(|tls| tls.has_same_cas || tls.trust != Trust::New),
+            },
+            certificate: certificate(facts),
+            trust: trust(facts),
+            runs_with_new_ca: runs_with_new_ca(facts),
+            program: match facts.upstream {
+                _ if facts.is_foreign() => Program::Foreign,
+                Some(_) => Program::Release,
+                None => Program::Package,
+            },
+            installed: facts.installed,
+            offered: facts.offered,
+            needs_repair: drift.any(|id| id.name != STARTED && !is_renewed(id)),
+        })
+    }
+
+    /// `None` also for another cluster's data that nobody has used, or that may be moved aside.
+    fn data(self, member: &Member, facts: &Facts) -> Option<plan::Data> {
+        if facts.runs_on_deleted_data() {
+            return None;
+        }
+        let is_unreadable = facts.data == Some(Data::Unknown) && facts.running.is_none();
+        let (id, cluster) = facts.owner().or_else(|| match self.existing?.role(&member.name) {
+            Role::Lost(id) if is_unreadable => Some((id, self.cluster()?)),
+            _ => None,
+        })?;
+        let is_dispensable = facts.never_written
+            || facts.running.as_ref().is_some_and(Running::is_fresh)
+            || self.inputs.request.move_aside.contains(&member.name);
+        if Some(cluster) != self.cluster() && is_dispensable {
+            return None;
+        }
+        let answered = facts.running.as_ref().and_then(|etcd| etcd.revision);
+        Some(plan::Data {
+            cluster,
+            member: id,
+            revision: answered.or(facts.inspection.revision),
+            version: facts.inspection.data_version,
+            unused: facts.never_written,
+            has_v2_keys: facts.inspection.has_v2_keys,
+            damaged: is_unreadable || damage(&member.name, facts).is_some(),
+        })
+    }
+}
+
+/// Members that a node asks, because their own nodes are not surveyed.
+#[must_use]
+pub fn addresses_to_ask(
+    cluster: &Cluster,
+    facts: &Facts,
+    known: Option<&KnownCluster>,
+    unreachable: &[MemberName],
+    rules: Rules,
+) -> Vec<Address> {
+    let has_quorum = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
+    let locked = known.filter(|_| !has_quorum).map(|known| &known.members);
+    let listed = own_list(facts).into_iter().chain(locked).flatten();
+    let listed = listed.filter(|_| rules.has(Rule::AskKnownMembers));
+    let listed = listed.filter_map(|known| {
+        known.peer_urls.iter().chain(&known.client_urls).find_map(|url| Address::in_url(url))
+    });
+    let outside = listed.filter(|address| cluster.members.iter().all(|m| m.address != *address));
+    let unreachable = unreachable.iter().filter(|_| rules.has(Rule::AskThroughOthers));
+    let unreachable = unreachable.filter_map(|name| Some(cluster.member(name)?.address));
+    let mut addresses: Vec<_> = outside.chain(unreachable).collect();
+    addresses.sort_by_key(|address| address.ip());
+    addresses.dedup();
+    addresses
+}
+
+/// The finding with etcd's own line, if etcd cannot read the node's data.
+pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
+    let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
+    findings::journal(node, &lines).into_iter().find(|finding| finding.id == "damaged-data")
+}
+
+/// Whether the quota in the file leaves a tenth free. A negative quota is none.
+pub(super) fn has_room(facts: &Facts, db_bytes: u64) -> bool {
+    let in_file = facts.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let variable = "ETCD_QUOTA_BACKEND_BYTES";
+    let own = env_file::value(facts, variable).filter(|_| !facts.set_by_file.contains(variable));
+    let quota = match in_file.or(own).and_then(|value| value.parse::<i64>().ok()) {
+        None | Some(0) => DEFAULT_QUOTA_BYTES,
+        Some(bytes) => u64::try_from(bytes).unwrap_or(u64::MAX),
+    };
+    db_bytes < quota / 10 * 9
+}
+
+fn is_called(known: &KnownMember, word: &str) -> bool {
+    known.name == word || known.id.to_string() == word || known.peer_urls.iter().any(|u| u == word)
+}
+
+fn lacks_disk(facts: &Facts) -> bool {
+    facts.unmounted.is_some() && facts.data.is_none()
+}
+
+fn initial(facts: &Facts) -> Initial {
+    let members = env_file::value(facts, "ETCD_INITIAL_CLUSTER");
+    match (env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE"), members) {
+        (Some("existing"), Some(members)) if !members.contains(',') => Initial::Joined,
+        (Some("existing"), _) => Initial::Join,
+        (None, None) => Initial::Unwritten,
+        _ => Initial::New,
+    }
+}
+
+/// Certificates that could not be compared will be replaced.
+fn certificate(facts: &Facts) -> Certificate {
+    facts.tls.as_ref().map_or(Certificate::Differs, |tls| tls.certificate)
+}
+
+fn trust(facts: &Facts) -> Trust {
+    facts.tls.as_ref().map_or(Trust::New, |tls| tls.trust)
+}
+
+fn runs_with_new_ca(facts: &Facts) -> bool {
+    let has_read_file = !facts.inspection.ca_changed;
+    let accepted = facts.running.as_ref().is_some_and(|etcd| etcd.distrust.is_none());
+    trust(facts) != Trust::Old && (has_read_file || accepted)
+}

@@ -1,0 +1,85 @@
+//! Settings and certificates in the file that would harm the members, found before the first change.
+
+use std::{collections::BTreeSet, fmt::Display};
+
+use super::{address::old_address, observe::has_room, takeover};
+use crate::{
+    cluster::etcd::variable,
+    event::Finding,
+    findings::found,
+    steps::{NodeContext, env_file},
+};
+
+/// What is the same on several members is reported once.
+#[must_use]
+pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding> {
+    let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
+    let mut findings: Vec<_> = members.iter().filter_map(takeover::obstacle).collect();
+    if findings.is_empty() {
+        findings.extend(takeover::question(&members));
+    }
+    findings.extend(rejected_settings(&members));
+    findings.extend(members.iter().find_map(quota));
+    findings.extend(lost_names(&members));
+    findings
+}
+
+/// Before an upgrade, the rehearsal judges them instead.
+fn rejected_settings(members: &[NodeContext<'_>]) -> Vec<Finding> {
+    let mut facts = members.iter().map(|node| node.facts);
+    let judge =
+        facts.find(|f| f.installed.is_some() && f.etcd.version.or(f.installed) == f.installed);
+    let Some(judge) = judge else { return Vec::new() };
+    let finding = |(flag, message): (&String, &String)| {
+        let (value, version) = (judge.etcd.settings.get(flag)?, judge.installed?);
+        let has_it =
+            |node: &NodeContext<'_>| env_file::value(node.facts, &variable(flag)) == Some(value);
+        let is_ignored = message.contains("not defined") && members.iter().any(has_it);
+        let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
+        let values: [(&str, &dyn Display); 3] =
+            [("flag", flag), ("value", value), ("version", &version)];
+        Some(Finding { evidence: vec![message.clone()], ..found(id, None, &values) })
+    };
+    judge.inspection.rejected.iter().filter_map(finding).collect()
+}
+
+/// A rehearsal sees no real data, so it accepts any quota.
+fn quota(node: &NodeContext<'_>) -> Option<Finding> {
+    let facts = node.facts;
+    let key = "ETCD_QUOTA_BACKEND_BYTES";
+    let wanted = facts.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
+    let bytes = facts.running.as_ref().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
+    let changes = is_ours && wanted != env_file::value(facts, key);
+    (changes && !has_room(facts, bytes)).then(|| found("quota-too-small", None, &values))
+}
+
+/// Peers and clients connect by the names in the member list. Other names may be in use, too.
+fn lost_names(members: &[NodeContext<'_>]) -> Option<Finding> {
+    let old = members.iter().filter_map(|node| old_address(node.member, node.facts));
+    let old: Vec<_> = old.map(|address| address.to_string()).collect();
+    let (mut needed, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for node in members {
+        let listed =
+            node.facts.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+        let own = listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
+        let urls = own.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
+        let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();
+        for name in node.facts.tls.iter().flat_map(|tls| &tls.other_names) {
+            let covers = |host: &&str| {
+                *host == name || name.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
+            };
+            if hosts.iter().any(covers) {
+                needed.insert(name.as_str());
+            } else if !old.contains(name) {
+                others.insert(name.as_str());
+            }
+        }
+    }
+    let (id, names) =
+        if needed.is_empty() { ("names-dropped", others) } else { ("names-needed", needed) };
+    let names = Vec::from_iter(names).join(", ");
+    (!names.is_empty()).then(|| found(id, None, &[("names", &names)]))
+}

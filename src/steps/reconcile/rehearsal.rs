@@ -1,0 +1,77 @@
+//! Stages a member's new files, and lets the target etcd judge the settings before anything stops.
+
+use std::time::Duration;
+
+use super::{STATE_DIR, Stage, switch};
+use crate::{
+    cluster::{Digest, etcd::variable},
+    event::Step,
+    steps::{NodeContext, Script, Task, env_file, inspect, release},
+};
+
+/// Settings that name real paths or addresses, which a rehearsal must not touch.
+const LEFT_OUT: [&str; 12] = [
+    "wal-dir",
+    "log-output",
+    "log-outputs",
+    "enable-log-rotation",
+    "listen-metrics-urls",
+    "listen-client-http-urls",
+    "client-cert-file",
+    "client-key-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "discovery",
+    "discovery-srv",
+];
+
+/// `None`: a stopped member starts with the etcd and the settings that it had.
+pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
+    let facts = node.facts;
+    if !stage.kind.switches() && !env_file::lacks_settings(facts) {
+        return None;
+    }
+    // An older etcd, which is upgraded later, need not know the file's settings yet.
+    let is_final =
+        facts.etcd.version.is_none_or(|wanted| facts.release(node.cluster) == Some(wanted));
+    let as_flags = facts.etcd.settings.iter().filter(|(flag, value)| {
+        let is_ignored = facts.inspection.rejected.contains_key(*flag)
+            && env_file::value(facts, &variable(flag)) == Some(value);
+        // A new member gets what the others have, even if they ignore it.
+        is_final && !is_ignored && !stage.kind.joins() && !LEFT_OUT.contains(&flag.as_str())
+    });
+    let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(LEFT_OUT);
+    let skipped: String = skipped.map(|flag| format!("|{}", variable(flag))).collect();
+    let staged = switch::staged_files(stage, node);
+    let text = format!(
+        "{fatal}{functions}\
+         set -e\n\
+         new={STATE_DIR}/new\n\
+         rm -rf $new\n\
+         {staging}\
+         set +e\n\
+         {read} $new{path} | grep -vE '^({ours}{skipped})=' |\n\
+         \x20 rehearse {program} {flags} || exit 1\n",
+        fatal = inspect::FATAL,
+        functions = include_str!("rehearsal.sh"),
+        staging = staged.iter().map(|(_, script)| script.as_str()).collect::<String>(),
+        read = env_file::READ,
+        path = env_file::PATH,
+        ours = env_file::OURS,
+        program = release::executable(node.cluster, facts),
+        flags = inspect::flags(as_flags),
+    );
+    // The user's own settings are part of what was rehearsed.
+    let digest = Digest::of(text.as_bytes());
+    let stamp = format!("\"{} $(cat {} 2>/dev/null | cksum)\"", digest.short(), env_file::PATH);
+    let holds = format!(
+        "grep -qsx {stamp} {STATE_DIR}/new/rehearsed || {{ echo 'not rehearsed yet'; exit 1; }}\n"
+    );
+    let mut change = Script::new(format!("{text}echo {stamp} >$new/rehearsed\n"));
+    if text.contains(&node.files.key.placeholder()) {
+        change = change.with(node.files.key.clone());
+    }
+    let (title, change) =
+        ("Rehearse the start on scratch data", change.within(Duration::from_secs(90)));
+    Some(Task::new(Step::Configure, "rehearse", title, Script::new(holds), change))
+}

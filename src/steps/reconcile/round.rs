@@ -1,0 +1,140 @@
+//! Each node's part in a round of the planner.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Assessment, FileVersion, Role, address::must_follow, tasks::step_of};
+use crate::{
+    cluster::{Address, Cluster, EtcdVersion, MemberName},
+    event::Step,
+    plan::{Action, Authority, Change, Kind, Round},
+    steps::{
+        Facts, Task,
+        members::{self, Host},
+    },
+};
+
+/// What one node does in a round.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Stage {
+    pub kind: Kind,
+    pub actions: Vec<Action>,
+    pub authority: Authority,
+    /// The CA certificates that members accept beside the new one, as PEM.
+    pub old_cas: String,
+    /// The release to install. `None`: the node keeps its etcd.
+    pub version: Option<EtcdVersion>,
+    /// A request that this node sends to the cluster.
+    pub request: Option<Task>,
+    /// Noted on the node at the end of a change.
+    pub file: Option<FileVersion>,
+}
+
+impl Stage {
+    #[must_use]
+    pub fn new(change: &Change, actions: Vec<Action>) -> Self {
+        let Change { kind, authority, version, .. } = *change;
+        Self {
+            kind,
+            actions,
+            authority,
+            old_cas: String::new(),
+            version,
+            request: None,
+            file: None,
+        }
+    }
+
+    pub fn steps(&self) -> impl Iterator<Item = Step> {
+        self.actions.iter().map(|action| step_of(*action))
+    }
+}
+
+/// The nodes that work in a round. `None`: no member answers that could take the request.
+#[must_use]
+pub fn stages(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    all: &BTreeMap<MemberName, Facts>,
+    round: &Round,
+) -> Option<BTreeMap<MemberName, Stage>> {
+    let (existing, change) = (assessment.existing.as_ref()?, &round.change);
+    let members = all.iter().filter(|(name, _)| matches!(existing.role(name), Role::Member(_)));
+    let tls = members.filter_map(|(_, facts)| facts.tls.as_ref());
+    let tls = tls.filter(|_| change.authority != Authority::OnlyNew);
+    let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
+    let is_last = change.kind.rounds().last() == Some(&round.actions);
+    let stage = |actions| Stage {
+        old_cas: old_cas.iter().copied().collect(),
+        file: is_last.then(|| assessment.file.clone()),
+        ..Stage::new(change, actions)
+    };
+    if round.actions.iter().any(|action| action.is_request()) {
+        let (host, task) = request(cluster, assessment, all, change)?;
+        return Some(
+            [(host, Stage { request: Some(task), ..stage(round.actions.to_vec()) })].into(),
+        );
+    }
+    let part = |at: &usize| {
+        let actions = round.actions.iter().copied().filter(|action| change.applies(*action, *at));
+        Some((cluster.members.get(*at)?.name.clone(), stage(actions.collect())))
+    };
+    round.nodes.iter().map(part).collect()
+}
+
+/// The task that sends a change's request, and the node where it runs.
+fn request(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    all: &BTreeMap<MemberName, Facts>,
+    change: &Change,
+) -> Option<(MemberName, Task)> {
+    let existing = assessment.existing.as_ref()?;
+    let listed = |id| existing.members.iter().flatten().find(|known| known.id == id);
+    let id_of = |name: &MemberName| match existing.role(name) {
+        Role::Member(id) => Some(id),
+        _ => None,
+    };
+    let subject = change.nodes.first().and_then(|at| cluster.members.get(*at));
+    let is_subject = |name: &MemberName| {
+        subject.is_some_and(|subject| subject.name == *name)
+            || change.about.is_some_and(|id| id_of(name) == Some(id))
+    };
+    let hosts = cluster.members.iter().filter_map(|member| {
+        let (facts, id) = (all.get(&member.name)?, id_of(&member.name)?);
+        let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id);
+        // Where it listens until it has its new settings.
+        let listed = listed(id)?;
+        let address = listed.client_urls.iter().find_map(|url| Address::in_url(url));
+        let address = address.unwrap_or(member.address);
+        // Its new certificate may not be valid where it still runs.
+        let last = must_follow(member, facts, listed);
+        serves.then_some((Host { cluster, member, facts, address }, id, last))
+    });
+    // A single member can change its own address, but not leave.
+    let moves = matches!(change.kind, Kind::MoveAddress | Kind::FreeAddress);
+    let hosts = hosts.filter(|(host, ..)| moves || !is_subject(&host.member.name));
+    let (host, own, _) =
+        hosts.min_by_key(|(host, _, last)| (is_subject(&host.member.name), *last))?;
+    let task = match change.kind {
+        Kind::Remove => {
+            let id = change.about?;
+            let name = listed(id).map(|known| known.name.clone()).filter(|name| !name.is_empty());
+            members::remove(&host, own, id, &name.unwrap_or_else(|| format!("member {id}")))
+        }
+        Kind::JoinAsLearner | Kind::JoinAsVoter => members::add(&host, subject?),
+        Kind::Promote => members::promote(&host, id_of(&subject?.name)?, subject?.name.as_str()),
+        Kind::MoveAddress => members::update(
+            &host,
+            change.about?,
+            subject?.name.as_str(),
+            &subject?.address.peer_url(),
+        ),
+        Kind::FreeAddress => {
+            let id = change.about?;
+            members::update(&host, id, &id.to_string(), &members::placeholder_url(id))
+        }
+        Kind::Disarm => members::disarm(&host),
+        _ => return None,
+    };
+    Some((host.member.name.clone(), task))
+}

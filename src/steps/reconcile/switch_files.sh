@@ -1,0 +1,42 @@
+# $state/new has the staged files, and $state/old those that they replace, each under its full path.
+# shellcheck disable=SC2154 # $state is set before this file
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+
+# save PATH…: the folder appears whole, and marks the switch as begun.
+save() {
+  rm -rf "$state/saving" && mkdir "$state/saving" || return 1
+  for path; do
+    echo "$path" >>"$state/saving/paths"
+    ! exists "$path" || cp -a --parents "$path" "$state/saving" || return 1
+  done
+  find "$state/saving" ! -type l -exec sync {} + && mv -T "$state/saving" "$state/old"
+}
+
+# put old|new: a path that the folder lacks is removed.
+put() {
+  while read -r path; do
+    if exists "$state/$1$path"; then
+      temporary=${path%/*}/.quorate-switch
+      rm -rf "$temporary" && cp -a "$state/$1$path" "$temporary" || return 1
+      [ -L "$temporary" ] || sync "$temporary"
+      [ -L "$path" ] || [ ! -d "$path" ] || rm -r "$path"
+      mv -fT "$temporary" "$path" || return 1
+    else
+      rm -rf "$path"
+    fi
+  done <"$state/old/paths"
+  systemctl daemon-reload
+}
+
+# Ends the switch. Replaced files stay beside the new ones, with the date added.
+finish() {
+  [ -d "$state/old" ] || return 0
+  date=$(date -u +%Y%m%dT%H%M%SZ)
+  while read -r path; do
+    old=$state/old$path
+    if [ -e "$old" ] && [ ! -L "$old" ] && ! diff -r "$old" "$path" >/dev/null 2>&1; then
+      cp -aT --backup=numbered "$old" "$path.$date" || return 1
+    fi
+  done <"$state/old/paths"
+  rm -rf "$state/saving" && mv -T "$state/old" "$state/saving" && rm -r "$state/saving"
+}

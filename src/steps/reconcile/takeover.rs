@@ -1,0 +1,103 @@
+//! What a takeover keeps of a member that someone else set up, and what it cannot keep.
+
+use crate::{
+    cluster::{Address, PEER_PORT},
+    event::Finding,
+    findings::found,
+    steps::{Facts, NodeContext, env_file, script::here_doc},
+};
+
+/// With these, a member's log or its HTTP API is not where quorate looks.
+const UNSUPPORTED: [&str; 2] = ["ETCD_WAL_DIR", "ETCD_LISTEN_CLIENT_HTTP_URLS"];
+
+/// Whether the running etcd reads that file.
+pub(super) fn uses(facts: &Facts, path: &str) -> bool {
+    facts.process.iter().flat_map(|process| process.settings.values()).any(|value| value == path)
+}
+
+/// The settings of the running etcd that the cluster file does not replace.
+pub(super) fn kept(facts: &Facts) -> impl Iterator<Item = (&String, &String)> {
+    let is_name = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    let settings = facts.process.iter().flat_map(|process| &process.settings);
+    settings.filter(move |(key, _)| {
+        is_name(key)
+            && !env_file::is_ours(key)
+            && facts.etcd.variables().all(|(own, _)| own != **key)
+    })
+}
+
+/// Writes the settings to `new`. Those that are kept become the user's own.
+pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
+    let escape = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"");
+    let lines = kept(node.facts).map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
+    let kept = format!("# Kept from before the takeover:\n{}", lines.collect::<String>());
+    format!("{}cat >>{new} {}\n", env_file::ours_written(node, new), here_doc(&kept))
+}
+
+/// Refuses a member that quorate cannot manage at all.
+pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Finding> {
+    let facts = node.facts;
+    let running = |key| facts.process.as_ref()?.setting(key);
+    let is_set = |key: &&'static str| {
+        running(*key).or(env_file::value(facts, key)).is_some_and(|v| !v.is_empty())
+    };
+    let unsupported = UNSUPPORTED.into_iter().find(is_set).map(|key| format!("it uses {key}"));
+    let why = unsupported.or_else(|| {
+        let process = facts.process.as_ref().filter(|_| facts.is_foreign())?;
+        let is_usual =
+            |url: &str| url.starts_with("https:") && url.ends_with(&format!(":{PEER_PORT}"));
+        let why = if process.unit.is_none() {
+            "no systemd service starts it, so it may be a container or a static pod"
+        } else if let Some(part) = process.unreadable.first() {
+            return Some(format!("{part} in its configuration would be lost"));
+        } else if !running("ETCD_LISTEN_PEER_URLS").is_some_and(is_usual) {
+            "its peers do not connect with TLS on port 2380, and would lose it"
+        } else if running("ETCD_PEER_CERT_FILE").is_none() {
+            "it has no peer certificate from a CA"
+        } else if facts.tls.as_ref().is_some_and(|tls| !tls.other_cas.is_empty()) {
+            "it trusts a CA that is not in the cluster file, whose clients would be locked out"
+        } else {
+            return None;
+        };
+        Some(why.to_owned())
+    })?;
+    Some(found("cannot-take-over", Some(&node.member.name), &[("why", &why)]))
+}
+
+/// Asks once for all members that would be taken over, and lists what each would lose.
+pub(super) fn question(members: &[NodeContext<'_>]) -> Option<Finding> {
+    let foreign: Vec<_> = members.iter().filter(|node| node.facts.is_foreign()).collect();
+    let name = &foreign.iter().find(|node| !node.facts.aside_agreed)?.cluster.name;
+    let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
+    let flags = format!("--move-aside {}", names.join(" --move-aside "));
+    let finding =
+        found("takeover", None, &[("nodes", &names.join(", ")), ("name", name), ("flags", &flags)]);
+    Some(Finding { evidence: foreign.into_iter().flat_map(losses).collect(), ..finding })
+}
+
+fn losses(node: &NodeContext<'_>) -> Vec<String> {
+    let name = &node.member.name;
+    let Some(process) = &node.facts.process else {
+        return vec![format!(
+            "{name} is stopped, so its settings would be lost; start it to keep them"
+        )];
+    };
+    let wanted = env_file::settings(node.cluster, node.member);
+    let mut losses = Vec::new();
+    for (key, ours) in wanted.iter().filter(|(key, _)| key.ends_with("CLIENT_URLS")) {
+        let urls = process.setting(key).into_iter().flat_map(|urls| urls.split(','));
+        let lost = urls.filter(|url| !ours.contains(&url.replace("127.0.0.1", "localhost")));
+        let verb = if key.contains("LISTEN") { "listen on" } else { "advertise" };
+        losses.extend(lost.map(|url| format!("{name} would no longer {verb} {url}")));
+    }
+    if process.setting("ETCD_TRUSTED_CA_FILE").is_none() {
+        losses.push(format!("{name} would refuse clients without a certificate"));
+    }
+    losses
+}
+
+/// The host name in a URL; `None` if it has an address.
+pub(super) fn host_name(url: &str) -> Option<&str> {
+    let (host, _) = url.split_once("://")?.1.rsplit_once(':')?;
+    (Address::in_url(url).is_none() && host != "localhost").then_some(host)
+}

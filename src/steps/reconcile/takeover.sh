@@ -1,0 +1,21 @@
+# shellcheck disable=SC2154 # $data and $old_unit are set before this file
+owner=$(stat -L -c %u:%g "$data") data_mode=$(stat -L -c %a "$data") tls_mode=$(stat -c %a /etc/etcd)
+was_enabled=$(systemctl is-enabled "$old_unit" 2>/dev/null)
+export SYSTEMCTL_SKIP_SYSV=1
+
+# Gives the member to the user etcd and to etcd.service.
+adopt() {
+  chmod a+x /etc/etcd && chown etcd:etcd "$data" && chown -R etcd:etcd "$data/member" || return 1
+  key=/etc/etcd/client-key.pem
+  [ ! -e $key ] || { chgrp etcd $key && chmod 0640 $key; }
+  systemctl disable -q "$old_unit" && systemctl enable -q etcd
+}
+
+disown_member() {
+  chmod "$tls_mode" /etc/etcd
+  chmod "$data_mode" "$data"
+  chown "$owner" "$data"
+  chown -R "$owner" "$data/member"
+  systemctl disable -q etcd
+  [ "$was_enabled" != enabled ] || systemctl enable -q "$old_unit"
+}

@@ -1,0 +1,118 @@
+//! The tasks of each planned action. On an existing cluster, no others change anything.
+
+use super::{Stage, address, rehearsal, switch, takeover};
+use crate::{
+    cluster::Member,
+    event::Step,
+    plan::{Action, Authority, Certificate, Change, Kind},
+    steps::{
+        Facts, Material, NodeContext, Script, Task,
+        certificates::{self, CA, CERT, CLIENT_CA, KEY},
+        configure, env_file, etcdctl, install, release, start,
+    },
+};
+
+/// The step under which an action is shown.
+pub(super) fn step_of(action: Action) -> Step {
+    match action {
+        Action::Authorities | Action::Certificates | Action::RollBack => Step::Certificates,
+        Action::Download | Action::Install => Step::Install,
+        Action::Start | Action::StartAlone | Action::Switch | Action::Enable => Step::Start,
+        _ if action.is_request() => Step::Members,
+        _ => Step::Configure,
+    }
+}
+
+/// A node's tasks in one step of a round.
+#[must_use]
+pub fn tasks(step: Step, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
+    let mut facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
+    facts.follow_renames(stage.version);
+    let files = Material { ca: node.files.ca.clone() + &stage.old_cas, ..node.files.clone() };
+    let stays = stage.actions.contains(&Action::AddSecondAddress);
+    let old = address::old_address(node.member, node.facts).filter(|_| stays);
+    let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
+    let node = NodeContext { cluster: node.cluster, member: &member, files: &files, facts: &facts };
+    let actions = stage.actions.iter().filter(|action| step_of(**action) == step);
+    let tasks = actions.flat_map(|action| of_action(*action, stage, &node));
+    let note = stage.file.as_ref().filter(|_| stage.steps().last() == Some(step));
+    tasks.chain(note.map(|file| file.task(step))).collect()
+}
+
+/// The tasks whose probes tell how a member differs from the file.
+#[must_use]
+pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
+    let stage = Stage::new(&Change::on(Kind::Repair, Vec::new()), Kind::Repair.actions().collect());
+    let repairs = Step::BOOTSTRAP.into_iter().flat_map(|step| tasks(step, &stage, node));
+    let facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
+    repairs.chain([start::started(&NodeContext { facts: &facts, ..*node })]).collect()
+}
+
+fn of_action(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
+    match action {
+        Action::RollBack => switch::roll_back(node.facts).into_iter().collect(),
+        Action::Authorities | Action::Certificates => {
+            let tasks = certificates::tasks(node).into_iter();
+            tasks.filter(|task| writer(task, stage, node.facts) == Some(action)).collect()
+        }
+        Action::Download => {
+            let release = stage.version.into_iter();
+            release.flat_map(|v| release::download(node, v)).chain([release::user()]).collect()
+        }
+        Action::Install => install::tasks(node),
+        Action::MoveAside => configure::data_aside(node).into_iter().collect(),
+        Action::Permissions => configure::permissions(node).into(),
+        Action::Etcdctl => vec![etcdctl::task(node)],
+        Action::Rehearse => rehearsal::task(stage, node).into_iter().collect(),
+        Action::SettingsOfNewCluster | Action::SettingsToJoin | Action::SettingsOfMember => {
+            vec![configure::settings(node)]
+        }
+        Action::MarkJoined => vec![joined(node.member)],
+        Action::AddSecondAddress => {
+            vec![address::second_address(node.cluster, node.member.address)]
+        }
+        Action::Start => start::tasks(node).into_iter().chain(switch::finish(node.facts)).collect(),
+        Action::StartAlone => vec![start::alone(node)],
+        Action::Switch => vec![switch::task(stage, node)],
+        Action::Enable => [start::loaded(), start::enabled()]
+            .into_iter()
+            .chain(switch::finish(node.facts))
+            .collect(),
+        Action::AddLearner
+        | Action::AddVoter
+        | Action::Promote
+        | Action::Remove
+        | Action::UpdateAddress
+        | Action::UpdateToPlaceholder
+        | Action::Disarm => stage.request.iter().cloned().collect(),
+    }
+}
+
+/// The action that runs a task of the step Certificates. `None`: the file stays, at least until the switch.
+fn writer(task: &Task, stage: &Stage, facts: &Facts) -> Option<Action> {
+    let path = match task.id.name.as_str() {
+        "ca" => CA,
+        "client-ca" => CLIENT_CA,
+        "certificate" => CERT,
+        "key" => KEY,
+        "directory" if stage.actions.contains(&Action::Authorities) => {
+            return Some(Action::Authorities);
+        }
+        _ => return Some(Action::Certificates),
+    };
+    let is_usable = facts.tls.as_ref().is_some_and(|tls| tls.certificate != Certificate::Unusable);
+    match path {
+        _ if stage.kind == Kind::TakeOver && takeover::uses(facts, path) => None,
+        // Without a CA file, the node could not even ask the other members.
+        CA | CLIENT_CA if facts.has_file(path) => Some(Action::Authorities),
+        // The others do not accept a certificate of the new CA yet.
+        CERT | KEY if stage.authority == Authority::AcceptBoth && is_usable => None,
+        _ => Some(Action::Certificates),
+    }
+}
+
+fn joined(member: &Member) -> Task {
+    let (holds, change) = (env_file::says_joined(member), env_file::say_joined(member));
+    let title = "Keep etcd from starting without its data";
+    Task::new(Step::Configure, "joined", title, Script::new(holds), Script::new(change))
+}
