@@ -5,8 +5,11 @@
     reason = "helpers of tests, which clippy does not see as tests"
 )]
 
-#[path = "docs/commands.rs"]
-mod commands;
+// rustfmt needs the path.
+#[path = "support"]
+mod support {
+    pub(crate) mod commands;
+}
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,8 +19,8 @@ use std::{
 };
 
 use clap::Parser;
-use commands::{Needs, blocks, documents, lines, root, text};
 use quorate::{cli::Cli, cluster::file, history::narration::Narration, practice};
+use support::commands::{Needs, blocks, documents, lines, root, text};
 use tempfile::TempDir;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
@@ -54,7 +57,7 @@ fn run(dir: &TempDir, line: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// `tests/practice/documents.rs` runs those that need machines.
+/// `tests/practice/setup/documents.rs` runs those that need machines.
 #[test]
 fn every_command_that_needs_no_machine_runs() {
     let mut ran = 0;

@@ -4,10 +4,15 @@
 
 mod pty {
     mod hostile;
-    pub(crate) mod quickest;
     mod replay;
-    pub(crate) mod session;
     mod wizard;
+}
+
+// rustfmt needs the path.
+#[path = "support"]
+mod support {
+    pub(crate) mod quickest;
+    pub(crate) mod session;
 }
 
 use std::{
@@ -17,11 +22,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use pty::{
+use rustix::process::Signal;
+use support::{
     quickest::quickest,
     session::{LONG, Session},
 };
-use rustix::process::Signal;
 
 /// Built once, as cargo would for examples.
 fn program(name: &str) -> PathBuf {

@@ -27,14 +27,17 @@ mod ssh {
     mod wizard;
 
     pub(crate) mod authority;
-    pub(crate) mod hostile;
     pub(crate) mod inside;
-    pub(crate) mod link;
     pub(crate) mod person;
     pub(crate) mod proxy;
     pub(crate) mod screen;
     pub(crate) mod server;
+}
 
-    #[path = "../pty/quickest.rs"]
+// rustfmt needs the path.
+#[path = "support"]
+mod support {
+    pub(crate) mod hostile;
+    pub(crate) mod link;
     pub(crate) mod quickest;
 }

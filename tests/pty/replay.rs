@@ -2,7 +2,7 @@
 
 use std::{fs, io::Write, path::Path};
 
-use super::session::Session;
+use crate::support::session::Session;
 
 const HEALTHY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/screens/healthy.ndjson");
 

@@ -22,7 +22,7 @@ use openssl::{
 use quorate::pki::{Authority, Pair, Subject};
 use tempfile::TempDir;
 
-use super::session::Session;
+use crate::support::session::Session;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
 /// What *Continue* does on the page etcd.

@@ -14,10 +14,8 @@ use quorate::ssh::{
     ssh_host::SshHost,
 };
 
-use super::{
-    hostile::{Hostile, Talks},
-    person::{LONG, Person},
-};
+use super::person::{LONG, Person};
+use crate::support::hostile::{Hostile, Talks};
 
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 

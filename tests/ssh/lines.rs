@@ -6,9 +6,9 @@ use quorate::ssh::{Answer, Call, Cancel, Host, HostError, Stream, keys::Keys, ss
 
 use super::{
     person::{LONG, Person, connect, run},
-    quickest::quickest,
     server::Server,
 };
+use crate::support::quickest::quickest;
 
 #[test]
 fn a_flood_on_stderr_neither_hangs_nor_fills_memory() {

@@ -8,9 +8,9 @@ use rustix::process::{Signal, kill_process};
 use super::{
     person::{LONG, Person, connect, run},
     proxy::{self, Link},
-    quickest::quickest,
     server::{Server, possible},
 };
+use crate::support::quickest::quickest;
 
 #[test]
 fn twenty_texts_cost_about_one_round_trip() {

@@ -2,8 +2,8 @@
 
 use quorate::ssh::connect::HostSpec;
 
-pub(crate) use super::link::Link;
 use super::server::Server;
+pub(crate) use crate::support::link::Link;
 
 /// For one connection of root's; gives how to log in through it.
 pub(crate) fn before(server: &Server, link: Link) -> HostSpec {

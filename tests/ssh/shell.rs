@@ -11,9 +11,9 @@ use rustix::process::{Signal, kill_process};
 use super::{
     person::{LONG, Person, connect, secret},
     proxy::{self, Link},
-    quickest::quickest,
     server::{PASSWORD, Server},
 };
+use crate::support::quickest::quickest;
 use quorate::ssh::connect::HostSpec;
 
 const SIZE: Size = Size { cols: 80, rows: 24 };

@@ -25,9 +25,9 @@ use super::{
     authority::Authority,
     person::{LONG, Person, connect, run},
     proxy::{self, Link},
-    quickest::quickest,
     server::{Server, possible},
 };
+use crate::support::quickest::quickest;
 
 const HERE: [u8; 4] = [127, 0, 0, 1];
 

@@ -18,9 +18,9 @@ use super::{
     inside,
     person::{Person, connect, run, secret},
     proxy::{self, Link},
-    quickest::quickest,
     server::{PASSWORD, Server},
 };
+use crate::support::quickest::quickest;
 
 /// More than the window of a channel, which is 2 MiB, and no multiple of anything.
 const BYTES: usize = 5_000_001;

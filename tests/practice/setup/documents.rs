@@ -1,0 +1,44 @@
+//! The commands of the documentation that need machines; `tests/docs.rs` runs the others.
+
+use crate::{
+    practice::support::lab::Lab,
+    support::commands::{Needs, blocks, documents, lines},
+};
+
+/// On these machines instead of the ones in the text, and without questions.
+pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
+    lab.healthy();
+    let (file, mut number, mut ran) = (lab.file(), String::new(), 0);
+    for block in documents().iter().flat_map(|document| blocks(document, "sh")) {
+        // A plan is reviewed before there is a cluster.
+        if block.contains("--plan ") {
+            lab.taken_back(false);
+        }
+        for line in lines(&block).iter().filter(|line| line.needs == Needs::Machines) {
+            let mut words: Vec<&str> = line.words.iter().skip(1).map(String::as_str).collect();
+            // Making and deleting machines is what the other tests here do all the time.
+            if matches!(words.as_slice(), ["practice", ..]) {
+                continue;
+            }
+            for at in 1..words.len() {
+                words[at] = match (words[at - 1], words[at]) {
+                    ("--plan", _) => &number,
+                    ("--confirm", name) => name,
+                    (_, "practice" | "icc-etcd" | "icc-etcd/") => &file,
+                    (_, word) if word.ends_with("/cluster.toml") => &file,
+                    (_, word) => word,
+                };
+            }
+            words.push("--yes");
+            println!("{}", line.text);
+            let done = lab.quorate(&words);
+            done.exits(0);
+            let plan = done.out.lines().find_map(|line| line.strip_prefix("Plan "));
+            if let Some(told) = plan.and_then(|rest| rest.split(' ').next()) {
+                told.clone_into(&mut number);
+            }
+            ran += 1;
+        }
+    }
+    assert!(ran > 5, "only {ran} commands were run");
+}

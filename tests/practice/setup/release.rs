@@ -1,0 +1,121 @@
+//! An upstream release, from a mirror in the machines' network.
+
+use std::{
+    fs,
+    io::{BufRead, BufReader, Write},
+    net::{IpAddr, SocketAddr, TcpListener, TcpStream},
+    path::{Path, PathBuf},
+    thread,
+};
+
+use tempfile::TempDir;
+
+use crate::practice::support::{
+    lab::{Lab, NODES, until},
+    releases::{VERSION, releases},
+};
+
+/// Below this path, the archives are incomplete.
+const CUT: &str = "cut/";
+
+/// Serves that folder until the tests end.
+fn mirror(at: IpAddr, folder: PathBuf) -> SocketAddr {
+    let listener = TcpListener::bind((at, 0)).expect("an address of the bridge");
+    let address = listener.local_addr().expect("an address");
+    thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let folder = folder.clone();
+            // A client that goes away is its own business.
+            thread::spawn(move || serve(stream, &folder).unwrap_or_default());
+        }
+    });
+    address
+}
+
+fn serve(mut stream: TcpStream, folder: &Path) -> std::io::Result<()> {
+    let mut lines = BufReader::new(stream.try_clone()?).lines();
+    let asked = lines.next().transpose()?.unwrap_or_default();
+    while lines.next().transpose()?.is_some_and(|line| !line.is_empty()) {}
+    let path = asked.split(' ').nth(1).unwrap_or_default().trim_start_matches('/');
+    let cut = path.starts_with(CUT) && path.ends_with(".tar.gz");
+    let mut found = fs::read(folder.join(path.trim_start_matches(CUT)));
+    if let Ok(bytes) = &mut found
+        && cut
+    {
+        bytes.truncate(bytes.len() / 2);
+    }
+    let status = if found.is_ok() { "200 OK" } else { "404 Not Found" };
+    let body = found.unwrap_or_default();
+    write!(
+        stream,
+        "HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
+        body.len()
+    )?;
+    stream.write_all(&body)
+}
+
+pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab: &Lab) {
+    let releases = releases();
+    lab.fresh();
+    let bridge =
+        format!("{}1", lab.subnet().trim_end_matches('0')).parse().expect("the bridge's address");
+    let mirror = mirror(bridge, releases.clone());
+    let dir = TempDir::new().expect("a directory");
+    let file = dir.path().join("cluster.toml").display().to_string();
+    let text = fs::read_to_string(lab.file()).expect("the cluster file");
+    let write_from = |source: &str, version: &str| {
+        let lines = format!("[etcd]\nversion = \"{version}\"\nsource = \"{source}\"\n");
+        fs::write(&file, text.replace("[etcd]\n", &lines)).expect("a file");
+    };
+    let write = |version: &str| write_from(&format!("http://{mirror}/v{{version}}"), version);
+    let up = || lab.quorate(&["up", &file, "--plain", "--yes"]);
+    let check = || lab.quorate(&["check", &file, "--plain"]);
+
+    let bare = lab.everything();
+    write("3.6.0");
+    up().exits(3).says("The source has no such release");
+    write_from(&format!("http://{mirror}/{CUT}v{{version}}"), VERSION);
+    up().exits(3).says("damaged, or is not the original");
+    assert_eq!(lab.everything(), bare, "nothing was changed");
+
+    write(VERSION);
+    up().exits(0).says(&format!("etcd {VERSION}")).says("practice is healthy");
+    let before = lab.everything();
+    up().exits(0);
+    assert_eq!(lab.everything(), before, "a second run changes nothing");
+    check().is_fine();
+
+    let active = |node| lab.tries(node, "systemctl is-active -q etcd\n").status.success();
+    lab.on(NODES[0], "kill -9 $(pidof etcd)\n");
+    until("etcd is back", || active(NODES[0]) && matches!(check().code, 0 | 4));
+    let booted = "systemctl show -p UserspaceTimestampMonotonic --value\n";
+    let boots = lab.on_all(booted);
+    for node in NODES {
+        lab.tries(node, "systemctl reboot\n");
+    }
+    let rebooted = |node| {
+        let out = lab.tries(node, booted);
+        out.status.success() && String::from_utf8_lossy(&out.stdout).trim() != boots[node]
+    };
+    until("all machines are back", || NODES.iter().all(|node| rebooted(*node) && active(*node)));
+    check().is_fine();
+
+    write("3.8.0");
+    up().exits(3).says(&format!("The cluster has etcd {VERSION}, but the cluster file says 3.8.0"));
+    check().exits(4);
+    write("3.7.0");
+    up().exits(3).says("The source has no such release");
+
+    write(VERSION);
+    let reset = || lab.quorate(&["reset", &file, "--plain", "--confirm", "practice"]);
+    reset().exits(0);
+    let left = "ls -d /opt/etcd /etc/systemd/system/etcd.service /usr/local/bin/etcd* \\\n\
+                \x20 /etc/apt/preferences.d/*etcd* 2>/dev/null || :\n";
+    assert!(lab.on_all(left).values().all(String::is_empty), "all of it is undone");
+
+    // The same from a folder on this computer.
+    write_from(&format!("{}/v{VERSION}", releases.display()), VERSION);
+    up().exits(0).says(&format!("etcd {VERSION}"));
+    check().is_fine();
+    reset().exits(0);
+}

@@ -1,0 +1,112 @@
+//! Cluster files that tests edit.
+
+use std::{fs, path::Path};
+
+use tempfile::TempDir;
+
+use super::{lab::Lab, run::Ran};
+
+/// A cluster file with some of the machines.
+pub(crate) struct Members {
+    _dir: TempDir,
+    file: String,
+    text: String,
+}
+
+impl Members {
+    pub(crate) fn first(lab: &Lab, count: usize) -> Self {
+        Self::of(lab, &(1..=count).map(|n| format!("icc-etcd-{n}")).collect::<Vec<_>>())
+    }
+
+    pub(crate) fn of(lab: &Lab, nodes: &[String]) -> Self {
+        let dir = TempDir::new().expect("a directory");
+        let file = dir.path().join("cluster.toml");
+        let text = Self::text(lab, nodes);
+        fs::write(&file, &text).expect("a file");
+        Self { file: file.display().to_string(), text, _dir: dir }
+    }
+
+    pub(crate) fn file(&self) -> &str {
+        &self.file
+    }
+
+    /// The same file gets other members.
+    pub(crate) fn change_to(&self, lab: &Lab, nodes: &[&str]) {
+        self.write(lab, &nodes.iter().map(|&node| node.to_owned()).collect::<Vec<_>>(), "");
+    }
+
+    /// The same file gets these members, and these lines before them.
+    pub(crate) fn write(&self, lab: &Lab, nodes: &[String], lines: &str) {
+        let text =
+            Self::text(lab, nodes).replacen("[[members]]", &format!("{lines}\n[[members]]"), 1);
+        fs::write(&self.file, text).expect("a file");
+    }
+
+    fn text(lab: &Lab, nodes: &[String]) -> String {
+        let text = fs::read_to_string(lab.file()).expect("the cluster file");
+        let (head, members) = text.split_once("[[members]]").expect("members");
+        let is_wanted = |part: &&str| nodes.iter().any(|n| part.contains(&format!("\"{n}\"")));
+        let members: Vec<_> = members.split("[[members]]").filter(is_wanted).collect();
+        format!("{head}[[members]]{}", members.join("[[members]]"))
+    }
+
+    /// These lines, and no others, are under `[etcd]` beside the data directory.
+    pub(crate) fn set(&self, lines: &str) {
+        let data_dir = self.text.lines().find(|line| line.starts_with("data_dir")).expect("a line");
+        let text = self.text.replace(data_dir, &format!("{data_dir}\n{lines}"));
+        fs::write(&self.file, text).expect("a file");
+    }
+
+    /// From now on, its certificates are the ones in that folder.
+    pub(crate) fn certify(&self, lab: &Lab, folder: &Path) {
+        let text = fs::read_to_string(&self.file).expect("the file");
+        let old = |name: &str| lab.dir().join(name).display().to_string();
+        let new = |name: &str| folder.join(name).display().to_string();
+        let names = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"];
+        let text = names.iter().fold(text, |text, name| text.replace(&old(name), &new(name)));
+        fs::write(&self.file, text).expect("a file");
+    }
+
+    /// All members have other names in the file.
+    pub(crate) fn rename(&self) {
+        let text = fs::read_to_string(&self.file).expect("the file");
+        fs::write(&self.file, text.replace("name = \"icc-", "name = \"")).expect("a file");
+    }
+
+    /// That member has another address in the file.
+    pub(crate) fn place(&self, lab: &Lab, node: &str, address: &str) {
+        let text = fs::read_to_string(&self.file).expect("the file");
+        let text = text.replace(&format!("\"{}\"", lab.address(node)), &format!("\"{address}\""));
+        fs::write(&self.file, text).expect("a file");
+    }
+
+    /// Issues certificates for them.
+    pub(crate) fn issue(&self, lab: &Lab, options: &[&str]) -> TempDir {
+        let folder = TempDir::new().expect("a directory");
+        let into = folder.path().display().to_string();
+        lab.quorate(&[&["certs", "issue", &self.file, "--into", &into], options].concat()).exits(0);
+        folder
+    }
+
+    pub(crate) fn replace(&self, lab: &Lab, node: &str) -> Ran {
+        let args = ["replace", node, &self.file, "--plain", "--yes", "--accept-new-host-keys"];
+        lab.quorate(&args)
+    }
+
+    pub(crate) fn up(&self, lab: &Lab, options: &[&str]) -> Ran {
+        lab.quorate(&[&["up", &self.file, "--plain", "--yes"], options].concat())
+    }
+
+    pub(crate) fn restart(&self, lab: &Lab) {
+        lab.quorate(&["restart", &self.file, "--plain", "--yes"]).exits(0);
+    }
+
+    /// Stops them, and moves their data aside.
+    pub(crate) fn reset(&self, lab: &Lab) {
+        lab.quorate(&["reset", &self.file, "--plain", "--confirm", "practice"]).exits(0);
+    }
+
+    pub(crate) fn check(&self, lab: &Lab) -> Ran {
+        lab.quorate(&["check", &self.file, "--plain"])
+    }
+}

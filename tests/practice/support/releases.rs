@@ -1,0 +1,20 @@
+//! Upstream releases of etcd, built from source.
+
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+/// The release that every run has.
+pub(crate) const VERSION: &str = "3.6.17";
+
+/// The releases, built once. `QUORATE_RELEASES` names a folder that has them.
+pub(crate) fn releases() -> PathBuf {
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let own = std::env::var_os("QUORATE_RELEASES");
+    let folder = own.map_or_else(|| repository.join("target/releases"), PathBuf::from);
+    let built =
+        Command::new(repository.join(".ci/etcd-releases")).arg(&folder).arg(VERSION).status();
+    assert!(built.is_ok_and(|status| status.success()), "etcd {VERSION} is built");
+    folder
+}
