@@ -14,7 +14,6 @@ use crate::practice::support::{
 };
 
 pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
-    lab.healthy();
     lab.quorate(&["check", &lab.file(), "--plain"]).says("practice is up: all five members");
     lab.on("icc-etcd-3", "systemctl stop etcd\n");
     // What the others list, and call healthy, still has five that are "started".
@@ -35,7 +34,6 @@ pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
 }
 
 pub(crate) fn check_says_what_holds_and_what_differs_and_changes_nothing(lab: &Lab) {
-    lab.taken_back(false);
     // Half finished: one has a wrong settings file, one its certificates, one nothing but packages.
     lab.on("icc-etcd-1", "echo 'ETCD_NAME=\"icc-etcd-9\"' >>/etc/default/etcd\n");
     lab.on("icc-etcd-2", "cp -p $(ls -d /etc/etcd/ca.pem.2* | tail -1) /etc/etcd/ca.pem\n");
@@ -64,7 +62,6 @@ pub(crate) fn check_says_what_holds_and_what_differs_and_changes_nothing(lab: &L
 }
 
 pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {
-    lab.healthy();
     let odd = "/usr/local/bin/odd-etcd";
     let drop_in = "/etc/systemd/system/etcd.service.d/odd.conf";
     lab.on(
@@ -93,7 +90,6 @@ pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {
 }
 
 pub(crate) fn status_tells_degraded_from_no_quorum(lab: &Lab) {
-    lab.healthy();
     let status = || lab.quorate(&["status", &lab.file()]);
     status().exits(0).says("All five members are up. You can lose two.").says("leader");
     lab.on("icc-etcd-3", "systemctl stop etcd\n");
@@ -118,7 +114,6 @@ pub(crate) fn status_tells_degraded_from_no_quorum(lab: &Lab) {
 
 /// Each of these once made quorate say that a healthy cluster does not answer.
 pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
-    lab.healthy();
     let members = || lab.quorate(&["members", &lab.file(), "--plain"]);
     lab.on(
         "icc-etcd-3",
@@ -170,7 +165,6 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
 
 /// An alarm is one member's, though each member lists those of all; up to 3.3 not even where 3.4 does.
 pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
-    lab.healthy();
     let prefix = if lab.release() == Release::Bullseye { "/v3beta" } else { "/v3" };
     let status = gateway(lab, "icc-etcd-4", &format!("{prefix}/maintenance/status"), "{}");
     let id = status.pointer("/header/member_id").and_then(|id| id.as_str()).expect("an ID");
@@ -188,7 +182,6 @@ pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
 
 /// Packets are dropped at one node, in three ways; what is common to the broken paths is said once.
 pub(crate) fn a_broken_network_is_found_and_said_once(lab: &Lab) {
-    lab.healthy();
     let members = || lab.quorate(&["members", &lab.file(), "--plain"]);
     let clients = Firewall::new(lab, "icc-etcd-3", &["tcp dport 2379 drop"]);
     let blocked = members();

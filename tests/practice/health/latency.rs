@@ -13,7 +13,6 @@ const ROUND_TRIP: Duration = Duration::from_millis(100);
 const ROUND_TRIPS: u32 = 32;
 
 pub(crate) fn a_check_from_far_away_costs_few_round_trips(lab: &Lab) {
-    lab.healthy();
     let check = |file: &str| {
         let ran = lab.quorate(&["check", file, "--plain"]);
         ran.exits(0);

@@ -16,7 +16,6 @@ rm /etc/apt/apt.conf.d/95proxy
 ";
 
 pub(crate) fn the_node_that_differs_is_named_and_continues_once_it_is_fixed(lab: &Lab) {
-    lab.fresh();
     lab.on("icc-etcd-4", BREAK);
     let up = ["up", &lab.file(), "--plain", "--yes"];
     lab.quorate(&up)

@@ -15,12 +15,10 @@ const GAP: Duration = Duration::from_secs(1);
 
 /// Five members and 10,000 keys.
 fn five(lab: &Lab) -> Members {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     let puts = format!(
         "{ETCDCTL} version >/dev/null\n\
-         [ \"$({ETCDCTL} get many/ --prefix --keys-only | grep -c many)\" = 10000 ] || for part in $(seq 100); do\n\
+         for part in $(seq 100); do\n\
          \x20 {{ echo; for n in $(seq 100); do echo \"put many/$part-$n value\"; done; echo; echo; }} |\n\
          \x20   etcdctl txn >/dev/null || exit 1\n\
          done\n"
@@ -166,8 +164,7 @@ pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
 pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
     let five = five(lab);
     let own = lab.dir();
-    // They are for all machines: other tests use them, too.
-    lab.quorate(&["certs", "renew", Members::first(lab, 7).file()]).exits(0);
+    lab.quorate(&["certs", "renew", five.file()]).exits(0);
     let process = "systemctl show etcd -p MainPID --value\n";
     let before = lab.on_all(process);
     resolves(lab, "certificates renewed", &five, &[], || ());

@@ -19,9 +19,7 @@ fn has(lab: &Lab, node: &str, key: &str) -> bool {
 
 /// Two miss the last write, and two others come back with old disks: only one has it.
 pub(crate) fn a_disk_from_a_backup_does_not_outvote_the_last_write(lab: &Lab) {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     put(lab, "icc-etcd-1", "old");
     for node in ["icc-etcd-2", "icc-etcd-3"] {
         let copy =
@@ -46,10 +44,7 @@ pub(crate) fn a_disk_from_a_backup_does_not_outvote_the_last_write(lab: &Lab) {
 
 /// The file names other machines, while the old ones still serve.
 pub(crate) fn fresh_machines_do_not_become_a_second_cluster(lab: &Lab) {
-    lab.up();
-    let three = Members::first(lab, 3);
-    lab.practice(&["new", "icc-etcd-5", "icc-etcd-6", "icc-etcd-7", "--yes"]).exits(0);
-    three.up(lab, &[]).exits(0);
+    let three = Members::prepared(lab);
     put(lab, "icc-etcd-1", "precious");
     three.change_to(lab, &["icc-etcd-5", "icc-etcd-6", "icc-etcd-7"]);
     three.up(lab, &[]).exits(3).says("none of these machines is in it").says("icc-etcd-1 (https:");
@@ -74,9 +69,7 @@ pub(crate) fn fresh_machines_do_not_become_a_second_cluster(lab: &Lab) {
 
 /// Somebody forced a member that missed writes to go on alone. The others have newer data.
 pub(crate) fn newer_data_is_never_moved_aside(lab: &Lab) {
-    lab.up();
-    let three = Members::first(lab, 3);
-    three.up(lab, &[]).exits(0);
+    let three = Members::prepared(lab);
     lab.on("icc-etcd-1", "systemctl stop etcd\n");
     for n in 1..=5 {
         put(lab, "icc-etcd-2", &format!("precious-{n}"));
@@ -99,9 +92,7 @@ pub(crate) fn newer_data_is_never_moved_aside(lab: &Lab) {
 
 /// One machine is off. A stopped member starts, and a setting changes, all the same.
 pub(crate) fn a_machine_that_is_off_holds_nobody_up(lab: &Lab) {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     lab.tries("icc-etcd-5", "poweroff\n");
     until("it is off", || !lab.tries("icc-etcd-5", "true\n").status.success());
     lab.on("icc-etcd-4", "systemctl stop etcd\n");
@@ -117,9 +108,7 @@ pub(crate) fn a_machine_that_is_off_holds_nobody_up(lab: &Lab) {
 
 /// Others set the cluster up: its peer URLs are host names, where the file has addresses.
 pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     put(lab, "icc-etcd-1", "precious");
     let nodes: Vec<_> = (1..=5).map(|n| format!("icc-etcd-{n}")).collect();
     let hosts = nodes.iter().map(|node| format!("{} {node}\\n", lab.address(node)));
@@ -139,15 +128,12 @@ pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
     five.up(lab, &[]).exits(0).says("No changes");
     assert_eq!(lab.on("icc-etcd-1", &list), before);
     assert!(has(lab, "icc-etcd-5", "precious"));
-    // On these machines, the names keep their addresses, whatever moves later.
     five.reset(lab);
 }
 
 /// Two machines with the data of one member would both vote.
 pub(crate) fn a_copy_of_a_member_is_never_started(lab: &Lab) {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     for n in 1..=5 {
         lab.on(&format!("icc-etcd-{n}"), "systemctl stop etcd\n");
     }
@@ -169,7 +155,6 @@ pub(crate) fn a_copy_of_a_member_is_never_started(lab: &Lab) {
 /// Two machines have swapped their addresses, and the file follows. Of five members, the others keep the
 /// quorum; of three, the last one has none until they are back.
 pub(crate) fn swapped_addresses_are_no_new_members(lab: &Lab) {
-    lab.up();
     for count in [5, 3] {
         let members = Members::first(lab, count);
         members.up(lab, &[]).exits(0);
@@ -224,10 +209,7 @@ fn swap(lab: &Lab, nodes: [&str; 2], swapped: impl Fn(&str) -> String) {
 
 /// Two of three were replaced, and the last one has stopped. Somebody has a file from before that.
 pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
-    lab.up();
-    lab.practice(&["new", "icc-etcd-4", "icc-etcd-5", "--yes"]).exits(0);
-    let (old, new) = (Members::first(lab, 3), Members::first(lab, 3));
-    new.up(lab, &[]).exits(0);
+    let (old, new) = (Members::first(lab, 3), Members::prepared(lab));
     // The leader is among those that leave, so that no node in the file leads.
     let lead = format!(
         ". /etc/profile.d/etcdctl.sh\n\

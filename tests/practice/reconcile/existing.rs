@@ -50,7 +50,6 @@ fn write_keys(lab: &Lab) {
 }
 
 pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
-    lab.up();
     let five = Members::first(lab, 5);
     // Debian's package starts an etcd by itself, in a directory of its own. One is in use.
     let install = "apt-get update -q; apt-get install -y -q etcd-server etcd-client\n";
@@ -76,9 +75,7 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
 }
 
 pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab) {
-    lab.up();
-    let (five, six) = (Members::first(lab, 5), Members::first(lab, 6));
-    five.up(lab, &[]).exits(0);
+    let (five, six) = (Members::prepared(lab), Members::first(lab, 6));
     write_keys(lab);
 
     // One is replaced by hand, by the book.
@@ -145,17 +142,6 @@ pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab)
     lab.quorate(&["check", six.file(), "--plain"]).exits(0);
 }
 
-/// Six members with all keys, as the test before leaves them.
-fn six(lab: &Lab) -> Members {
-    lab.up();
-    let six = Members::first(lab, 6);
-    if lab.on("icc-etcd-1", "ls /var/lib/etcd/member 2>/dev/null || :\n").is_empty() {
-        six.up(lab, &[]).exits(0);
-        write_keys(lab);
-    }
-    six
-}
-
 /// When each etcd was down last, by the clock that all machines share.
 fn outages(lab: &Lab) -> Vec<(u64, u64)> {
     let nodes = (1..=6).map(|n| format!("icc-etcd-{n}"));
@@ -180,7 +166,8 @@ fn one_at_a_time(lab: &Lab) {
 }
 
 pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab: &Lab) {
-    let six = six(lab);
+    let six = Members::prepared(lab);
+    write_keys(lab);
     let everybody: BTreeSet<_> = (1..=6).map(|n| format!("icc-etcd-{n}")).collect();
     // A client URL that is missing is one of quorate's own settings.
     for node in &everybody {
@@ -200,15 +187,12 @@ pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab:
     one_at_a_time(lab);
     assert_whole(lab, 6);
     six.up(lab, &[]).exits(0).says("No changes");
-    // Back to the certificates that the other tests know.
     six.reset(lab);
 }
 
 /// etcd 3.3 has no learners, so the second member has a vote before it starts.
 pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
-    lab.up();
-    let three = Members::first(lab, 3);
-    three.up(lab, &[]).exits(0);
+    let three = Members::prepared(lab);
     lab.on("icc-etcd-1", &format!("{ETCDCTL} put precious gold\n"));
     for node in ["icc-etcd-1", "icc-etcd-2"] {
         lab.on(
@@ -224,9 +208,7 @@ pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
 }
 
 pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     let put = |key: &str| lab.on("icc-etcd-1", &format!("{ETCDCTL} put {key} gold\n"));
     put("precious");
     // What it misses, icc-etcd-5 has.

@@ -24,7 +24,6 @@ fn can_write(lab: &Lab) -> bool {
 }
 
 pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
-    lab.up();
     let five = Members::first(lab, 5);
     five.set("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
     five.up(lab, &[]).exits(0);
@@ -76,7 +75,6 @@ fn expired(ca: &X509, ca_key: &[u8], like: &X509) -> Vec<u8> {
 }
 
 pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
-    lab.up();
     let five = Members::first(lab, 5);
     let read = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
     let x509 = |pem: &[u8]| X509::from_pem(pem).expect("a certificate");
@@ -109,9 +107,7 @@ pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
 
 /// They all get other addresses at once, and later the old ones again.
 pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
-    lab.up();
-    let five = Members::first(lab, 5);
-    five.up(lab, &[]).exits(0);
+    let five = Members::prepared(lab);
     let nodes: Vec<_> = (1..=5).map(|n| format!("icc-etcd-{n}")).collect();
     let ids = format!("{ETCDCTL} member list | cut -d, -f1,3 | sort\n");
     let before = lab.on("icc-etcd-1", &ids);

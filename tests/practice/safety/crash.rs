@@ -5,7 +5,7 @@ use std::cell::Cell;
 use quorate::event::{RunEvent, Step};
 
 use crate::practice::support::{
-    lab::{Lab, MADE, NODES, until},
+    lab::{Lab, MADE, until},
     run::ended,
 };
 
@@ -17,17 +17,16 @@ grep -c '^ETCD_INITIAL_CLUSTER\\(_STATE\\)\\?=' /etc/default/etcd
 
 /// `up`, killed when that happens, leaves no file half written; `up` again ends healthy.
 fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -> bool) {
-    lab.healthy();
     let sums = format!("for f in {MADE}; do [ ! -e $f ] || sha256sum $f; done\n");
     let whole = lab.on_all(&sums);
     let settled = lab.on_all(SETTLED);
-    lab.taken_back(packages);
+    lab.reset(packages);
     let comments = lab.on("icc-etcd-1", "sha256sum /etc/default/etcd || :\n");
 
     let mut going = lab.going();
     going.until(what, when);
     going.kill();
-    for node in NODES {
+    for node in lab.nodes() {
         for line in lab.on(node, &sums).lines() {
             // The package's own settings are comments alone, and whole as well. Those of a member that
             // has not joined yet differ in two lines.
@@ -40,7 +39,7 @@ fn killed_when(lab: &Lab, packages: bool, what: &str, when: impl Fn(&RunEvent) -
         }
     }
     lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).exits(0).says("practice is healthy");
-    for node in NODES {
+    for node in lab.nodes() {
         assert_eq!(lab.on(node, &sums), whole[node], "{node}");
         assert_eq!(
             lab.on(node, "ls -A /etc/etcd /etc/default /etc/profile.d | grep new || :\n"),
@@ -92,7 +91,6 @@ pkill -f 'sshd: root'
 /// A member without its data leaves and joins again; at many moments, quorate is killed, or all its
 /// connections are. `QUORATE_MOMENTS` is how many.
 pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab) {
-    lab.healthy();
     let moments = std::env::var("QUORATE_MOMENTS").map_or(4, |n| n.parse().expect("a number"));
     let lose = || drop(lab.on("icc-etcd-4", "systemctl stop etcd; rm -r /var/lib/etcd/member\n"));
     lose();
@@ -126,8 +124,14 @@ pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab
 }
 
 pub(crate) fn ctrl_c_stops_between_changes(lab: &Lab) {
-    lab.taken_back(true);
+    lab.reset(true);
     let mut going = lab.going();
+    for _ in lab.nodes() {
+        going.until(
+            "apt starts on each node",
+            |e| matches!(e, RunEvent::TaskStarted { task, .. } if task.name == "packages"),
+        );
+    }
     going.until("apt at work", |e| matches!(e, RunEvent::Progress { .. }));
     going.interrupt();
     assert_eq!(going.end(), 130);
@@ -144,7 +148,7 @@ pub(crate) fn ctrl_c_stops_between_changes(lab: &Lab) {
 
 pub(crate) fn a_machine_that_reboots_during_packages_is_met_again(lab: &Lab) {
     const NODE: &str = "icc-etcd-3";
-    lab.taken_back(true);
+    lab.reset(true);
     let boot = lab.on(NODE, "cat /proc/sys/kernel/random/boot_id\n");
     let mut going = lab.going();
     going.until("dpkg at work there", |e| match e {

@@ -22,7 +22,6 @@ fn id(json: &str, key: &str) -> String {
 pub(crate) fn promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside(
     lab: &Lab,
 ) {
-    lab.taken_back(false);
     let json = lab.on(NODE, LONE);
     let (cluster, member) = (id(&json, "cluster_id"), id(&json, "member_id"));
     let whose = format!("{NODE} has the data of member {member} of cluster {cluster}");

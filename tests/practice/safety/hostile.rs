@@ -95,7 +95,6 @@ fn bridge(lab: &Lab) -> IpAddr {
 }
 
 pub(crate) fn a_server_that_floods_is_named_and_the_others_are_checked(lab: &Lab) {
-    lab.healthy();
     for talks in [Talks::BeforeItsName, Talks::BeforeTheLogin, Talks::AfterTheLogin] {
         let server = Hostile::start(bridge(lab), talks);
         let (mut answered, mut named, mut memory) = (Vec::new(), false, 0);
@@ -119,7 +118,6 @@ pub(crate) fn a_server_that_floods_is_named_and_the_others_are_checked(lab: &Lab
 }
 
 pub(crate) fn ctrl_c_ends_a_check_of_a_server_that_drips(lab: &Lab) {
-    lab.up();
     let server = Hostile::start(bridge(lab), Talks::Slowly);
     for signal in ["-INT", "-TERM"] {
         let mut check = Check::start(lab, &server);

@@ -6,7 +6,7 @@ use quorate::event::{RunEvent, Severity, Step, TaskOutcome};
 use tempfile::TempDir;
 
 use crate::practice::support::{
-    lab::{Lab, MADE, NODES},
+    lab::{Lab, MADE},
     run::{Going, ended, tasks},
 };
 
@@ -64,14 +64,12 @@ fn finds(event: &RunEvent, id: &str) -> bool {
 }
 
 pub(crate) fn two_runs_of_up_in_the_same_second_make_one_cluster(lab: &Lab) {
-    lab.taken_back(false);
     let other = Other::new(lab, str::to_owned);
     one_goes_on([lab.going(), other.going(lab)]);
     lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
 }
 
 pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
-    lab.taken_back(false);
     // The other one has the last three nodes only, in another order, for a cluster of its own.
     let other = Other::new(lab, |text| {
         let (head, members) = text.split_once("[[members]]").expect("members");
@@ -100,7 +98,6 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
 }
 
 pub(crate) fn whoever_comes_second_hears_who_is_at_work_and_may_look(lab: &Lab) {
-    lab.taken_back(false);
     let other = Other::new(lab, str::to_owned);
     let mut first = lab.going();
     first.until("a change", |event| ended(event, Step::Certificates, "ca"));
@@ -123,14 +120,13 @@ pub(crate) fn whoever_comes_second_hears_who_is_at_work_and_may_look(lab: &Lab) 
 }
 
 pub(crate) fn a_killed_run_keeps_nobody_out(lab: &Lab) {
-    lab.taken_back(false);
     let other = Other::new(lab, str::to_owned);
     let mut first = lab.going();
     first.until("a change", |event| ended(event, Step::Certificates, "ca"));
     first.kill();
     let mut second = other.going(lab);
     assert_eq!(second.end(), 0, "{:?}", second.seen.last());
-    for node in NODES {
+    for node in lab.nodes() {
         let left = "ls -A /etc/etcd /etc/default /etc/profile.d | grep new || :\n";
         assert_eq!(lab.on(node, left), "", "{node}");
         lab.on(node, &format!("ls {MADE}\n"));

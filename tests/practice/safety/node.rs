@@ -29,7 +29,6 @@ END
 "#;
 
 pub(crate) fn a_cluster_of_release_0_1_is_fine_and_gets_what_is_new_without_a_restart(lab: &Lab) {
-    lab.healthy();
     lab.on_all(AS_BEFORE);
     let before = lab.on_all(PROCESS);
     lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
@@ -66,7 +65,6 @@ fn etcdctl_works_as_every_guide_writes_it(lab: &Lab) {
 }
 
 pub(crate) fn a_persons_own_settings_survive_and_restart_nothing(lab: &Lab) {
-    lab.healthy();
     let node = "icc-etcd-2";
     lab.on(
         node,
@@ -104,7 +102,6 @@ pub(crate) fn a_persons_own_settings_survive_and_restart_nothing(lab: &Lab) {
 pub(crate) fn a_member_without_its_disk_does_not_start_and_one_without_its_address_waits(
     lab: &Lab,
 ) {
-    lab.healthy();
     let node = "icc-etcd-3";
     let without = "systemctl stop etcd; mv /var/lib/etcd/member /root/; systemctl start etcd\n\
                    systemctl is-failed etcd; rm -rf /var/lib/etcd/member; mv /root/member /var/lib/etcd/\n";
@@ -145,7 +142,6 @@ fn change(events: &[RunEvent], node: &str, name: &str) -> String {
 }
 
 pub(crate) fn a_member_that_serves_is_restarted_only_while_the_others_have_a_quorum(lab: &Lab) {
-    lab.healthy();
     let node = "icc-etcd-4";
     let before = lab.on_all(PROCESS);
     // etcd reads the CA file at its start, and never again.
@@ -172,9 +168,6 @@ pub(crate) fn a_member_that_serves_is_restarted_only_while_the_others_have_a_quo
 }
 
 pub(crate) fn what_others_keep_on_a_node_is_theirs(lab: &Lab) {
-    // It needs the packages.
-    lab.healthy();
-    lab.taken_back(false);
     let dir = TempDir::new().expect("a directory");
     let file = |data: &str| {
         let text = fs::read_to_string(lab.file()).expect("the cluster file");
@@ -212,5 +205,5 @@ pub(crate) fn what_others_keep_on_a_node_is_theirs(lab: &Lab) {
     assert_eq!(lab.on("icc-etcd-4", "ls -d /srv/etcd/aside.2*/member | wc -l\n"), "1");
     lab.on("icc-etcd-4", "umount /srv/etcd\n");
     lab.on_all("cat /srv/www/index.html; rm -r /srv/etcd* /srv/www\n");
-    lab.healthy();
+    up(&lab.file(), &[]).exits(0);
 }

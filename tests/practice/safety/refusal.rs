@@ -33,13 +33,11 @@ fn other_file(lab: &Lab, changes: &[(&str, &str)]) -> (TempDir, String) {
 }
 
 pub(crate) fn promise_3_nothing_before_go(lab: &Lab) {
-    lab.fresh();
     refused(lab, &["up", &lab.file(), "--plain"]).says("nothing was changed").says("--yes");
     refused(lab, &["up", &lab.file(), "--json"]);
 }
 
 pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
-    lab.up();
     let own = fs::read_to_string(lab.dir().join("known_hosts")).expect("known hosts");
     let known = TempDir::new().expect("a directory");
     let path = known.path().join("known_hosts");
@@ -88,7 +86,6 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
 }
 
 pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab) {
-    lab.up();
     let others = TempDir::new().expect("a directory");
     let into = others.path().display().to_string();
     lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).exits(0);
@@ -103,7 +100,6 @@ pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab
 }
 
 pub(crate) fn a_port_that_is_taken_is_refused(lab: &Lab) {
-    lab.taken_back(false);
     lab.on(
         "icc-etcd-3",
         // No variable in it: systemd would expand it.
@@ -119,7 +115,6 @@ pub(crate) fn a_port_that_is_taken_is_refused(lab: &Lab) {
 }
 
 pub(crate) fn a_machine_without_etcd_in_apt_is_refused(lab: &Lab) {
-    lab.taken_back(true);
     let repo = "cd /srv/quorate/repo; cp -a Packages /root/Packages\n";
     lab.on(
         "icc-etcd-4",
@@ -131,7 +126,6 @@ pub(crate) fn a_machine_without_etcd_in_apt_is_refused(lab: &Lab) {
 }
 
 pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {
-    lab.taken_back(false);
     let off = "icc-etcd-5";
     let on = |lab: &Lab| {
         let all = NODES.iter().filter(|n| **n != off);

@@ -43,7 +43,6 @@ fn watcher(lab: &Lab, node: &str) -> Child {
 
 pub(crate) fn promise_6_no_key_is_seen_by_others_at_any_moment(lab: &Lab) {
     const NODE: &str = "icc-etcd-1";
-    lab.fresh();
     let watcher = watcher(lab, NODE);
     until("the watcher", || lab.tries(NODE, "pgrep -f /run/watch\n").status.success());
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);

@@ -33,14 +33,12 @@ fn proved(ran: &Ran) {
 
 /// The README's first command.
 pub(crate) fn from_nothing_one_command_ends_with_the_table(lab: &Lab) {
-    lab.nothing();
     let ran = lab.practice(&["--plain", "--yes"]);
     proved(&ran);
     println!("from nothing to a healthy cluster: {:?}", ran.took);
 }
 
 pub(crate) fn up_then_practice_ends_with_the_table(lab: &Lab) {
-    lab.nothing();
     let up = lab.practice(&["up", "--yes"]);
     up.exits(0).says("icc-etcd-5  198.18.");
     let ran = lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
@@ -49,7 +47,6 @@ pub(crate) fn up_then_practice_ends_with_the_table(lab: &Lab) {
 }
 
 pub(crate) fn promise_2_probe_change_probe_a_second_run_changes_nothing(lab: &Lab) {
-    lab.healthy();
     let before = lab.everything();
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let tasks = tasks(&ran.exits(0).events());
@@ -61,7 +58,6 @@ pub(crate) fn promise_2_probe_change_probe_a_second_run_changes_nothing(lab: &La
 }
 
 pub(crate) fn promise_8_one_truth_the_run_log_is_what_json_says(lab: &Lab) {
-    lab.healthy();
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let logs = fs::read_dir(lab.state().join("runs/practice")).expect("logs").flatten();
     let newest = logs.max_by_key(|log| log.metadata().and_then(|m| m.modified()).ok());
@@ -72,7 +68,6 @@ pub(crate) fn promise_8_one_truth_the_run_log_is_what_json_says(lab: &Lab) {
 /// At most 1.5 s; on a computer that is busy with other things, a small multiple of what five
 /// `ssh NODE true` at once take there and then.
 pub(crate) fn a_second_run_is_quick(lab: &Lab) {
-    lab.healthy();
     let took = (0..3)
         .map(|_| {
             let ran = lab.quorate(&["up", &lab.file(), "--plain", "--quiet", "--yes"]);
@@ -91,7 +86,6 @@ pub(crate) fn a_second_run_is_quick(lab: &Lab) {
 }
 
 pub(crate) fn etcdctl_just_works_for_root_in_a_login_shell(lab: &Lab) {
-    lab.healthy();
     let table = lab.quorate(&["members", &lab.file()]);
     let table = table.exits(0).out.trim();
     for node in NODES {
@@ -105,7 +99,6 @@ pub(crate) fn etcdctl_just_works_for_root_in_a_login_shell(lab: &Lab) {
 
 /// Once the image is there, no network is needed but the machines' own.
 pub(crate) fn without_any_network_one_command_ends_with_the_table(lab: &Lab) {
-    lab.fresh();
     lab.practice(&["stop"]).exits(0);
     let ran = lab.cut_off();
     ran.exits(0).says("healthy");

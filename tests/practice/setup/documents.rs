@@ -7,12 +7,11 @@ use crate::{
 
 /// On these machines instead of the ones in the text, and without questions.
 pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
-    lab.healthy();
     let (file, mut number, mut ran) = (lab.file(), String::new(), 0);
     for block in documents().iter().flat_map(|document| blocks(document, "sh")) {
         // A plan is reviewed before there is a cluster.
         if block.contains("--plan ") {
-            lab.taken_back(false);
+            lab.reset(false);
         }
         for line in lines(&block).iter().filter(|line| line.needs == Needs::Machines) {
             let mut words: Vec<&str> = line.words.iter().skip(1).map(String::as_str).collect();

@@ -4,10 +4,12 @@ use std::{fs, path::Path, process::Command};
 
 use tempfile::TempDir;
 
-use crate::practice::support::lab::{Lab, NODES};
+use crate::practice::support::lab::Lab;
 
 /// The last part of a machine's address stays as it is in IPv4.
-const NETWORK: &str = "fd98:40::";
+fn prefix(lab: &Lab) -> String {
+    format!("fd98:1{}::", lab.network())
+}
 
 /// Gives this computer and all machines an address each; they go with the machines.
 fn addresses(lab: &Lab) {
@@ -20,8 +22,8 @@ fn addresses(lab: &Lab) {
     let network = lab.subnet().trim_end_matches('0').to_owned();
     let ours = all.lines().find(|line| line.contains(&network)).expect("our bridge");
     let bridge = ours.split_whitespace().nth(1).expect("its name");
-    ip(&format!("addr add {NETWORK}1/64 dev {bridge} nodad"));
-    for node in NODES {
+    ip(&format!("addr add {}1/64 dev {bridge} nodad", prefix(lab)));
+    for node in lab.nodes() {
         let address = six(&lab.address(node), lab);
         lab.on(node, &format!("ip addr add {address}/64 dev host0 nodad\n"));
     }
@@ -29,7 +31,7 @@ fn addresses(lab: &Lab) {
 
 /// The text with IPv6 addresses instead.
 fn six(text: &str, lab: &Lab) -> String {
-    text.replace(lab.subnet().trim_end_matches('0'), NETWORK)
+    text.replace(lab.subnet().trim_end_matches('0'), &prefix(lab))
 }
 
 /// A cluster file of the same machines under another name and with the other addresses.
@@ -48,14 +50,16 @@ fn cluster(lab: &Lab, dir: &Path) -> String {
 }
 
 pub(crate) fn members_with_ipv6_addresses_are_a_cluster(lab: &Lab) {
-    lab.fresh();
     addresses(lab);
     let dir = TempDir::new().expect("a folder");
     let file = cluster(lab, dir.path());
     let into = dir.path().display().to_string();
     lab.quorate(&["certs", "issue", &file, "--into", &into]).exits(0);
     let up = ["up", &file, "--plain", "--yes"];
-    lab.quorate(&up).exits(0).says("https://[fd98:40::32]:2380").says("six is healthy");
+    lab.quorate(&up)
+        .exits(0)
+        .says(&format!("https://[{}32]:2380", prefix(lab)))
+        .says("six is healthy");
     lab.quorate(&up).exits(0).says("six is healthy");
     lab.quorate(&["check", &file, "--plain"]).exits(0).says("six is up");
     lab.quorate(&["reset", &file, "--plain", "--confirm", "six"]).exits(0);

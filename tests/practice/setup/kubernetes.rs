@@ -39,7 +39,6 @@ fn endpoints(folder: &Path) -> Vec<String> {
 }
 
 pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &Lab) {
-    lab.healthy();
     let dir = TempDir::new().expect("a directory");
     let folder = dir.path().join("kubernetes");
     let into = folder.display().to_string();
@@ -100,7 +99,6 @@ pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &L
 
 /// The members have certificates of a company's CA, whose key is elsewhere.
 pub(crate) fn etcd_refuses_clients_with_a_certificate_of_the_companys_ca(lab: &Lab) {
-    lab.taken_back(false);
     let dir = TempDir::new().expect("a directory");
     let (path, into) = (|name: &str| dir.path().join(name), dir.path().display().to_string());
     lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).exits(0);

@@ -56,7 +56,6 @@ fn serve(mut stream: TcpStream, folder: &Path) -> std::io::Result<()> {
 
 pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab: &Lab) {
     let releases = releases();
-    lab.fresh();
     let bridge =
         format!("{}1", lab.subnet().trim_end_matches('0')).parse().expect("the bridge's address");
     let mirror = mirror(bridge, releases.clone());

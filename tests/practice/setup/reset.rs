@@ -3,7 +3,6 @@
 use crate::practice::support::lab::Lab;
 
 pub(crate) fn promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again(lab: &Lab) {
-    lab.healthy();
     let refused = lab.quorate(&["reset", &lab.file(), "--plain", "--confirm", "other"]);
     refused.exits(3).says("nothing was changed");
     lab.quorate(&["reset", &lab.file(), "--plain"]).exits(3).says("--confirm practice");

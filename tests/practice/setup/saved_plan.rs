@@ -6,7 +6,6 @@ use std::fs;
 use crate::practice::support::lab::Lab;
 
 pub(crate) fn a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines(lab: &Lab) {
-    lab.taken_back(false);
     let file = lab.file();
     let ran = lab.quorate(&["plan", &file, "--live", "--save"]);
     ran.exits(0).says("saved as ");

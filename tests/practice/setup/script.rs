@@ -18,7 +18,6 @@ use crate::{
 };
 
 pub(crate) fn a_plan_of_machines_out_of_reach_is_there_at_once(lab: &Lab) {
-    lab.up();
     let dir = TempDir::new().expect("a directory");
     let file = dir.path().join("cluster.toml");
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
@@ -38,7 +37,6 @@ pub(crate) fn a_plan_of_machines_out_of_reach_is_there_at_once(lab: &Lab) {
 }
 
 pub(crate) fn promise_1_the_text_is_the_command_and_its_script_makes_the_same_cluster(lab: &Lab) {
-    lab.fresh();
     let dir = TempDir::new().expect("a directory");
     let script = dir.path().join("cluster.sh");
     let plan = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
@@ -62,7 +60,7 @@ pub(crate) fn promise_1_the_text_is_the_command_and_its_script_makes_the_same_cl
     }
 
     // What is run on machines like those of the plan is, byte for byte, what the script shows.
-    lab.taken_back(true);
+    lab.reset(true);
     let up = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let mut compared = 0;
     for event in up.exits(0).events() {

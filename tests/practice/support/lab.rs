@@ -1,4 +1,4 @@
-//! Five machines of one release in a folder and a network of their own; gone when dropped.
+//! The machines of one test, deleted when the test ends.
 
 use std::{
     collections::BTreeMap,
@@ -7,20 +7,28 @@ use std::{
     net::TcpStream,
     path::{Path, PathBuf},
     process::{Command, Output, Stdio},
-    sync::atomic::{AtomicBool, Ordering},
     thread,
     time::{Duration, Instant},
 };
 
-use quorate::{
-    cluster::Release,
-    practice::{self, Options},
-};
+use quorate::cluster::Release;
 use tempfile::TempDir;
 
-use super::run::{Going, Ran};
+use super::{
+    fixture::Fixture,
+    run::{Going, Ran},
+};
 
-/// The machines' names.
+const MACHINES: [&str; 7] = [
+    "icc-etcd-1",
+    "icc-etcd-2",
+    "icc-etcd-3",
+    "icc-etcd-4",
+    "icc-etcd-5",
+    "icc-etcd-6",
+    "icc-etcd-7",
+];
+/// The machines of a lab of five. [`Lab::nodes`] works for any size.
 pub(crate) const NODES: [&str; 5] =
     ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-4", "icc-etcd-5"];
 
@@ -34,64 +42,53 @@ pub(crate) fn program() -> PathBuf {
 pub(crate) const MADE: &str = "/etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
      /etc/etcd/kubernetes-key.pem /etc/profile.d/etcdctl.sh /etc/default/etcd";
 
-/// Five machines, and a state directory for the runs on them.
+/// Machines, and a state directory for the runs on them.
 pub(crate) struct Lab {
-    options: Options,
+    dir: PathBuf,
+    /// The third byte of the machines' addresses.
+    network: u8,
+    fixture: Fixture,
     state: TempDir,
-    /// A lab whose tests were all filtered out may be another run's.
-    used: AtomicBool,
 }
 
 impl Drop for Lab {
     fn drop(&mut self) {
-        if !self.used.load(Ordering::Relaxed) {
-            return;
-        }
-        if let Err(error) = practice::delete(&self.options) {
-            println!("failed to delete {}: {error}", self.options.dir.display());
-        }
+        self.delete();
     }
 }
 
 impl Lab {
-    /// Nothing is made yet. `QUORATE_TEST_NETWORK` keeps two checkouts on one computer apart: the
-    /// third part of the first lab's addresses, instead of 40.
-    pub(crate) fn new(release: Release, number: u8) -> Self {
-        Self::of(release, number, NODES.len())
+    /// Creates no machines yet.
+    pub(super) fn new(dir: PathBuf, network: u8, fixture: Fixture) -> Self {
+        Self { dir, network, fixture, state: TempDir::new().expect("a directory for the state") }
     }
 
-    /// So many machines.
-    pub(crate) fn of(release: Release, number: u8, machines: usize) -> Self {
-        let own = std::env::var("QUORATE_TEST_NETWORK").ok();
-        let first = own.as_ref().map_or(40, |own| own.parse().expect("a number from 0 to 250"));
-        let network = first + number;
-        let apart = own.map(|own| format!("-{own}")).unwrap_or_default();
-        let options = Options {
-            dir: PathBuf::from(format!("/var/lib/quorate-test{apart}-{release}-{machines}")),
-            machines: Some(machines),
-            release: Some(release),
-            subnet: format!("198.18.{network}.0").parse().ok(),
-            ..Options::default()
-        };
-        Self {
-            options,
-            state: TempDir::new().expect("a directory for the state"),
-            used: AtomicBool::new(false),
-        }
+    pub(super) fn fixture(&self) -> Fixture {
+        self.fixture
     }
 
     pub(crate) fn release(&self) -> Release {
-        self.options.release.unwrap_or_default()
+        self.fixture.release
+    }
+
+    /// The names of all machines, members or not.
+    pub(crate) fn nodes(&self) -> Vec<&'static str> {
+        MACHINES[..self.fixture.machines].to_vec()
+    }
+
+    /// Unique among the labs on this computer.
+    pub(crate) fn network(&self) -> u8 {
+        self.network
     }
 
     /// Where image, keys and cluster file are.
     pub(crate) fn dir(&self) -> &Path {
-        &self.options.dir
+        &self.dir
     }
 
     /// Their network.
     pub(crate) fn subnet(&self) -> String {
-        self.options.subnet.expect("a subnet").to_string()
+        format!("198.18.{}.0", self.network)
     }
 
     /// Where the runs leave their logs.
@@ -104,33 +101,21 @@ impl Lab {
         self.dir().join("cluster.toml").display().to_string()
     }
 
-    /// All that was made is deleted, also what a killed test left.
-    pub(crate) fn nothing(&self) {
-        self.used.store(true, Ordering::Relaxed);
-        practice::delete(&self.options).expect("a delete");
+    pub(super) fn delete(&self) {
+        let deleted = self.practice(&["delete"]);
+        // A second panic would abort the whole run.
+        if !thread::panicking() {
+            deleted.exits(0);
+        }
     }
 
-    /// The machines are up, as they were left.
+    /// Boots the machines that are off.
     pub(crate) fn up(&self) {
-        self.used.store(true, Ordering::Relaxed);
         self.practice(&["up", "--yes"]).exits(0);
     }
 
-    /// The machines are up, and nothing was ever done on them.
-    pub(crate) fn fresh(&self) {
-        self.up();
-        self.practice(&[&["new"][..], &NODES].concat()).exits(0);
-    }
-
-    /// A healthy cluster is on them.
-    pub(crate) fn healthy(&self) {
-        self.up();
-        self.quorate(&["up", &self.file(), "--plain", "--yes"]).exits(0);
-    }
-
-    /// What `up` made is moved aside, and the packages are gone, if so asked.
-    pub(crate) fn taken_back(&self, packages: bool) {
-        self.up();
+    /// Runs `quorate reset`, optionally with `--packages`.
+    pub(crate) fn reset(&self, packages: bool) {
         let file = self.file();
         let mut args = vec!["reset", &file, "--plain", "--confirm", "practice"];
         args.extend(packages.then_some("--packages"));
@@ -149,7 +134,7 @@ impl Lab {
     /// Which machines, in the program's words.
     fn which(&self) -> [String; 8] {
         let dir = self.dir().display().to_string();
-        let machines = self.options.machines.unwrap_or(NODES.len()).to_string();
+        let machines = self.fixture.machines.to_string();
         let (release, subnet) = (self.release().to_string(), self.subnet());
         ["--dir", &dir, "--release", &release, "--subnet", &subnet, "--machines", &machines]
             .map(str::to_owned)
@@ -158,7 +143,6 @@ impl Lab {
     /// Bare `quorate practice` in a network of its own, where nothing is but what it makes; in there
     /// the machines are stopped again.
     pub(crate) fn cut_off(&self) -> Ran {
-        self.used.store(true, Ordering::Relaxed);
         let script = "ip link set lo up; trap '\"$0\" practice stop \"$@\" >&2' EXIT\n\
                       \"$0\" practice --plain --yes \"$@\"";
         let mut program = Command::new("setsid");
@@ -200,8 +184,7 @@ impl Lab {
     /// That machine's address.
     pub(crate) fn address(&self, node: &str) -> String {
         let number: usize = node.trim_start_matches("icc-etcd-").parse().expect("a machine");
-        let subnet = self.options.subnet.expect("a subnet").octets();
-        format!("{}.{}.{}.{}", subnet[0], subnet[1], subnet[2], 31 + number)
+        format!("198.18.{}.{}", self.network, 31 + number)
     }
 
     /// Another address in its network that no machine has.
@@ -218,6 +201,8 @@ impl Lab {
         ssh.args(["-F", "none", "-i", &format!("{dir}/id_ed25519"), "-o", "BatchMode=yes"])
             .args(["-o", &format!("UserKnownHostsFile={dir}/known_hosts")])
             .args(["-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=5"])
+            // The default, sntrup761, takes several times the CPU time of the rest of a login.
+            .args(["-o", "KexAlgorithms=curve25519-sha256"])
             // A machine may be stopped, or lose its address, at any moment.
             .args(["-o", "ServerAliveInterval=5", "-o", "LogLevel=ERROR"])
             .arg(format!("root@{}", self.address(node)))
@@ -240,15 +225,19 @@ impl Lab {
     /// What a script says on each machine.
     pub(crate) fn on_all(&self, script: &str) -> BTreeMap<&'static str, String> {
         thread::scope(|scope| {
-            let threads = NODES.map(|node| (node, scope.spawn(move || self.on(node, script))));
-            threads.map(|(node, thread)| (node, thread.join().expect("an answer"))).into()
+            let spawn = |node| (node, scope.spawn(move || self.on(node, script)));
+            let threads: Vec<_> = self.nodes().into_iter().map(spawn).collect();
+            threads
+                .into_iter()
+                .map(|(node, thread)| (node, thread.join().expect("an answer")))
+                .collect()
         })
     }
 
     /// Runs a script on each machine, however it ends.
     pub(crate) fn everywhere(&self, script: &str) {
         thread::scope(|scope| {
-            for node in NODES {
+            for node in self.nodes() {
                 scope.spawn(move || self.tries(node, script));
             }
         });

@@ -1,10 +1,13 @@
 //! Cluster files that tests edit.
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 use tempfile::TempDir;
 
-use super::{lab::Lab, run::Ran};
+use super::{fixture::Stage, lab::Lab, run::Ran};
 
 /// A cluster file with some of the machines.
 pub(crate) struct Members {
@@ -14,6 +17,20 @@ pub(crate) struct Members {
 }
 
 impl Members {
+    /// The file of the cluster that the test starts with, and its `cluster.lock`.
+    pub(crate) fn prepared(lab: &Lab) -> Self {
+        let Stage::Cluster { members } = lab.fixture().stage else {
+            panic!("this test does not start with a cluster")
+        };
+        let file = Self::first(lab, members);
+        fs::copy(lab.dir().join("cluster.lock"), file.lock()).expect("cluster.lock");
+        file
+    }
+
+    pub(crate) fn lock(&self) -> PathBuf {
+        Path::new(&self.file).with_extension("lock")
+    }
+
     pub(crate) fn first(lab: &Lab, count: usize) -> Self {
         Self::of(lab, &(1..=count).map(|n| format!("icc-etcd-{n}")).collect::<Vec<_>>())
     }

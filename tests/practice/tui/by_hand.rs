@@ -120,7 +120,6 @@ fn paste(session: &mut Session, path: &str, content: &str) {
 }
 
 pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &Lab) {
-    lab.fresh();
     let state = TempDir::new().expect("a folder");
     let mut session = screen(lab, state.path(), (80, 24));
     type_it_myself(&mut session);
@@ -246,7 +245,6 @@ fn row(session: &Session, words: &str) -> usize {
 }
 
 pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab: &Lab) {
-    lab.fresh();
     let state = TempDir::new().expect("a folder");
     let line = "mkdir -p /etc/etcd; cp *.pem /etc/etcd/";
     let mut session = screen(lab, state.path(), (60, 16));

@@ -85,7 +85,6 @@ fn now() -> Duration {
 }
 
 pub(crate) fn the_labs_own_lines_are_each_told_in_words_within_3_s(lab: &Lab) {
-    lab.fresh();
     let state = TempDir::new().expect("a folder");
     let mut session = screen(lab, state.path(), (80, 24));
     by_enter(&mut session, "Install");

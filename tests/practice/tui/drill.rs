@@ -23,7 +23,6 @@ const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
 
 /// The result page of a cluster that stands, its logs in that folder.
 fn stands(lab: &Lab, state: &Path) -> Session {
-    lab.healthy();
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let words = ["up", &lab.file()];
     let state = state.display().to_string();

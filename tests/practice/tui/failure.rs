@@ -93,7 +93,6 @@ fn no_key_in(lab: &Lab, folder: &Path) {
 }
 
 pub(crate) fn packages_are_copied_from_another_node_and_the_cluster_is_up(lab: &Lab) {
-    lab.fresh();
     lab.on(ODD, NO_MIRROR);
     let folder = TempDir::new().expect("a folder");
     let mut session = failed(lab, folder.path());
@@ -139,7 +138,6 @@ const USER: &str = "ops";
 const PASSWORD: &str = "sesame/0pen@all";
 
 pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
-    lab.fresh();
     let bridge = on_net(lab, 1);
     let repo = lab.dir().join(format!("image/{}/srv/quorate/repo", lab.release()));
     let proxy = Proxy::start(bridge, &format!("{USER}:{PASSWORD}"), repo);
@@ -190,7 +188,6 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
 }
 
 pub(crate) fn everything_is_taken_back_and_whoever_helps_gets_no_key(lab: &Lab) {
-    lab.fresh();
     lab.on(ODD, NO_MIRROR);
     // A unit's state: enabled or not, up or not, masked or not.
     let units = "systemctl is-active etcd || :; systemctl is-enabled etcd 2>/dev/null | grep -x enabled || :\n\

@@ -7,7 +7,6 @@ use quorate::{cluster::file, pki::expired_certificate, steps::mishap::Mishap};
 use crate::practice::support::lab::{Lab, until};
 
 pub(crate) fn every_mishap_shows_and_can_be_repaired(lab: &Lab) {
-    lab.healthy();
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
     let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
     let nodes = ["icc-etcd-5", "icc-etcd-4"];

@@ -70,9 +70,8 @@ fn open(words: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
 
 /// A run that makes a cluster, and one that only asks it; in a small window and in a large one.
 pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
-    lab.up();
     for size @ (columns, rows) in [(80, 24), (120, 40)] {
-        lab.taken_back(false);
+        lab.reset(false);
         let cells = (usize::from(columns), usize::from(rows));
         let state = TempDir::new().expect("a folder");
         let mut life = open(&["up", &lab.file()], state.path(), size);

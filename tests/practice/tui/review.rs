@@ -67,7 +67,6 @@ fn own_token(shows: &str) -> bool {
 }
 
 pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) {
-    lab.fresh();
     let (home, before) = (home(lab), lab.everything());
     let mut session = wizard(home.path());
     session.wait_for("Enter practice");

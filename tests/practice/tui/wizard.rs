@@ -12,7 +12,6 @@ const BUILDING: u32 = 30;
 
 /// From nothing at all to the member table, and back to it after a machine has died, with Enter alone.
 pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
-    lab.nothing();
     let (dir, release) = (lab.dir().display().to_string(), lab.release().to_string());
     let subnet = lab.subnet();
     let words = ["practice", "--dir", &dir, "--release", &release, "--subnet", &subnet];

@@ -1,0 +1,156 @@
+//! Every test on machines, with the fixture that it starts from.
+
+use quorate::cluster::Release::{self, Bullseye, Trixie};
+
+use super::support::{
+    fixture::{Fixture, bare, cluster, image, installed, nothing},
+    lab::Lab,
+    pool::Test,
+};
+
+macro_rules! tests {
+    ($group:ident: $($module:ident::$name:ident => $fixture:expr,)*) => {
+        vec![$(test(
+            [stringify!($group), stringify!($module), stringify!($name)],
+            $fixture,
+            super::$group::$module::$name,
+        )),*]
+    };
+}
+
+/// The name ends with the release, unless that is the default.
+fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
+    let mut path = path.to_vec();
+    path.extend((fixture.release != Release::default()).then(|| fixture.release.code_name()));
+    Test { name: path.join("::"), fixture, body }
+}
+
+/// Groups with long tests come first, so that all labs finish at about the same time.
+pub(crate) fn tests() -> Vec<Test> {
+    [reconcile(), tui(), setup(), safety(), health()].into_iter().flatten().collect()
+}
+
+fn reconcile() -> Vec<Test> {
+    let on_trixie = std::env::var("QUORATE_SEVEN").is_ok_and(|name| name == "trixie");
+    let release = if on_trixie { Trixie } else { Release::default() };
+    tests! { reconcile:
+        changes::a_machine_moves_or_is_replaced => cluster(5).on(Trixie).alone(),
+        changes::an_upgrade_costs_no_write => cluster(5).on(Trixie).alone(),
+        changes::a_member_comes_back_without_its_data_or_on_a_new_machine => cluster(5).on(release).alone(),
+        changes::members_join_and_leave_the_leader_included => cluster(5).machines(7).on(release).alone(),
+        changes::members_move_while_their_old_addresses_still_work => cluster(5).on(release).alone(),
+        changes::what_was_changed_by_hand_is_continued => cluster(5).machines(7).on(release).alone(),
+        changes::a_setting_restarts_one_member_at_a_time => cluster(5).on(release).alone(),
+        changes::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(release).alone(),
+        data_safety::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(release),
+        data_safety::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(release),
+        data_safety::newer_data_is_never_moved_aside => cluster(3).on(release),
+        data_safety::a_machine_that_is_off_holds_nobody_up => cluster(5).on(release),
+        data_safety::members_with_names_in_their_urls_are_the_same_members => cluster(5).on(release),
+        data_safety::a_copy_of_a_member_is_never_started => cluster(5).machines(7).on(release),
+        data_safety::swapped_addresses_are_no_new_members => installed(5).on(release),
+        data_safety::an_old_file_does_not_revive_those_that_left => cluster(3).machines(5).on(release),
+        existing::the_only_disk_left_is_enough => cluster(3).on(Bullseye),
+        existing::a_running_etcd_of_somebody_else_is_never_stopped => bare(5).on(release),
+        existing::promise_11_no_advice_costs_an_existing_cluster_its_data => cluster(5).machines(7).on(release),
+        existing::promise_12_settings_and_a_new_ca_restart_one_member_at_a_time => cluster(6).on(release),
+        existing::promise_11_lost_disks_never_become_an_empty_cluster => cluster(5).on(release),
+        model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(release),
+        outage::a_full_database_gets_a_larger_quota => installed(5).on(release),
+        outage::expired_certificates_are_renewed => installed(5).on(release),
+        outage::machines_that_have_all_moved_find_each_other_again => cluster(5).on(release),
+    }
+}
+
+fn tui() -> Vec<Test> {
+    tests! { tui:
+        by_hand::icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter => bare(5),
+        by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
+        common_mistakes::the_labs_own_lines_are_each_told_in_words_within_3_s => bare(5).alone(),
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone(),
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
+        drill::killed_in_a_drill_the_timer_brings_the_member_back => cluster(5),
+        drill::a_third_stop_wants_a_name_and_then_writes_stop => cluster(5).alone(),
+        failure::a_missing_proxy_is_copied_from_the_other_nodes => bare(5),
+        failure::packages_are_copied_from_another_node_and_the_cluster_is_up => bare(5),
+        failure::everything_is_taken_back_and_whoever_helps_gets_no_key => bare(5),
+        faults::every_mishap_shows_and_can_be_repaired => cluster(5),
+        replay::replay_equals_life_in_every_cell => cluster(5),
+        review::promise_3_on_own_machines_the_review_never_rests_on_go => bare(5),
+        wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie),
+    }
+}
+
+fn setup() -> Vec<Test> {
+    tests! { setup:
+        bootstrap::from_nothing_one_command_ends_with_the_table => nothing(),
+        bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(5),
+        bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(5).on(Trixie),
+        bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(5).on(Bullseye),
+        bootstrap::promise_8_one_truth_the_run_log_is_what_json_says => cluster(3),
+        bootstrap::a_second_run_is_quick => cluster(5).alone(),
+        bootstrap::without_any_network_one_command_ends_with_the_table => bare(5),
+        bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(5),
+        bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(5).on(Trixie),
+        bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(5).on(Bullseye),
+        bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
+        bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
+        documents::every_command_in_the_documents_runs => cluster(5),
+        ipv6::members_with_ipv6_addresses_are_a_cluster => bare(3),
+        kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(5),
+        kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
+        release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(5).on(Trixie),
+        reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3),
+        saved_plan::a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines => installed(3),
+        script::a_plan_of_machines_out_of_reach_is_there_at_once => bare(5).alone(),
+        script::promise_1_the_text_is_the_command_and_its_script_makes_the_same_cluster => bare(5),
+    }
+}
+
+fn safety() -> Vec<Test> {
+    tests! { safety:
+        crash::promise_5_files_appear_whole_killed_after_the_first_certificate => cluster(3),
+        crash::killed_during_packages => cluster(3),
+        crash::killed_after_packages => cluster(3),
+        crash::killed_after_settings => cluster(3),
+        crash::killed_during_the_start => cluster(3),
+        crash::a_replacement_continues_whenever_it_is_killed_or_cut_off => cluster(5),
+        crash::ctrl_c_stops_between_changes => installed(3),
+        crash::a_machine_that_reboots_during_packages_is_met_again => installed(3),
+        foreign::promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside => installed(3),
+        hostile::a_server_that_floods_is_named_and_the_others_are_checked => cluster(5).alone(),
+        hostile::ctrl_c_ends_a_check_of_a_server_that_drips => cluster(5).alone(),
+        locking::two_runs_of_up_in_the_same_second_make_one_cluster => installed(3),
+        locking::two_different_clusters_never_share_the_nodes => installed(5),
+        locking::whoever_comes_second_hears_who_is_at_work_and_may_look => installed(3),
+        locking::a_killed_run_keeps_nobody_out => installed(3),
+        node::a_cluster_of_release_0_1_is_fine_and_gets_what_is_new_without_a_restart => cluster(3),
+        node::a_persons_own_settings_survive_and_restart_nothing => cluster(3),
+        node::a_member_that_serves_is_restarted_only_while_the_others_have_a_quorum => cluster(5),
+        node::a_member_without_its_disk_does_not_start_and_one_without_its_address_waits => cluster(3),
+        node::what_others_keep_on_a_node_is_theirs => installed(5),
+        refusal::promise_3_nothing_before_go => bare(3),
+        refusal::promise_7_host_keys_are_checked => bare(3),
+        refusal::a_key_that_does_not_belong_to_its_certificate_is_refused => bare(3),
+        refusal::a_port_that_is_taken_is_refused => installed(3),
+        refusal::a_machine_without_etcd_in_apt_is_refused => bare(5),
+        refusal::a_machine_that_is_off_is_refused => installed(5),
+        secret::promise_6_no_key_is_seen_by_others_at_any_moment => bare(5),
+    }
+}
+
+fn health() -> Vec<Test> {
+    tests! { health:
+        check::promise_9_green_means_proved_a_dead_member_is_seen => cluster(5),
+        check::check_says_what_holds_and_what_differs_and_changes_nothing => installed(3),
+        check::status_tells_degraded_from_no_quorum => cluster(5),
+        check::a_healthy_cluster_is_up_whatever_its_settings => cluster(5),
+        check::an_active_alarm_is_found_in_every_version => cluster(5),
+        check::an_active_alarm_is_found_in_every_version => cluster(5).on(Bullseye),
+        check::a_broken_network_is_found_and_said_once => cluster(5),
+        check::a_members_name_cannot_reach_the_terminal => cluster(5),
+        latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
+        node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(5),
+    }
+}

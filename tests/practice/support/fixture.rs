@@ -1,0 +1,67 @@
+//! The machines that a test starts with.
+
+use quorate::cluster::Release;
+
+/// How far a lab is prepared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    Nothing,
+    Image,
+    Bare,
+    Installed,
+    Cluster { members: usize },
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Fixture {
+    pub(crate) stage: Stage,
+    pub(crate) release: Release,
+    /// 3, 5 or 7.
+    pub(crate) machines: usize,
+    pub(crate) alone: bool,
+}
+
+/// No image and no machines: the test builds both.
+pub(crate) fn nothing() -> Fixture {
+    Fixture::new(Stage::Nothing, 5)
+}
+
+/// The Debian image, but no machines.
+pub(crate) fn image() -> Fixture {
+    Fixture::new(Stage::Image, 5)
+}
+
+/// Running machines without etcd.
+pub(crate) fn bare(machines: usize) -> Fixture {
+    Fixture::new(Stage::Bare, machines)
+}
+
+/// Machines with etcd's packages but no cluster, as `reset` leaves them.
+pub(crate) fn installed(machines: usize) -> Fixture {
+    Fixture::new(Stage::Installed, machines)
+}
+
+/// A healthy cluster on the first machines of the smallest lab that fits.
+pub(crate) fn cluster(members: usize) -> Fixture {
+    Fixture::new(Stage::Cluster { members }, members.max(3) | 1)
+}
+
+impl Fixture {
+    fn new(stage: Stage, machines: usize) -> Self {
+        Self { stage, release: Release::default(), machines, alone: false }
+    }
+
+    pub(crate) fn on(self, release: Release) -> Self {
+        Self { release, ..self }
+    }
+
+    /// Adds bare machines, up to this total.
+    pub(crate) fn machines(self, machines: usize) -> Self {
+        Self { machines, ..self }
+    }
+
+    /// For a test that measures time: no other test runs meanwhile.
+    pub(crate) fn alone(self) -> Self {
+        Self { alone: true, ..self }
+    }
+}

@@ -1,0 +1,102 @@
+//! Gives each test a lab of its own, several at a time.
+
+use std::{
+    collections::BTreeMap,
+    env, fs,
+    ops::RangeFrom,
+    sync::{Mutex, RwLock},
+    thread,
+    time::{Duration, Instant},
+};
+
+use super::{fixture::Fixture, lab::Lab, slot::Slot};
+
+/// Memory for one slot: its processes, disks and snapshots.
+const SLOT_KIB: usize = 4 << 20;
+/// Seven machines need seven inotify instances each.
+const SLOT_INOTIFY_INSTANCES: usize = 49;
+const MAX_LABS: usize = 8;
+
+pub(crate) struct Test {
+    pub(crate) name: String,
+    pub(crate) fixture: Fixture,
+    pub(crate) body: fn(&Lab),
+}
+
+pub(crate) struct Pool {
+    idle: Mutex<Vec<Slot>>,
+    networks: Mutex<RangeFrom<u8>>,
+    /// Locked for writing by a test that runs alone, and for reading by all others.
+    computer: RwLock<()>,
+    times: Mutex<BTreeMap<String, Duration>>,
+}
+
+/// How many labs this computer can run side by side. A test waits for about a third of its time.
+pub(crate) fn capacity() -> usize {
+    let first_number = |path| {
+        let text = fs::read_to_string(path).unwrap_or_default();
+        text.split_whitespace().find_map(|word| word.parse().ok()).unwrap_or(usize::MAX)
+    };
+    let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 2;
+    let by_memory = first_number("/proc/meminfo") / SLOT_KIB;
+    let by_inotify =
+        first_number("/proc/sys/fs/inotify/max_user_instances") / SLOT_INOTIFY_INSTANCES;
+    by_cores.min(by_memory).min(by_inotify).clamp(1, MAX_LABS)
+}
+
+impl Pool {
+    /// `QUORATE_TEST_NETWORK` keeps two checkouts apart: the third byte of the first lab's addresses.
+    pub(crate) fn new() -> Self {
+        let first = env::var("QUORATE_TEST_NETWORK")
+            .map_or(40, |number| number.parse().expect("a number from 0 to 245"));
+        Self {
+            idle: Mutex::default(),
+            networks: Mutex::new(first..),
+            computer: RwLock::default(),
+            times: Mutex::default(),
+        }
+    }
+
+    /// Runs a test and prints its time. The error is the test's panic.
+    pub(crate) fn run(&self, test: &Test) -> thread::Result<()> {
+        let _exclusive = test.fixture.alone.then(|| self.computer.write());
+        let _shared = (!test.fixture.alone).then(|| self.computer.read());
+        let slot = self.take_slot();
+        let (started_at, mut setup) = (Instant::now(), Duration::ZERO);
+        let result = thread::scope(|scope| {
+            // A panic message names its thread.
+            let thread = thread::Builder::new().name(test.name.clone()).spawn_scoped(scope, || {
+                let lab = slot.prepare(test.fixture);
+                setup = started_at.elapsed();
+                (test.body)(&lab);
+            });
+            thread.expect("a thread").join()
+        });
+        let total = started_at.elapsed();
+        println!("{:5} s, setup {:2} s: {}", total.as_secs(), setup.as_secs(), test.name);
+        self.times.lock().expect("the times").insert(test.name.clone(), total);
+        self.idle.lock().expect("the slots").push(slot);
+        result
+    }
+
+    fn take_slot(&self) -> Slot {
+        let idle = self.idle.lock().expect("the slots").pop();
+        idle.unwrap_or_else(|| {
+            let network = self.networks.lock().expect("the networks").next();
+            Slot::claim(network.expect("a free network"))
+        })
+    }
+
+    pub(crate) fn print_slowest(&self, count: usize) {
+        let times = self.times.lock().expect("the times");
+        let mut times: Vec<_> = times.iter().map(|(name, time)| (time.as_secs(), name)).collect();
+        if times.len() <= count {
+            return;
+        }
+        times.sort_unstable();
+        println!("slowest tests:");
+        for (seconds, name) in times.iter().rev().take(count) {
+            println!("{seconds:5} s: {name}");
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! A folder and a subnet for one lab at a time, with snapshots of the labs prepared there.
+//!
+//! Certificates and etcd's data contain the machines' addresses, so slots cannot share snapshots.
+//! The program under test prepares every snapshot, and none outlives the run.
+
+use std::{
+    ffi::OsStr,
+    fs::{self, File},
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use super::{
+    fixture::{Fixture, Stage, nothing},
+    image,
+    lab::{Lab, until},
+    members::Members,
+};
+
+pub(crate) struct Slot {
+    dir: PathBuf,
+    /// The third byte of the machines' addresses.
+    network: u8,
+    _lock: File,
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        self.clear();
+    }
+}
+
+impl Slot {
+    /// Also removes whatever a killed run left there.
+    pub(crate) fn claim(network: u8) -> Self {
+        let lock = File::create(format!("/run/quorate-test-{network}.lock")).expect("a lock file");
+        assert!(
+            lock.try_lock().is_ok(),
+            "another test run uses 198.18.{network}.0; set QUORATE_TEST_NETWORK to another number"
+        );
+        let dir = PathBuf::from(format!("/var/lib/quorate-test-{network}"));
+        let slot = Self { dir, network, _lock: lock };
+        slot.clear();
+        fs::create_dir(&slot.dir).expect("the slot's folder");
+        // On a shared disk, one lab's dpkg would delay the fsync of another lab's etcd. The size is
+        // only a limit, high enough for quorate's checks of free space.
+        run("mount", &["-t", "tmpfs", "-o", "size=32g,mode=755", "tmpfs"], &[&slot.dir]);
+        slot
+    }
+
+    fn clear(&self) {
+        if !self.dir.exists() {
+            return;
+        }
+        self.lab(nothing()).delete();
+        // Fails if a run was killed before the mount. Any other failure shows in the next line.
+        let _ = Command::new("umount").arg("--lazy").arg(&self.dir).output();
+        fs::remove_dir(&self.dir).expect("an empty mount point");
+    }
+
+    fn lab(&self, fixture: Fixture) -> Lab {
+        Lab::new(self.dir.join("lab"), self.network, fixture)
+    }
+
+    pub(crate) fn prepare(&self, fixture: Fixture) -> Lab {
+        let lab = self.lab(fixture);
+        match fixture.stage {
+            Stage::Nothing => {}
+            Stage::Image => image::link(fixture.release, lab.dir()),
+            Stage::Bare => {
+                image::link(fixture.release, lab.dir());
+                lab.up();
+            }
+            Stage::Installed | Stage::Cluster { .. } => {
+                copy(&self.snapshot(fixture), lab.dir());
+                lab.up();
+            }
+        }
+        if matches!(fixture.stage, Stage::Cluster { .. }) {
+            let members = Members::prepared(&lab);
+            until("the prepared cluster is healthy", || {
+                lab.quorate(&["status", members.file()]).code == 0
+            });
+        }
+        lab
+    }
+
+    /// The folder of a stopped lab, prepared on first use. The first test boots from the snapshot
+    /// like all others, so the order of the tests makes no difference.
+    fn snapshot(&self, fixture: Fixture) -> PathBuf {
+        let Fixture { stage, release, machines, .. } = fixture;
+        let members = if let Stage::Cluster { members } = stage { members } else { 0 };
+        let snapshot = self.dir.join(format!("{release}-{members}-of-{machines}"));
+        if snapshot.exists() {
+            return snapshot;
+        }
+        let base = if members == 0 { Stage::Cluster { members: machines } } else { Stage::Bare };
+        let lab = self.prepare(Fixture { stage: base, ..fixture });
+        if members == 0 {
+            lab.reset(false);
+        } else {
+            let file = Members::first(&lab, members);
+            file.up(&lab, &[]).exits(0);
+            fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
+        }
+        lab.practice(&["stop"]).exits(0);
+        copy(lab.dir(), &snapshot);
+        snapshot
+    }
+}
+
+fn copy(from: &Path, to: &Path) {
+    // etcd preallocates 64 MB for each WAL file.
+    run("cp", &["--archive", "--sparse=always", "--no-target-directory"], &[from, to]);
+}
+
+fn run(program: &str, options: &[&str], paths: &[impl AsRef<OsStr>]) {
+    let output = Command::new(program).args(options).args(paths).output().expect(program);
+    assert!(output.status.success(), "{program} {options:?}: {output:?}");
+}
