@@ -1,0 +1,303 @@
+//! The machines of one test, deleted when the test ends.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::Write,
+    net::TcpStream,
+    path::{Path, PathBuf},
+    process::{Command, Output, Stdio},
+    thread,
+    time::{Duration, Instant},
+};
+
+use quorate::cluster::Release;
+use tempfile::TempDir;
+
+use super::{
+    fixture::Fixture,
+    run::{Going, Ran},
+};
+
+const MACHINES: [&str; 7] = [
+    "icc-etcd-1",
+    "icc-etcd-2",
+    "icc-etcd-3",
+    "icc-etcd-4",
+    "icc-etcd-5",
+    "icc-etcd-6",
+    "icc-etcd-7",
+];
+/// The machines of a lab of five. [`Lab::nodes`] works for any size.
+pub(crate) const NODES: [&str; 5] =
+    ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3", "icc-etcd-4", "icc-etcd-5"];
+
+/// The program under test. `QUORATE_BIN` names another build of it, such as an older release that
+/// a new test must fail on.
+pub(crate) fn program() -> PathBuf {
+    std::env::var_os("QUORATE_BIN").unwrap_or_else(|| env!("CARGO_BIN_EXE_quorate").into()).into()
+}
+
+/// The files that `up` makes, with the reset that moves them aside.
+pub(crate) const MADE: &str = "/etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
+     /etc/etcd/kubernetes-key.pem /etc/profile.d/etcdctl.sh /etc/default/etcd";
+
+/// Machines, and a state directory for the runs on them.
+pub(crate) struct Lab {
+    dir: PathBuf,
+    /// The third byte of the machines' addresses.
+    network: u8,
+    fixture: Fixture,
+    state: TempDir,
+}
+
+impl Drop for Lab {
+    fn drop(&mut self) {
+        self.delete();
+    }
+}
+
+impl Lab {
+    /// Creates no machines yet.
+    pub(super) fn new(dir: PathBuf, network: u8, fixture: Fixture) -> Self {
+        Self { dir, network, fixture, state: TempDir::new().expect("a directory for the state") }
+    }
+
+    pub(super) fn fixture(&self) -> Fixture {
+        self.fixture
+    }
+
+    pub(crate) fn release(&self) -> Release {
+        self.fixture.release
+    }
+
+    /// The names of all machines, members or not.
+    pub(crate) fn nodes(&self) -> Vec<&'static str> {
+        MACHINES[..self.fixture.machines].to_vec()
+    }
+
+    /// Unique among the labs on this computer.
+    pub(crate) fn network(&self) -> u8 {
+        self.network
+    }
+
+    /// Where image, keys and cluster file are.
+    pub(crate) fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    /// Their network.
+    pub(crate) fn subnet(&self) -> String {
+        format!("198.18.{}.0", self.network)
+    }
+
+    /// Where the runs leave their logs.
+    pub(crate) fn state(&self) -> &Path {
+        self.state.path()
+    }
+
+    /// The cluster file of the machines.
+    pub(crate) fn file(&self) -> String {
+        self.dir().join("cluster.toml").display().to_string()
+    }
+
+    pub(super) fn delete(&self) {
+        let deleted = self.practice(&["delete"]);
+        // A second panic would abort the whole run.
+        if !thread::panicking() {
+            deleted.exits(0);
+        }
+    }
+
+    /// Boots the machines that are off.
+    pub(crate) fn up(&self) {
+        self.practice(&["up", "--yes"]).exits(0);
+    }
+
+    /// Runs `quorate reset`, optionally with `--packages`.
+    pub(crate) fn reset(&self, packages: bool) {
+        let file = self.file();
+        let mut args = vec!["reset", &file, "--plain", "--confirm", "practice"];
+        args.extend(packages.then_some("--packages"));
+        self.quorate(&args).exits(0);
+    }
+
+    /// `quorate practice` on these machines, with these words.
+    pub(crate) fn practice(&self, args: &[&str]) -> Ran {
+        let which = self.which();
+        let which = which.iter().map(String::as_str);
+        self.quorate(
+            &["practice"].into_iter().chain(which).chain(args.iter().copied()).collect::<Vec<_>>(),
+        )
+    }
+
+    /// Which machines, in the program's words.
+    fn which(&self) -> [String; 8] {
+        let dir = self.dir().display().to_string();
+        let machines = self.fixture.machines.to_string();
+        let (release, subnet) = (self.release().to_string(), self.subnet());
+        ["--dir", &dir, "--release", &release, "--subnet", &subnet, "--machines", &machines]
+            .map(str::to_owned)
+    }
+
+    /// Bare `quorate practice` in a network of its own, where nothing is but what it makes; in there
+    /// the machines are stopped again.
+    pub(crate) fn cut_off(&self) -> Ran {
+        let script = "ip link set lo up; trap '\"$0\" practice stop \"$@\" >&2' EXIT\n\
+                      \"$0\" practice --plain --yes \"$@\"";
+        let mut program = Command::new("setsid");
+        program.args(["unshare", "--net", "sh", "-c", script]).arg(self::program());
+        program.args(self.which()).env("QUORATE_STATE", self.state()).stdin(Stdio::null());
+        let began = Instant::now();
+        Ran::new(&program.output().expect("unshare starts"), began.elapsed())
+    }
+
+    /// The program with these words, to its end; without a terminal.
+    pub(crate) fn quorate(&self, args: &[&str]) -> Ran {
+        let began = Instant::now();
+        let output = self.program(args).output().expect("quorate starts");
+        Ran::new(&output, began.elapsed())
+    }
+
+    /// `up` with events, under way.
+    pub(crate) fn going(&self) -> Going {
+        let mut program = self.program(&["up", &self.file(), "--json", "--yes"]);
+        Going::new(program.stdout(Stdio::piped()).spawn().expect("quorate starts"))
+    }
+
+    /// The same from another computer: another state folder, user and cluster file.
+    pub(crate) fn going_from(&self, state: &Path, user: &str, file: &str) -> Going {
+        let mut program = self.program(&["up", file, "--json", "--yes"]);
+        program.env("QUORATE_STATE", state).env("USER", user).stdout(Stdio::piped());
+        Going::new(program.spawn().expect("quorate starts"))
+    }
+
+    fn program(&self, args: &[&str]) -> Command {
+        // A session of its own has no terminal to ask on; the process keeps its ID.
+        let mut program = Command::new("setsid");
+        program.arg(self::program()).args(args);
+        program.env("QUORATE_STATE", self.state()).stdin(Stdio::null());
+        program.env("USER", "jo").env_remove("SUDO_USER");
+        program
+    }
+
+    /// That machine's address.
+    pub(crate) fn address(&self, node: &str) -> String {
+        let number: usize = node.trim_start_matches("icc-etcd-").parse().expect("a machine");
+        format!("198.18.{}.{}", self.network, 31 + number)
+    }
+
+    /// Another address in its network that no machine has.
+    pub(crate) fn other_address(&self, node: &str) -> String {
+        let address = self.address(node);
+        let (net, host) = address.rsplit_once('.').expect("an address");
+        format!("{net}.1{host}")
+    }
+
+    /// OpenSSH to that machine, as a person would use it.
+    pub(crate) fn ssh(&self, node: &str) -> Command {
+        let dir = self.dir().display();
+        let mut ssh = Command::new("ssh");
+        ssh.args(["-F", "none", "-i", &format!("{dir}/id_ed25519"), "-o", "BatchMode=yes"])
+            .args(["-o", &format!("UserKnownHostsFile={dir}/known_hosts")])
+            .args(["-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=5"])
+            // The default, sntrup761, takes several times the CPU time of the rest of a login.
+            .args(["-o", "KexAlgorithms=curve25519-sha256"])
+            // A machine may be stopped, or lose its address, at any moment.
+            .args(["-o", "ServerAliveInterval=5", "-o", "LogLevel=ERROR"])
+            .arg(format!("root@{}", self.address(node)))
+            .stdin(Stdio::null());
+        ssh
+    }
+
+    /// A script on that machine, whatever comes of it.
+    pub(crate) fn tries(&self, node: &str, script: &str) -> Output {
+        runs(self.ssh(node), script)
+    }
+
+    /// What a script on that machine says; it must end well.
+    pub(crate) fn on(&self, node: &str, script: &str) -> String {
+        let output = self.tries(node, script);
+        assert!(output.status.success(), "{node}: {script}: {output:?}");
+        String::from_utf8_lossy(&output.stdout).trim().to_owned()
+    }
+
+    /// What a script says on each machine.
+    pub(crate) fn on_all(&self, script: &str) -> BTreeMap<&'static str, String> {
+        thread::scope(|scope| {
+            let spawn = |node| (node, scope.spawn(move || self.on(node, script)));
+            let threads: Vec<_> = self.nodes().into_iter().map(spawn).collect();
+            threads
+                .into_iter()
+                .map(|(node, thread)| (node, thread.join().expect("an answer")))
+                .collect()
+        })
+    }
+
+    /// Runs a script on each machine, however it ends.
+    pub(crate) fn everywhere(&self, script: &str) {
+        thread::scope(|scope| {
+            for node in self.nodes() {
+                scope.spawn(move || self.tries(node, script));
+            }
+        });
+    }
+
+    /// Runs a program of this computer in that machine's network, whatever address it has.
+    pub(crate) fn in_network_of(&self, node: &str, command: &[&str]) {
+        let root = self.dir().join("machines").join(node).join("root");
+        let find = "pgrep -P \"$(pgrep -f \"^systemd-nspawn .*-D $0 \")\"";
+        let found = Command::new("sh").args(["-c", find]).arg(root).output().expect("pgrep");
+        let pid = String::from_utf8_lossy(&found.stdout).trim().to_owned();
+        let done = Command::new("nsenter").args(["-t", &pid, "-n"]).args(command).output();
+        let done = done.expect("nsenter starts");
+        assert!(done.status.success(), "{command:?}: {done:?}");
+    }
+
+    /// That machine gets another address instead of this one.
+    pub(crate) fn moves(&self, node: &str, from: &str, to: &str) {
+        for (verb, address) in [("del", from), ("add", to)] {
+            let address = format!("{address}/24");
+            self.in_network_of(node, &["ip", "addr", verb, &address, "dev", "host0"]);
+        }
+        until("it has moved", || TcpStream::connect((to, 22)).is_ok());
+    }
+
+    /// Everything on the machines that a change would change: files with owner, mode and content,
+    /// packages, units. The content of a running etcd's data is its own.
+    pub(crate) fn everything(&self) -> BTreeMap<&'static str, String> {
+        self.on_all(
+            "find /etc /root /var/lib/etcd* /tmp -xdev ! -type f -printf '%y %m %u:%g %p %l\\n' | sort\n\
+             find /etc /root /var/lib/etcd* /tmp -xdev -type f -printf '%m %u:%g %p\\n' | sort\n\
+             find /etc /root -xdev -type f -print0 | sort -z | xargs -0r sha256sum\n\
+             systemctl is-active etcd || true\n\
+             systemctl is-active etcd >/dev/null ||\n\
+             \x20 find /var/lib/etcd* -type f -print0 2>/dev/null | sort -z | xargs -0r sha256sum\n\
+             systemctl show etcd -p UnitFileState,MainPID,NRestarts\n\
+             sha256sum </var/lib/dpkg/status; ls /var/lib/apt/lists\n",
+        )
+    }
+
+    /// The lines of the private key, which nobody but root and etcd may see.
+    pub(crate) fn key_lines(&self) -> Vec<String> {
+        let key = fs::read_to_string(self.dir().join("kubernetes-key.pem")).expect("a key");
+        key.lines().filter(|l| !l.starts_with("-----")).map(str::to_owned).collect()
+    }
+}
+
+fn runs(mut ssh: Command, script: &str) -> Output {
+    let ssh = ssh.arg("sh -s").stdin(Stdio::piped());
+    let mut child = ssh.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("ssh");
+    // A machine that is off reads nothing.
+    let _ = child.stdin.take().expect("its input").write_all(script.as_bytes());
+    child.wait_with_output().expect("its output")
+}
+
+/// Tries until it holds.
+pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
+    let end = Instant::now() + Duration::from_mins(1);
+    while !holds() {
+        assert!(Instant::now() < end, "{what}: not within a minute");
+        thread::sleep(Duration::from_millis(100));
+    }
+}
