@@ -265,6 +265,11 @@ fn certificate(config: &RunConfig, (member, bundle): &Read<'_>, now_unix: i64) -
 pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
     let asked = run.nodes.values().any(|progress| progress.proved);
     let mut found = if asked { verify::findings(state) } else { Vec::new() };
+    if config.intent == Intent::Up && run.cleared && !run.reconciles {
+        found.extend(reconcile::ignored_settings(
+            run.nodes.values().filter_map(|node| node.facts.as_ref()),
+        ));
+    }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
     let inside = run.nodes.iter().filter(|(name, _)| config.changes() || !run.is_outside(name));

@@ -79,6 +79,9 @@ impl Examination<'_> {
             if self.intent == Intent::Up { inspect::read_timeout(facts) } else { QUICK_READ };
         if facts.data.is_some() {
             self.inspect(host, facts, probes, timeout)?;
+        } else if inspect::has_flags_to_check(facts) {
+            let output = run_one(host, &inspect::script(self.cluster, facts, timeout))?;
+            facts.inspection = Inspection::read(&output);
         }
         facts.running = running::ask(host, self.member, facts, self.vault)?;
         let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());

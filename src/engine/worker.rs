@@ -378,7 +378,7 @@ impl Worker {
         if task.id.step == Step::Start {
             // A stack trace can push the decisive line out of the last ones.
             let journal = Script::new(format!(
-                "{}{}[ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" -n 2000 -o cat | fatal\n",
+                "{}{}[ -z \"$id\" ] || why_ended \"$id\"\n",
                 inspect::FATAL,
                 prove::JOURNAL,
             ));

@@ -9,3 +9,9 @@ fatal() {
     line && NR < at + 20 && /^[^ ]*\/bbolt[.\/]/ && line !~ /memory/ { prefix = "the database cannot be read: " }
     END { if (line) print prefix substr(line, 1, 3000) }'
 }
+
+# why_ended INVOCATION_ID: the same for one start of a unit. Before 3.5, only its priority marks the line.
+why_ended() {
+  set -- "_SYSTEMD_INVOCATION_ID=$1" -n 2000 --quiet --no-pager -o cat
+  journalctl "$@" | fatal | grep . || journalctl "$@" -p crit | tail -n 1
+}

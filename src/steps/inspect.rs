@@ -1,4 +1,4 @@
-//! The second read-only script, for a node that has data. What it reads depends on the survey.
+//! The second read-only script, for a node that has etcd or data. What it reads depends on the survey.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::cluster::{Cluster, EtcdVersion};
 
-/// Defines the shell function `fatal`.
+/// Defines the shell functions `fatal` and `why_ended`.
 pub const FATAL: &str = include_str!("fatal.sh");
 
 /// The certificate files that are read: the setting that names each, and where quorate puts it.
@@ -44,6 +44,11 @@ pub fn read_timeout(facts: &Facts) -> Duration {
     Duration::from_secs(10 + facts.db_bytes.map_or(0, |bytes| bytes >> 20))
 }
 
+#[must_use]
+pub fn has_flags_to_check(facts: &Facts) -> bool {
+    facts.installed.is_some() && !facts.etcd.settings.is_empty()
+}
+
 /// `timeout` is for each pass over the database.
 #[must_use]
 pub fn script(cluster: &Cluster, facts: &Facts, timeout: Duration) -> Script {
@@ -56,6 +61,7 @@ pub fn script(cluster: &Cluster, facts: &Facts, timeout: Duration) -> Script {
     };
     let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
     match &facts.process {
+        _ if facts.data.is_none() => calls.clear(),
         Some(_) if foreign.is_some() => {}
         Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
         None => calls.push(format!("last_failure {dir}\nstopped_data {dir} {seconds}")),
@@ -64,7 +70,7 @@ pub fn script(cluster: &Cluster, facts: &Facts, timeout: Duration) -> Script {
     if (minor(facts.upstream), minor(facts.etcd.version)) == (Some(5), Some(6)) {
         calls.push(format!("v2_keys {dir} {seconds}"));
     }
-    if facts.installed.is_some() && !facts.etcd.settings.is_empty() {
+    if has_flags_to_check(facts) {
         let program = release::path(facts.upstream, "etcd");
         calls.push(format!("flags {program} {}", flags(facts.etcd.settings.iter())));
     }

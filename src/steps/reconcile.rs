@@ -21,7 +21,7 @@ pub use self::{
     file_version::FileVersion,
     findings::{LocalNames, findings, reason},
     observe::addresses_to_ask,
-    preflight::findings as preflight,
+    preflight::{findings as preflight, ignored_settings},
     round::{Stage, stages},
     switch::{explain_failure, reset},
     tasks::{probes, tasks},

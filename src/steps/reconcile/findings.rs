@@ -98,6 +98,12 @@ pub fn reason(
         Reason::ConfirmCluster(_) => Some(unknown(cluster, existing?)),
         Reason::SameMember { .. } => twice(cluster, existing?),
         Reason::OtherVersion(has) => Some(other_version(all, has, assessment.observed.wanted?)),
+        Reason::NeedsVersion { node: at, cluster: version } => {
+            let (node, facts) = node(at)?;
+            let gets = facts.etcd.version.or(facts.installed).or(facts.offered)?;
+            let wrong = format!("the cluster runs etcd {version}, but {node} would get {gets}");
+            (gets != version).then(|| cannot_change(&wrong, &Names::new(cluster).reason(reason).1))
+        }
         Reason::NotMounted(at) => {
             let (node, facts) = node(at)?;
             Some(found(

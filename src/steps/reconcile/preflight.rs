@@ -7,7 +7,7 @@ use crate::{
     cluster::etcd::variable,
     event::Finding,
     findings::found,
-    steps::{NodeContext, env_file},
+    steps::{Facts, NodeContext, env_file},
 };
 
 /// What is the same on several members is reported once.
@@ -18,23 +18,33 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding
     if findings.is_empty() {
         findings.extend(takeover::question(&members));
     }
-    findings.extend(rejected_settings(&members));
+    let facts = || members.iter().map(|node| node.facts);
+    let is_in_use =
+        |key: &str, value: &str| facts().any(|f| env_file::value(f, key) == Some(value));
+    findings.extend(rejected_settings(facts(), is_in_use));
     findings.extend(members.iter().find_map(quota));
     findings.extend(lost_names(&members));
     findings
 }
 
-/// Before an upgrade, the rehearsal judges them instead.
-fn rejected_settings(members: &[NodeContext<'_>]) -> Vec<Finding> {
-    let mut facts = members.iter().map(|node| node.facts);
+/// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
+#[must_use]
+pub fn ignored_settings<'a>(all: impl Iterator<Item = &'a Facts>) -> Vec<Finding> {
+    rejected_settings(all, |_, _| true)
+}
+
+/// `is_in_use` says whether the members already have a variable with that value. Before an upgrade, the
+/// rehearsal judges the settings instead.
+fn rejected_settings<'a>(
+    mut all: impl Iterator<Item = &'a Facts>,
+    is_in_use: impl Fn(&str, &str) -> bool,
+) -> Vec<Finding> {
     let judge =
-        facts.find(|f| f.installed.is_some() && f.etcd.version.or(f.installed) == f.installed);
+        all.find(|f| f.installed.is_some() && f.etcd.version.or(f.installed) == f.installed);
     let Some(judge) = judge else { return Vec::new() };
     let finding = |(flag, message): (&String, &String)| {
         let (value, version) = (judge.etcd.settings.get(flag)?, judge.installed?);
-        let has_it =
-            |node: &NodeContext<'_>| env_file::value(node.facts, &variable(flag)) == Some(value);
-        let is_ignored = message.contains("not defined") && members.iter().any(has_it);
+        let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
         let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
         let values: [(&str, &dyn Display); 3] =
             [("flag", flag), ("value", value), ("version", &version)];

@@ -19,7 +19,7 @@ start() {
       "activating start"*" $invocation") ;;
       *)
         journalctl --sync
-        reason=$(journalctl _SYSTEMD_INVOCATION_ID="$invocation" --no-pager -o cat | fatal)
+        reason=$(why_ended "$invocation")
         reason=${reason:-$(journalctl INVOCATION_ID="$invocation" --no-pager -o cat | grep -m 1 -i 'exited\|failed')}
         return 1 ;;
     esac

@@ -7,7 +7,8 @@ save() {
   rm -rf "$state/saving" && mkdir "$state/saving" || return 1
   for path; do
     echo "$path" >>"$state/saving/paths"
-    ! exists "$path" || cp -a --parents "$path" "$state/saving" || return 1
+    mkdir -p "$state/saving${path%/*}"
+    ! exists "$path" || cp -a "$path" "$state/saving$path" || return 1
   done
   find "$state/saving" ! -type l -exec sync {} + && mv -T "$state/saving" "$state/old"
 }
@@ -25,7 +26,7 @@ put() {
       rm -rf "$path"
     fi
   done <"$state/old/paths"
-  systemctl daemon-reload
+  ! grep -q /systemd/ "$state/old/paths" || systemctl daemon-reload
 }
 
 # Ends the switch. Replaced files stay beside the new ones, with the date added.

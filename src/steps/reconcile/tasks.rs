@@ -73,7 +73,9 @@ fn of_action(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task>
         }
         Action::Start => start::tasks(node).into_iter().chain(switch::finish(node.facts)).collect(),
         Action::StartAlone => vec![start::alone(node)],
-        Action::Switch => vec![switch::task(stage, node)],
+        Action::Switch => vec![start::loaded(), switch::task(stage, node)],
+        // A switch has reloaded the unit already.
+        Action::Enable if stage.kind.switches() => vec![start::enabled()],
         Action::Enable => [start::loaded(), start::enabled()]
             .into_iter()
             .chain(switch::finish(node.facts))
