@@ -44,7 +44,8 @@ impl From<&Finding> for Fault {
 #[must_use]
 pub fn faults(cx: &Context) -> Vec<Fault> {
     let run = &cx.run;
-    let stops = run.findings.iter().filter(|f| f.severity == Severity::Stop);
+    let stops =
+        run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
     let mut faults: Vec<Fault> = stops.map(Fault::from).collect();
     for node in &run.nodes {
         let name = &node.plan.name;
@@ -84,12 +85,24 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
     faults
 }
 
+/// The last observation of an existing cluster, after a run that did not finish.
+#[must_use]
+pub fn final_state(cx: &Context) -> Option<&Finding> {
+    cx.run.findings.iter().rfind(|finding| finding.id == "unfinished")
+}
+
 /// What the run has changed so far, in words.
 #[must_use]
 pub fn changed(cx: &Context) -> String {
     let run = &cx.run;
     if !run.went {
         return "nothing. Only read-only commands ran.".to_owned();
+    }
+    if let Some(state) = final_state(cx) {
+        let done = state.evidence.iter().filter(|line| line.starts_with("done: ")).count();
+        let members = state.evidence.iter().filter(|line| !line.contains("done: "));
+        let members: String = members.map(|line| format!("; {line}")).collect();
+        return format!("{done} of {} planned changes{members}.", cx.changes.len());
     }
     let all = run.nodes.len();
     let done = |step| run.changed(step).filter(|n| n.is_past(step)).count();

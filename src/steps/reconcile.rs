@@ -16,7 +16,7 @@ mod tasks;
 use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::{
-    describe::{costs, describe, summary},
+    describe::{COSTS, costs, describe, summary},
     existing::{Existing, Role},
     file_version::FileVersion,
     findings::{LocalNames, findings, reason},

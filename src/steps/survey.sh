@@ -108,7 +108,8 @@ if [ $# -gt 0 ]; then
     $NF in want { print pid }' | sort -u); do
     comm=
     read -r comm <"/proc/$pid/comm"
-    echo "port $pid $comm"
+    # systemd may have restarted etcd since it was asked.
+    grep -qs '/etcd\.service$' "/proc/$pid/cgroup" || [ ! -e "/proc/$pid/exe" ] || echo "port $pid $comm"
     # Another unit may have started it.
     [ "$comm" != etcd ] || main=$pid
   done
@@ -155,7 +156,6 @@ done </etc/fstab
 [ -r @STATE@/applied ] && read -r line <@STATE@/applied && echo "applied $line"
 # Where the node's own settings point, and Debian's unit where they are silent.
 if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
-  echo "process $main $exe"
   sed -n 's|^.*/system.slice/\(.*/\)*\([^/]*\.service\)$|process-unit \2|p' "/proc/$main/cgroup"
   started=$(
     sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline" | tr '\0' '\n'
@@ -174,6 +174,8 @@ if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/
     own=$(echo "$config" | tr -d "\"'" | sed -n 's/^ *data-dir: *\([^ ,]*\).*/\1/p') ;;
   esac
   case $own in /* | '') ;; *) own=$(readlink -m "/proc/$main/cwd/$own") ;; esac
+  # If it has ended meanwhile, the lines above are incomplete.
+  [ ! -e "/proc/$main/exe" ] || echo "process $main $exe"
 elif [ -e /etc/default/etcd ]; then
   own=$(@EFFECTIVE@ | sed -n 's/^ETCD_DATA_DIR=//p')
 else

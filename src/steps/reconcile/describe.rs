@@ -107,6 +107,10 @@ fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
     }
 }
 
+/// The IDs of the findings from [`costs`].
+pub const COSTS: [&str; 4] =
+    ["writes-pause", "clients-need-new-ca", "no-way-back", "restart-clients"];
+
 /// What the user agrees to by starting the plan, beyond the restarts in it.
 #[must_use]
 pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Finding> {

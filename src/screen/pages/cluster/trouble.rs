@@ -5,7 +5,7 @@ use crate::{
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
     screen::{
         About, Context, Dialog, Effect, Exit, Keep, Open, Order, PageId, Watch,
-        faults::{Fault, faults},
+        faults::{Fault, faults, final_state},
         key_hints::{KeyHint, bookmark},
         keymap::Command,
         live,
@@ -88,7 +88,9 @@ impl Trouble {
         }
         ways.push(WayOut::Leave);
         let up = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
-        if up && cx.run.went && cx.can.again {
+        // Undoing a setup resets the cluster, which would be the end of one that existed before.
+        let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
+        if up && is_setup && cx.run.went && cx.can.again {
             ways.push(WayOut::TakeBack);
         }
         ways

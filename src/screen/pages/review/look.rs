@@ -13,7 +13,7 @@ use crate::{
         pages::review::{Review, looks},
         widgets::{diffs, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::{certificates, env_file, etcdctl},
+    steps::{certificates, env_file, etcdctl, reconcile::COSTS},
 };
 
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -67,7 +67,7 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let first = &cx.changes;
     let each = match all {
-        _ if !first.is_empty() => "   First, the cluster changes, one member at a time".to_owned(),
+        _ if !first.is_empty() => "   The cluster changes, one member at a time".to_owned(),
         1 => "   On the one machine".to_owned(),
         _ => format!("   On each of the {} machines", number(all)),
     };
@@ -92,6 +92,15 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let label = text::fill(label, 15);
         writer.line(format!("   {label}{}", text::fit(&words, writer.width().saturating_sub(19))));
     }
+    let costs: Vec<_> = cx.run.findings.iter().filter(|f| COSTS.contains(&f.id.as_str())).collect();
+    for cost in &costs {
+        writer.put(3, Line::from(theme.warning()));
+        writer.wrapped("     ", "     ", &format!("{} {}", cost.says, cost.remedy), Style::new());
+    }
+    // What the user agrees to matters more than the member table.
+    if !costs.is_empty() && writer.left() < all + 5 {
+        return;
+    }
     let deleted = if cleaned(cx).is_empty() { "Nothing" } else { "Nothing else" };
     writer.line(format!(
         "   {deleted} is deleted. Anything in the way is renamed, with the date added."
@@ -114,7 +123,7 @@ fn one_at_a_time(changes: &[String]) -> Vec<String> {
         }
         all => (all, String::new()),
     };
-    let then = "Then all nodes go through the usual steps.".to_owned();
+    let then = "A member that does not serve after a restart is rolled back.".to_owned();
     numbered.take(room).chain(Some(more).filter(|more| !more.is_empty())).chain([then]).collect()
 }
 
