@@ -92,7 +92,7 @@ fn every_other_command_is_understood() {
                         panic!("{}: {error}", line.text);
                     }
                 }
-                [script, ..] if script.starts_with(".ci/") => {
+                [script, ..] if script.starts_with(".ci/") || script.starts_with("scripts/") => {
                     let checked = Command::new("bash").arg("-n").arg(root().join(script)).status();
                     assert!(checked.unwrap().success(), "{script}");
                 }
@@ -107,7 +107,7 @@ fn every_other_command_is_understood() {
                 ["cargo", "release-file"] => {
                     assert!(text(".cargo/config.toml").contains("\nrelease-file = "));
                 }
-                ["cargo", "build" | "clippy" | "install", ..] | ["export", ..] => {}
+                ["cargo", "build" | "clippy" | "install" | "test", ..] | ["export", ..] => {}
                 ["time", script] => assert!(root().join(script).is_file(), "{script}"),
                 _ => panic!("{}: nothing here knows how to check it", line.text),
             }
@@ -235,7 +235,7 @@ fn figures_are_the_same_everywhere() {
 /// A fresh clone installs them before there is a program that could.
 #[test]
 fn practice_machines_need_the_same_packages_everywhere() {
-    let packages = text(".ci/packages");
+    let packages = text("scripts/packages");
     let (_, list) = packages.split_once("\npractice=(").unwrap();
     let list: BTreeSet<_> = list.split(')').next().unwrap().split_whitespace().collect();
     let code = text("src/practice/tools.rs");
@@ -372,7 +372,10 @@ fn every_file_that_is_named_is_there() {
     let mut seen = 0;
     for document in documents() {
         for name in text(&document).split('`').skip(1).step_by(2) {
-            if ["src/", "tests/", "assets/", ".ci/"].iter().any(|folder| name.starts_with(folder)) {
+            if ["src/", "tests/", "assets/", "scripts/", ".ci/"]
+                .iter()
+                .any(|folder| name.starts_with(folder))
+            {
                 let name = name.split(' ').next().unwrap();
                 assert!(root().join(name).exists(), "{document} names {name}");
                 seen += 1;

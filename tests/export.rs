@@ -219,6 +219,7 @@ fn the_readmes_picture_is_that_of_the_recorded_run() {
 
 /// Another program than a browser draws it, and it is no empty picture.
 #[test]
+#[ignore = "needs rsvg-convert: run scripts/test --all"]
 fn the_picture_is_drawn_by_librsvg() {
     for more in [&[][..], &["--animate"], &["--size", "120x40"]] {
         let (_dir, svg) = exported(HEALTHY, "a.svg", more);

@@ -1,4 +1,4 @@
-//! Five real machines, from nothing to nothing. Needs root; run with CI set, its absence fails.
+//! Five real machines, from nothing to nothing.
 #![expect(
     clippy::expect_used,
     clippy::print_stdout,
@@ -102,21 +102,9 @@ fn until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-/// True where the test cannot run. With CI set that is a failure.
-fn cannot_run() -> bool {
-    if !practice::needs_root() {
-        return false;
-    }
-    assert!(std::env::var_os("CI").is_none(), "CI must run this test as root");
-    println!("skipped: practice machines need root");
-    true
-}
-
 #[test]
+#[ignore = "needs root: run scripts/test --all"]
 fn machines_live_like_machines_and_leave_nothing() {
-    if cannot_run() {
-        return;
-    }
     let options = Options {
         dir: "/var/lib/quorate-test-machines".into(),
         subnet: Some(format!("{SUBNET}.0").parse().expect("a subnet")),
@@ -194,19 +182,17 @@ fn half_built() -> Options {
 
 #[test]
 #[ignore = "is started and killed by the next test"]
-fn builds_until_killed() {
+fn subprocess_builds_until_killed() {
     let _ = practice::build(&half_built(), &mut |_| ());
 }
 
 #[test]
+#[ignore = "needs root: run scripts/test --all"]
 fn a_build_that_is_killed_leaves_nothing_at_work_and_nothing_that_looks_finished() {
-    if cannot_run() {
-        return;
-    }
     let lab = Lab(half_built());
     let _ = practice::delete(&lab.0);
     let mut builder = Command::new(std::env::current_exe().expect("this test"))
-        .args(["--ignored", "--exact", "builds_until_killed"])
+        .args(["--ignored", "--exact", "subprocess_builds_until_killed"])
         .spawn()
         .expect("this test starts");
     let image = lab.0.dir.join("image/bookworm");
@@ -224,10 +210,8 @@ fn a_build_that_is_killed_leaves_nothing_at_work_and_nothing_that_looks_finished
 const NOWHERE: &str = "/var/lib/quorate-test-nowhere";
 
 #[test]
+#[ignore = "needs root: run scripts/test --all"]
 fn what_cannot_be_asked_for_is_a_wrong_command_line() {
-    if cannot_run() {
-        return;
-    }
     for (words, says) in [
         (&["delete", "--dir", "/nope"][..], "such as /var/lib/mine"),
         (&["up", "--yes", "--dir", "mine"], "such as /var/lib/mine"),

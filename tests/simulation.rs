@@ -45,7 +45,9 @@ fn failure(rules: Rules, seeds: Range<u64>) -> Option<u64> {
 #[test]
 fn every_history_ends_well() {
     let only: Option<u64> = env::var("QUORATE_SEED").ok().map(|seed| seed.parse().unwrap());
-    let seeds = only.map_or(HISTORIES, |seed| seed..seed + 1);
+    let is_full = env::var_os("QUORATE_FULL_SIMULATION").is_some();
+    let sample = if is_full { HISTORIES } else { 0..HISTORIES.end / 20 };
+    let seeds = only.map_or(sample, |seed| seed..seed + 1);
     if let Some(seed) = failure(Rules::ALL, seeds) {
         let failure = history::run(seed, Rules::ALL, true).unwrap_err();
         panic!("QUORATE_SEED={seed}: {}\n{}", failure.what, failure.story.join("\n"));

@@ -122,6 +122,7 @@ impl Browser {
 
 /// Poster, play, stops at chapters, seek, the end, the text: as a person would, without a network.
 #[test]
+#[ignore = "needs chromium: run scripts/test --all"]
 fn the_page_plays_offline_in_a_real_browser() {
     let (_dir, page) = exported(HEALTHY, "a.html", &[]);
     let mut browser = Browser::open(&page);
@@ -188,6 +189,7 @@ fn words(row: &str) -> String {
 
 /// At each moment, a picture that moves shows what the film shows.
 #[test]
+#[ignore = "needs chromium: run scripts/test --all"]
 fn a_moving_picture_moves_as_the_film_does() {
     let (_dir, svg) = exported(HEALTHY, "a.svg", &["--animate"]);
     let mut browser = Browser::open(&svg);

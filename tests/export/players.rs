@@ -93,6 +93,7 @@ fn in_a_terminal(words: &[&str]) -> Vec<u8> {
 
 /// The last screen that it shows is the run's; the cursor's place is the shell's affair.
 #[test]
+#[ignore = "needs asciinema: run scripts/test --all"]
 fn debians_asciinema_plays_it_to_the_end() {
     let (_dir, cast) = exported(HEALTHY, "a.cast", &[]);
     let name = cast.to_str().expect("a name");

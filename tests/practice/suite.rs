@@ -94,6 +94,8 @@ fn setup() -> Vec<Test> {
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(5),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(5).on(Trixie),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(5).on(Bullseye),
+        // `scripts/test` runs this one by its name.
+        bootstrap::up_then_practice_ends_with_the_table => image(),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
         documents::every_command_in_the_documents_runs => cluster(5),

@@ -26,8 +26,9 @@ impl Drop for Agent {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_by() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let socket = server.file("agent");
     let mut child = Command::new("ssh-agent")
         .args(["-D", "-a"])
@@ -54,21 +55,25 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     let locked = fs::read_to_string(server.file("locked.pub")).unwrap();
     fs::write(server.file("authorized"), locked).unwrap();
     let config = format!("Host *\nIdentityAgent {}\nIdentitiesOnly no\n", socket.display());
-    inside::with_config("ssh::agent::with_an_agent", &server, &config);
+    inside::with_config("ssh::agent::subprocess_with_an_agent", &server, &config);
     let only = format!("{config}IdentityFile {}\n", server.file("locked").display());
-    inside::with_config("ssh::agent::with_an_agent", &server, &only.replace("Only no", "Only yes"));
+    inside::with_config(
+        "ssh::agent::subprocess_with_an_agent",
+        &server,
+        &only.replace("Only no", "Only yes"),
+    );
     // The key is also in a file: an agent that is asked and says nothing must not keep us from it.
     let pid = i32::try_from(agent.0.id()).ok().and_then(Pid::from_raw).unwrap();
     kill_process(pid, Signal::STOP).unwrap();
     let file = format!("{config}IdentityFile {}\n", plain.display());
     let began = Instant::now();
-    inside::with_config("ssh::agent::with_an_agent", &server, &file);
+    inside::with_config("ssh::agent::subprocess_with_an_agent", &server, &file);
     assert!(began.elapsed() < LONG, "{:?}", began.elapsed());
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
-fn with_an_agent() {
+fn subprocess_with_an_agent() {
     let person = Person::default();
     let mut ssh = connect(&inside::spec("bob"), &person).unwrap();
     assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");

@@ -17,10 +17,7 @@ use quorate::{
     },
 };
 
-use super::{
-    person::LONG,
-    server::{Server, possible},
-};
+use super::{person::LONG, server::Server};
 
 /// Answers nothing before all have asked; then accepts these keys.
 struct Gathering {
@@ -54,10 +51,8 @@ fn fingerprint(server: &Server) -> String {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn keys_of_several_machines_are_asked_about_at_once() {
-    if !possible() {
-        return;
-    }
     let servers = [Server::with(""), Server::with(""), Server::with("")];
     let place = tempfile::tempdir().unwrap();
     let file = place.path().join("known_hosts");

@@ -20,8 +20,9 @@ fn other_key(server: &Server, kind: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn an_unknown_key_is_asked_about_once_and_remembered() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let spec = server.spec("root");
     fs::remove_file(server.file("known_hosts")).unwrap();
     for refusal in [Person::default(), Person::with([Reply::No])] {
@@ -41,8 +42,9 @@ fn an_unknown_key_is_asked_about_once_and_remembered() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_new_host_can_be_accepted_beforehand() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut spec = server.spec("root");
     spec.known_hosts = Some(server.file("new/known_hosts"));
     spec.accept_new_host_keys = true;
@@ -51,8 +53,9 @@ fn a_new_host_can_be_accepted_beforehand() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_changed_key_is_refused_and_its_place_named() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut spec = server.spec("root");
     spec.accept_new_host_keys = true;
     let other = other_key(&server, "ed25519");
@@ -67,8 +70,9 @@ fn a_changed_key_is_refused_and_its_place_named() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_key_of_another_type_is_a_changed_key_and_nobody_is_asked() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut spec = server.spec("root");
     spec.accept_new_host_keys = true;
     let other = other_key(&server, "ecdsa");
@@ -81,8 +85,9 @@ fn a_key_of_another_type_is_a_changed_key_and_nobody_is_asked() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_new_machine_may_have_another_key_and_the_old_one_is_forgotten() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut spec = server.spec("root");
     spec.replaced = true;
     let other = other_key(&server, "ed25519");

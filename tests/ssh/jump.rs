@@ -7,8 +7,9 @@ use super::{
 };
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn jump_hosts_and_proxy_commands_are_followed() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (port, key) = (server.address.port(), server.file("key"));
     let common =
         format!("Host *\nPort {port}\nIdentityFile {}\nIdentitiesOnly yes\n", key.display());
@@ -20,13 +21,17 @@ fn jump_hosts_and_proxy_commands_are_followed() {
         "Host target\nHostName 127.0.0.1\nProxyCommand bash -c 'exec 3<>/dev/tcp/%h/%p; \
          cat <&3 & cat >&3; kill $!'\n",
     ] {
-        inside::with_config("ssh::jump::to_the_target", &server, &format!("{way}{common}"));
+        inside::with_config(
+            "ssh::jump::subprocess_to_the_target",
+            &server,
+            &format!("{way}{common}"),
+        );
     }
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
-fn to_the_target() {
+fn subprocess_to_the_target() {
     let mut spec = inside::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;
@@ -38,8 +43,9 @@ fn to_the_target() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_changed_key_on_the_way_is_refused_whatever_holds_for_the_host_behind_it() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (port, key) = (server.address.port(), server.file("key"));
     keygen(&server.file("other"), "ed25519", "");
     let other = std::fs::read_to_string(server.file("other.pub")).unwrap();
@@ -52,12 +58,12 @@ fn a_changed_key_on_the_way_is_refused_whatever_holds_for_the_host_behind_it() {
         bastion.display(),
         key.display()
     );
-    inside::with_config("ssh::jump::a_changed_hop", &server, &config);
+    inside::with_config("ssh::jump::subprocess_a_changed_hop", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
-fn a_changed_hop() {
+fn subprocess_a_changed_hop() {
     let mut spec = inside::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;
@@ -71,20 +77,21 @@ fn a_changed_hop() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_host_key_is_checked_on_every_hop() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (port, key) = (server.address.port(), server.file("key"));
     let config = format!(
         "Host target\nHostName 127.0.0.1\nProxyJump root@hop1\nHost hop1\nHostName 127.0.0.1\n\
          HostKeyAlias stranger\nHost *\nPort {port}\nIdentityFile {}\n",
         key.display()
     );
-    inside::with_config("ssh::jump::an_unknown_hop", &server, &config);
+    inside::with_config("ssh::jump::subprocess_an_unknown_hop", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
-fn an_unknown_hop() {
+fn subprocess_an_unknown_hop() {
     let mut spec = inside::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;

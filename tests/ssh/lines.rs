@@ -11,8 +11,9 @@ use super::{
 use crate::support::quickest::quickest;
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_flood_on_stderr_neither_hangs_nor_fills_memory() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut ssh = connect(&server.spec("bob"), &Person::default()).unwrap();
     let text = b"yes 0123456789abcde | head -c 12000000 >&2; echo done";
     let mut lines = [0_usize; 2];
@@ -26,8 +27,9 @@ fn a_flood_on_stderr_neither_hangs_nor_fills_memory() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_silent_text_ends_at_its_deadline_and_the_next_one_runs() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     for user in ["root", "bob"] {
         let mut ssh = connect(&server.spec(user), &Person::default()).unwrap();
         let limit = Duration::from_millis(300);
@@ -43,8 +45,9 @@ fn a_silent_text_ends_at_its_deadline_and_the_next_one_runs() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_cancel_is_heard_in_the_middle() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     quickest(Duration::from_secs(2), || {
         let cancel = Cancel::default();
         let (spec, person) = (server.spec("root"), Person::default());
@@ -59,8 +62,9 @@ fn a_cancel_is_heard_in_the_middle() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn texts_in_one_batch_do_not_disturb_each_other() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut ssh = connect(&server.spec("carol"), &Person::default()).unwrap();
     let texts =
         ["cat; exit 4", "X=1; cd /; trap 'exit 9' EXIT", "exit 5", "echo \"${X-unset}\"; printf x"];
@@ -73,8 +77,9 @@ fn texts_in_one_batch_do_not_disturb_each_other() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_text_that_is_no_shell_text_says_why_and_the_next_one_runs() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
     match run(&mut ssh, "if true; then") {
         Err(HostError::Lost { reason }) => assert!(reason.contains("yntax error"), "{reason}"),

@@ -17,7 +17,7 @@ use quorate::ssh::{
 use super::{
     inside,
     person::{LONG, Person, connect, run, secret},
-    server::{CODE, PASSWORD, Server, keygen, possible},
+    server::{CODE, PASSWORD, Server, keygen},
 };
 
 /// By the server's own questions first, by them alone, by a plain password alone.
@@ -28,8 +28,9 @@ const ASKING: [&str; 3] = [
 ];
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     for (user, root) in [("root", RootBy::Login), ("bob", RootBy::Sudo), ("carol", RootBy::Sudo)] {
         let mut ssh = connect(&server.spec(user), &Person::default()).unwrap();
         assert_eq!((ssh.connected.user.as_str(), ssh.connected.root), (user, root));
@@ -43,10 +44,8 @@ fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_password_is_asked_for_where_no_key_helps() {
-    if !possible() {
-        return;
-    }
     for config in ASKING {
         let server = Server::with(&format!("{config}PubkeyAuthentication no"));
         let person = Person::with([secret("wrong"), secret(PASSWORD), secret(PASSWORD)]);
@@ -60,10 +59,8 @@ fn a_password_is_asked_for_where_no_key_helps() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_one_time_code_is_asked_in_the_servers_words() {
-    if !possible() {
-        return;
-    }
     // With a password of its own, too, as most sshds have: it could never give the code.
     for config in ["", "PasswordAuthentication no\n"] {
         let server = Server::with(&format!("{config}PubkeyAuthentication no"));
@@ -82,10 +79,8 @@ fn a_one_time_code_is_asked_in_the_servers_words() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_key_and_a_password_are_given_where_both_are_wanted() {
-    if !possible() {
-        return;
-    }
     let server = Server::with("AuthenticationMethods publickey,password");
     let person = Person::with([secret(PASSWORD), secret(PASSWORD)]);
     let ssh = connect(&server.spec("alice"), &person).unwrap();
@@ -93,10 +88,8 @@ fn a_key_and_a_password_are_given_where_both_are_wanted() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
-    if !possible() {
-        return;
-    }
     for config in ASKING {
         let server = Server::with(&format!("{config}PubkeyAuthentication no\nLoginGraceTime 1"));
         too_late(&server.spec("alice"));
@@ -109,12 +102,12 @@ fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
     }
     let files = keys.map(|key| format!("IdentityFile {}\n", key.display())).concat();
     let config = format!("Host *\nIdentityAgent none\n{files}");
-    inside::with_config("ssh::login::with_keys_that_are_refused", &server, &config);
+    inside::with_config("ssh::login::subprocess_with_keys_that_are_refused", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
-fn with_keys_that_are_refused() {
+fn subprocess_with_keys_that_are_refused() {
     too_late(&inside::spec("alice"));
 }
 
@@ -151,10 +144,8 @@ fn hung_up(port: u16) -> bool {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice() {
-    if !possible() {
-        return;
-    }
     for config in ASKING {
         let server = Server::with(&format!("{config}PubkeyAuthentication no\nMaxAuthTries 2"));
         let person = Person::with([secret("a"), secret("b"), secret("c")]);
@@ -165,10 +156,8 @@ fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice()
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_refused_login_says_what_was_tried_and_what_is_wanted() {
-    if !possible() {
-        return;
-    }
     let server = Server::with("PasswordAuthentication no\nKbdInteractiveAuthentication no");
     std::fs::write(server.file("authorized"), "").unwrap();
     let error = connect(&server.spec("bob"), &Person::default()).err().unwrap().to_string();
@@ -177,8 +166,9 @@ fn a_refused_login_says_what_was_tried_and_what_is_wanted() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_passphrase_is_asked_once_for_two_hosts() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut spec = server.spec("bob");
     spec.identity = Some(server.file("locked"));
     let person = Person::with([secret("wrong"), secret("open sesame")]);
@@ -196,15 +186,17 @@ fn a_passphrase_is_asked_once_for_two_hosts() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn what_is_no_shell_is_told_so() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let error = connect(&server.spec("dave"), &Person::default()).err().unwrap().to_string();
     assert!(error.contains("backups only"), "{error}");
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn what_is_no_ssh_is_told_apart() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let at = |port, host: &str| {
         let mut spec = server.spec("root");
         (spec.port, spec.host) = (Some(port), host.to_owned());
@@ -229,10 +221,8 @@ fn what_is_no_ssh_is_told_apart() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_server_with_too_many_logins_is_tried_again() {
-    if !possible() {
-        return;
-    }
     let server = Server::with("MaxStartups 1\nLoginGraceTime 3");
     // It takes the one place there is, until sshd has waited long enough for it.
     let mut first = TcpStream::connect(server.address).unwrap();

@@ -8,13 +8,14 @@ use rustix::process::{Signal, kill_process};
 use super::{
     person::{LONG, Person, connect, run},
     proxy::{self, Link},
-    server::{Server, possible},
+    server::Server,
 };
 use crate::support::quickest::quickest;
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn twenty_texts_cost_about_one_round_trip() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let delay = Duration::from_millis(50);
     let spec = proxy::before(&server, Link { delay, ..Link::default() });
     let mut ssh = connect(&spec, &Person::default()).unwrap();
@@ -31,10 +32,8 @@ fn twenty_texts_cost_about_one_round_trip() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_peer_that_vanishes_is_given_up_at_the_deadline() {
-    if !possible() {
-        return;
-    }
     let (limit, leaves) = (Duration::from_secs(1), Duration::from_secs(1));
     // Given up and left: each at its own deadline.
     quickest(limit + leaves, || {
@@ -52,8 +51,9 @@ fn a_peer_that_vanishes_is_given_up_at_the_deadline() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_connection_cut_in_mid_output_is_lost_and_not_a_success() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let cut_down = Some(200_000);
     let spec = proxy::before(&server, Link { cut_down, ..Link::default() });
     let mut ssh = connect(&spec, &Person::default()).unwrap();
@@ -67,8 +67,9 @@ fn a_connection_cut_in_mid_output_is_lost_and_not_a_success() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_text_cut_on_its_way_never_half_runs() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let place = server.file("half");
     // Longer than one packet, so that some cuts fall between two.
     let text = format!(

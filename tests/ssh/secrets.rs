@@ -12,7 +12,7 @@ use assert_cmd::cargo::cargo_bin;
 
 use super::{
     screen::Screen,
-    server::{PASSWORD, Server, possible},
+    server::{PASSWORD, Server},
 };
 
 pub(crate) const PASSPHRASE: &str = "open sesame";
@@ -84,10 +84,8 @@ fn screens(cast: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_nothing_that_was_typed_is_in_anything_that_is_kept() {
-    if !possible() {
-        return;
-    }
     let server = Server::with("AuthenticationMethods publickey,password");
     let state = tempfile::tempdir().unwrap();
     let file = cluster(&server);

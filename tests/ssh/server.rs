@@ -67,20 +67,9 @@ pub(crate) struct Server {
     child: Child,
 }
 
-/// False, with a word, if this cannot be tried here. Where CI runs it must be possible.
-pub(crate) fn possible() -> bool {
-    let root = rustix::process::geteuid().is_root();
-    assert!(root || std::env::var_os("CI").is_none(), "these tests need root, and CI has it");
-    if !root {
-        eprintln!("skipped: a test sshd needs root");
-    }
-    root
-}
-
 impl Server {
-    /// Starts one, if that is possible here.
-    pub(crate) fn start() -> Option<Self> {
-        possible().then(|| Self::with(""))
+    pub(crate) fn start() -> Self {
+        Self::with("")
     }
 
     /// Starts one with these lines added to its configuration.
@@ -90,6 +79,7 @@ impl Server {
 
     /// Starts one on another of this computer's own addresses.
     pub(crate) fn at(ip: &str, config: &str) -> Self {
+        assert!(rustix::process::geteuid().is_root(), "a test sshd needs root");
         let folder = tempfile::tempdir().unwrap();
         // sshd's users must get at their authorized keys.
         fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).unwrap();

@@ -71,8 +71,9 @@ impl Screen {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn keys_go_in_and_the_echo_comes_back_and_a_new_size_is_seen() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut screen = Screen::open(server.spec("root"), Person::default(), 16);
     screen.types("echo $((6*7))-$TERM-$(id -un); stty size\r");
     screen.until("42-xterm-256color-root");
@@ -85,8 +86,9 @@ fn keys_go_in_and_the_echo_comes_back_and_a_new_size_is_seen() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn another_user_becomes_root_through_sudo_and_the_password_is_not_seen() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     for (user, person) in [("bob", Person::default()), ("alice", Person::with([secret(PASSWORD)]))]
     {
         let mut screen = Screen::open(server.spec(user), person, 16);
@@ -98,8 +100,9 @@ fn another_user_becomes_root_through_sudo_and_the_password_is_not_seen() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn ctrl_c_reaches_the_program_there() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     quickest(Duration::from_secs(2), || stopped_and_closed(&server).0);
     quickest(Duration::from_secs(1), || stopped_and_closed(&server).1);
 }
@@ -127,8 +130,9 @@ fn stopped_and_closed(server: &Server) -> (Duration, Duration) {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_flood_waits_for_us_and_nothing_is_lost_at_the_end() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut screen = Screen::open(server.spec("root"), Person::default(), 2);
     let done = server.file("all-written");
     let then = format!("touch {}; exit 3", done.display());
@@ -149,8 +153,9 @@ fn a_flood_waits_for_us_and_nothing_is_lost_at_the_end() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_connection_that_is_cut_is_told_and_a_shell_that_is_killed_too() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let cut_down = Some(200_000);
     let spec = proxy::before(&server, Link { cut_down, ..Link::default() });
     let mut screen = Screen::open(spec, Person::default(), 16);

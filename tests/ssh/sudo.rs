@@ -21,8 +21,9 @@ fn password(again: bool) -> Prompt {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_wrong_password_is_asked_again_and_never_tried_twice() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let person = Person::with([secret("wrong"), secret(PASSWORD)]);
     let mut ssh = connect(&server.spec("alice"), &person).unwrap();
     assert_eq!(ssh.connected.root, RootBy::SudoPassword);
@@ -34,8 +35,9 @@ fn a_wrong_password_is_asked_again_and_never_tried_twice() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn sudo_that_gives_no_root_says_why() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let sudo = |user: &str, person: &Person| match connect(&server.spec(user), person) {
         Err(ConnectError::Sudo(error)) => error,
         Err(other) => panic!("{other}"),
@@ -67,8 +69,9 @@ impl Prompter for Slow {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_password_that_came_too_late_for_sudo_is_given_to_a_new_one() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     // In minutes: a second, and sudo knows no less.
     server.sudoers("Defaults passwd_timeout=0.02");
     let slow = Slow(Person::with([secret(PASSWORD)]));

@@ -25,7 +25,7 @@ use super::{
     authority::Authority,
     person::{LONG, Person, connect, run},
     proxy::{self, Link},
-    server::{Server, possible},
+    server::Server,
 };
 use crate::support::quickest::quickest;
 
@@ -103,8 +103,9 @@ fn ask(
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn requests_go_through_a_node_with_certificates_on_both_sides() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut ssh = connect(&server.spec("bob"), &Person::default()).unwrap();
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
@@ -130,8 +131,9 @@ fn requests_go_through_a_node_with_certificates_on_both_sides() {
 
 /// Go, and so etcd, trusts every certificate in the CA file; a company often gives only the issuing one.
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_ca_file_without_its_root_is_enough() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
     let issuing = Authority::new("root").intermediate("issuing");
     for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
@@ -141,8 +143,9 @@ fn a_ca_file_without_its_root_is_enough() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn several_are_asked_in_little_more_time_than_one() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
@@ -182,10 +185,8 @@ fn several_are_asked_in_little_more_time_than_one() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn where_nothing_is_forwarded_bash_on_the_node_connects() {
-    if !possible() {
-        return;
-    }
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     let to = serve(&authority, HERE, SslVersion::TLS1_3);
@@ -206,8 +207,9 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn who_refuses_whom_is_told_apart() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
     let (authority, stranger) = (Authority::new("ours"), Authority::new("theirs"));
     let mut refused = |client: &TlsClient, to| match ask(&mut ssh, client, to, "/") {
@@ -227,10 +229,8 @@ fn who_refuses_whom_is_told_apart() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_tunnel_that_does_not_come_about_says_why() {
-    if !possible() {
-        return;
-    }
     let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let server = Server::with("");
     let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
@@ -239,10 +239,8 @@ fn a_tunnel_that_does_not_come_about_says_why() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_tunnel_nobody_answers_is_given_up_and_the_session_goes_on() {
-    if !possible() {
-        return;
-    }
     // A listener whose queue is full answers no more: as a firewall that drops packets.
     let full = rustix::net::socket(AddressFamily::INET, SocketType::STREAM, None).unwrap();
     rustix::net::bind(&full, &SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).unwrap();

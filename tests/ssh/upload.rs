@@ -59,8 +59,9 @@ fn whole(digest: &Digest) -> String {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_file_arrives_as_it_is_where_only_root_can_read_it() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (from, digest) = file(&server, "release", 1);
     for (user, replies) in [("root", vec![]), ("bob", vec![]), ("alice", vec![secret(PASSWORD)])] {
         let mut ssh = connect(&server.spec(user), &Person::with(replies)).unwrap();
@@ -77,20 +78,21 @@ fn a_file_arrives_as_it_is_where_only_root_can_read_it() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_file_goes_through_a_jump_host() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (port, key) = (server.address.port(), server.file("key"));
     let config = format!(
         "Host target\nHostName 127.0.0.1\nProxyJump root@hop1\nHost hop1\nHostName 127.0.0.1\n\
          Host *\nPort {port}\nIdentityFile {}\nIdentitiesOnly yes\n",
         key.display()
     );
-    inside::with_config("ssh::upload::to_the_target", &server, &config);
+    inside::with_config("ssh::upload::subprocess_to_the_target", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
-fn to_the_target() {
+fn subprocess_to_the_target() {
     let folder = tempfile::tempdir().unwrap();
     let from = folder.path().join("release");
     let bytes: Vec<u8> = (0..=250).cycle().take(BYTES).collect();
@@ -104,8 +106,9 @@ fn to_the_target() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (from, digest) = file(&server, "release", 1);
     let (other, other_digest) = file(&server, "other", 2);
     for (second, digest, continues) in [(&from, digest, true), (&other, other_digest, false)] {
@@ -130,8 +133,9 @@ fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (from, _) = file(&server, "release", 1);
     quickest(Duration::from_secs(1), || {
         let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
@@ -158,8 +162,9 @@ fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_file_that_has_no_place_there_says_why_and_leaves_nothing() {
-    let Some(server) = Server::start() else { return };
+    let server = Server::start();
     let (from, _) = file(&server, "release", 1);
     let mut ssh = connect(&server.spec("bob"), &Person::default()).unwrap();
     run(&mut ssh, "mkdir /run/small; mount -t tmpfs -o size=1m,mode=755 tmpfs /run/small").unwrap();

@@ -15,7 +15,7 @@ use tempfile::TempDir;
 use super::{
     screen::Screen,
     secrets::{MISTYPED, PASSPHRASE},
-    server::{PASSWORD, Server, possible},
+    server::{PASSWORD, Server},
 };
 
 /// A person's computer: ssh knows the machines by name, one key with a passphrase for them, and these
@@ -180,27 +180,23 @@ fn through_the_wizard(config: &str) {
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_what_is_typed_on_the_page_access_is_kept_nowhere() {
-    if possible() {
-        through_the_wizard("AuthenticationMethods publickey,password");
-    }
+    through_the_wizard("AuthenticationMethods publickey,password");
 }
 
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_nor_is_what_a_server_asks_for_by_itself() {
-    if possible() {
-        through_the_wizard(
-            "KbdInteractiveAuthentication yes\nAuthenticationMethods publickey,keyboard-interactive",
-        );
-    }
+    through_the_wizard(
+        "KbdInteractiveAuthentication yes\nAuthenticationMethods publickey,keyboard-interactive",
+    );
 }
 
 /// Nothing here knows whom to log in as; what is typed holds for the wizard, its file, and the run.
 #[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
-    if !possible() {
-        return;
-    }
     let server = Server::at("127.0.9.4", "AuthenticationMethods publickey\nAllowUsers bob");
     let servers = [server];
     let home = home(&servers, "");

@@ -14,7 +14,7 @@ pub(crate) fn releases() -> PathBuf {
     let own = std::env::var_os("QUORATE_RELEASES");
     let folder = own.map_or_else(|| repository.join("target/releases"), PathBuf::from);
     let built =
-        Command::new(repository.join(".ci/etcd-releases")).arg(&folder).arg(VERSION).status();
+        Command::new(repository.join("scripts/etcd-releases")).arg(&folder).arg(VERSION).status();
     assert!(built.is_ok_and(|status| status.success()), "etcd {VERSION} is built");
     folder
 }
