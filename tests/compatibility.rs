@@ -5,6 +5,8 @@
 //! version 1 of each format. It is never edited. `cluster`, `event` and `pki` use the library as that
 //! commit let them: every public struct as a literal, every variant, every public function with its
 //! exact signature.
+//!
+//! `tests/stored-by-7119d78` and `enums` do the same for what was added up to that commit.
 #![expect(
     deprecated,
     clippy::unwrap_used,
@@ -15,9 +17,13 @@
 
 #[path = "compatibility/cluster.rs"]
 mod cluster;
+#[path = "compatibility/enums.rs"]
+mod enums;
 #[path = "compatibility/event.rs"]
 mod event;
 #[path = "compatibility/pki.rs"]
 mod pki;
 #[path = "compatibility/stored.rs"]
 mod stored;
+#[path = "compatibility/stored_7119d78.rs"]
+mod stored_7119d78;

@@ -28,7 +28,7 @@ fn stored(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1").join(path)
 }
 
-fn text(path: &Path) -> String {
+pub(crate) fn text(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
@@ -144,7 +144,7 @@ fn says_all(new: &Value, old: &Value) -> bool {
 }
 
 /// A run log, every line of it read and none of its fields lost.
-fn folded(log: &Path) -> RunState {
+pub(crate) fn folded(log: &Path) -> RunState {
     let mut state = RunState::default();
     for line in text(log).lines() {
         let stamped: Stamped = serde_json::from_str(line).unwrap();
@@ -243,8 +243,11 @@ fn practice_machines_are_known_again() {
 
 /// The wizard, as it goes on with these answers.
 fn taken_up(name: &str) -> (Draft, Model) {
-    let draft: Draft =
-        serde_json::from_str(&text(&stored(&format!("drafts/{name}.json")))).unwrap();
+    resume_draft(&stored(&format!("drafts/{name}.json")))
+}
+
+pub(crate) fn resume_draft(path: &Path) -> (Draft, Model) {
+    let draft: Draft = serde_json::from_str(&text(path)).unwrap();
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     model.pages.welcome.unfinished = Some(draft.clone());
     model.pages.welcome.select(&model.cx, &Chosen::GoOn);
@@ -252,7 +255,7 @@ fn taken_up(name: &str) -> (Draft, Model) {
     (draft, model)
 }
 
-fn screen(model: &Model) -> String {
+pub(crate) fn screen(model: &Model) -> String {
     let mut screen = Terminal::new(TestBackend::new(120, 40)).unwrap();
     screen.draw(|frame| view(model, frame)).unwrap();
     screen.backend().to_string()
