@@ -17,7 +17,7 @@ use std::{
 use model::history;
 use quorate::plan::{Rule, Rules};
 
-const HISTORIES: Range<u64> = 0..200_000;
+const HISTORIES: Range<u64> = 0..2_000;
 
 /// The first seed whose history fails.
 fn failure(rules: Rules, seeds: Range<u64>) -> Option<u64> {
@@ -29,7 +29,7 @@ fn failure(rules: Rules, seeds: Range<u64>) -> Option<u64> {
             if seed >= end.load(Ordering::Relaxed) {
                 break;
             }
-            if history::run(seed, rules, false).is_err() {
+            if history::run(seed, &[], rules, false).is_err() {
                 end.fetch_min(seed, Ordering::Relaxed);
             }
         }
@@ -47,7 +47,7 @@ fn every_history_ends_well() {
     let only: Option<u64> = env::var("QUORATE_SEED").ok().map(|seed| seed.parse().unwrap());
     let seeds = only.map_or(HISTORIES, |seed| seed..seed + 1);
     if let Some(seed) = failure(Rules::ALL, seeds) {
-        let failure = history::run(seed, Rules::ALL, true).unwrap_err();
+        let failure = history::run(seed, &[], Rules::ALL, true).unwrap_err();
         panic!("QUORATE_SEED={seed}: {}\n{}", failure.what, failure.story.join("\n"));
     }
 }

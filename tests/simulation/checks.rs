@@ -1,8 +1,7 @@
 //! What must hold after each step, whatever quorate believes. The numbers are those of the checks.
 
-use quorate::cluster::MemberId;
-
 use super::{
+    names::member_id,
     operator::Operator,
     world::{At, Log, Machine, Settings, World},
 };
@@ -44,7 +43,7 @@ impl Operator {
 }
 
 /// The members that serve, and how many votes there are, as nobody but the simulation knows it.
-fn healthy(world: &World) -> Option<(Vec<u32>, Log)> {
+pub(crate) fn healthy(world: &World) -> Option<(Vec<u32>, Log)> {
     let leader = world.leader()?;
     let log = *world.log(leader)?;
     let ids = (0..world.machines.len()).filter(|at| world.follows(*at, leader));
@@ -69,7 +68,7 @@ pub(crate) fn check_remove(world: &mut World, id: u32, operator: &Operator) {
     });
     if !moved
         && healthy.contains(&id)
-        && !operator.request.remove.contains(&MemberId(u64::from(id)))
+        && !operator.request.remove.contains(&member_id(id).to_string())
     {
         world.fail("15: a live member is removed, and nobody agreed");
     }
@@ -115,9 +114,6 @@ pub(crate) fn check_start(world: &mut World, at: At) {
     };
     if (0..world.machines.len()).any(twin) {
         world.fail("7: two nodes start as the same member");
-    }
-    if world.machines.iter().any(|machine| machine.restoring) {
-        world.fail("10: a member starts in the middle of a restore");
     }
 }
 
@@ -175,5 +171,21 @@ pub(crate) fn check_upgrade(world: &mut World, at: At) {
     };
     if world.machines.iter().any(left_behind) {
         world.fail("12: a member is left two versions behind");
+    }
+}
+
+/// The voters that serve.
+pub(crate) fn serving(world: &World) -> Vec<u32> {
+    healthy(world).map(|(ids, _)| ids).unwrap_or_default()
+}
+
+/// Every member that served before a run serves after it, unless it has left the cluster.
+pub(crate) fn check_still_serving(world: &mut World, before: &[u32]) {
+    let now = healthy(world);
+    let is_fine = |id: &u32| {
+        now.as_ref().is_some_and(|(ids, log)| ids.contains(id) || log.members.get(*id).is_none())
+    };
+    if !world.disturbed && !before.iter().all(is_fine) {
+        world.fail("promise 13: a member served before the run, but not after it");
     }
 }

@@ -45,13 +45,17 @@ impl World {
         {
             return false;
         }
-        if !one.runs() || !other.runs() || one.cut & 1 << b != 0 || other.cut & 1 << a != 0 {
+        if !one.is_listening()
+            || !other.is_listening()
+            || one.cut & 1 << b != 0
+            || other.cut & 1 << a != 0
+        {
             return false;
         }
         let (Some(log), Some(others)) = (&one.disk, &other.disk) else { return false };
         let knows = |log: &Log, member: u32, machine: &Machine| {
             let listed = log.members.get(member).map(|member| member.address);
-            listed == Some(machine.address) || listed.is_some() && listed == machine.second_address
+            listed == Some(machine.runs_at)
         };
         log.cluster == others.cluster
             && (knows(log, others.member, other) || knows(others, log.member, one))
@@ -131,6 +135,9 @@ impl World {
                 self.campaign(best);
                 self.elect();
             }
+        }
+        for machine in &mut self.machines {
+            machine.ready |= machine.leader.is_some();
         }
     }
 
@@ -269,15 +276,21 @@ impl World {
         }
     }
 
+    pub(crate) fn restart(&mut self, at: At) {
+        self.machines[at].unit = Unit::Stopped;
+        self.start(at);
+    }
+
     pub(crate) fn start(&mut self, at: At) {
         let machine = self.machines[at];
         if machine.runs() || !machine.on {
             return;
         }
-        let refuses =
-            Self::is_wrong(machine.setup) || machine.disk.as_ref().is_some_and(|log| log.damaged);
+        let refuses = Self::is_wrong(machine.setup)
+            || !machine.has_address(machine.listens)
+            || machine.disk.as_ref().is_some_and(|log| log.damaged);
         let disk = machine.disk.or_else(|| match machine.settings {
-            _ if refuses || machine.listens != machine.address => None,
+            _ if refuses => None,
             Settings::New(urls) => self.bootstrap(at, urls),
             Settings::Join(urls) => self.join(at, urls),
             Settings::Unwritten | Settings::Joined => None,
@@ -287,6 +300,8 @@ impl World {
         (machine.disk, machine.leader, machine.hangs) = (disk, None, false);
         (machine.runs_with, machine.runs_release) = (machine.setup, machine.release);
         machine.runs_accepting = machine.accepts;
+        (machine.runs_at, machine.ready) = (machine.listens, false);
+        machine.second_address.take_if(|second| *second != machine.listens);
         self.skip_a_version(at);
         self.settle();
     }
@@ -361,7 +376,7 @@ impl World {
                 || peer.cut & 1 << at != 0
                 || machine.accepts & 1 << peer.signed_by == 0
                 || peer.runs_accepting & 1 << machine.signed_by == 0;
-            *other != at && peer.runs() && !cut && urls & 1 << peer.address != 0
+            *other != at && peer.is_listening() && !cut && urls & 1 << peer.runs_at != 0
         })
     }
 

@@ -1,13 +1,11 @@
 //! What can happen to a cluster between two runs of quorate.
 
-use quorate::cluster::MemberId;
-
 use super::{
     etcd::first_members,
     history::up,
-    observer::RELEASES,
+    names::RELEASES,
     operator::Operator,
-    world::{Address, At, Log, Machine, SOMEONE_ELSES, Settings, Unit, World},
+    world::{Address, At, Log, Machine, Query, SOMEONE_ELSES, Settings, Unit, World},
 };
 
 type Event = fn(&mut World, &mut Operator);
@@ -34,7 +32,9 @@ const EVENTS: [(&str, Event); 33] = [
     ("during maintenance, a machine is cloned", clone_machine),
     ("a node in the file has data of another cluster", add_foreign_data),
     ("a member is forced to start alone", |world, _| force_new_cluster(world)),
-    ("a restore breaks off", |world, _| begin_restore(world)),
+    ("the file has a setting that etcd rejects", |_, operator| {
+        operator.setup += 2 - operator.setup % 3;
+    }),
     ("the database is full", |world, operator| world.full_with = Some(operator.setup)),
     ("somebody runs up with an older file", run_up_with_older_file),
     ("two nodes swap addresses", swap_addresses),
@@ -62,12 +62,42 @@ const EVENTS: [(&str, Event); 33] = [
     }),
 ];
 
-pub(crate) fn happen(world: &mut World, operator: &mut Operator) {
-    let (name, event) = EVENTS[world.random.below(EVENTS.len())];
+/// The first event whose name contains `words`, or a random one.
+pub(crate) fn happen(world: &mut World, operator: &mut Operator, words: Option<&str>) {
+    let named =
+        words.map(|words| EVENTS.iter().position(|(name, _)| name.contains(words)).unwrap());
+    let (name, event) = EVENTS[named.unwrap_or_else(|| world.random.below(EVENTS.len()))];
     world.tell(|| name.to_owned());
     event(world, operator);
     world.settle();
     world.count_lost();
+}
+
+/// During a run, one time in `times`, a member dies or hangs.
+pub(crate) fn fail_member(world: &mut World, times: usize) {
+    if world.calm || !world.random.one_in(times) {
+        return;
+    }
+    let Some(at) = any(world, Machine::runs) else { return };
+    if world.random.one_in(2) {
+        world.machines[at].hangs = true;
+        world.disturb(|| "hangs".to_owned());
+    } else {
+        world.machines[at].unit = Unit::Failed;
+        world.disturb(|| "dies".to_owned());
+    }
+    world.settle();
+}
+
+/// One time in `times`, a query to one machine times out from now on.
+pub(crate) fn time_out(world: &mut World, times: usize) {
+    if world.calm || !world.random.one_in(times) {
+        return;
+    }
+    let query = [Query::Survey, Query::Status, Query::Revision][world.random.below(3)];
+    let at = world.random.below(world.machines.len());
+    (world.timeout, world.quiet) = (Some((at, query)), false);
+    world.tell(|| format!("  {query:?} times out on machine {at}"));
 }
 
 /// systemd starts what is enabled.
@@ -163,7 +193,7 @@ fn add_foreign_data(world: &mut World, operator: &mut Operator) {
             member,
             term: 1,
             index: 1,
-            revision: 1,
+            revision: 2,
             writes: 0,
             members,
             damaged: false,
@@ -178,20 +208,12 @@ fn force_new_cluster(world: &mut World) {
     world.start_alone(at);
 }
 
-fn begin_restore(world: &mut World) {
-    world.over = true;
-    stop_all(world);
-    for machine in world.machines.iter_mut().filter(|machine| machine.disk.is_some()) {
-        machine.restoring = true;
-    }
-}
-
+/// quorate recognizes an older copy by its lock, so that copy must have been applied as it is.
 fn run_up_with_older_file(world: &mut World, operator: &mut Operator) {
-    let finished = operator.lock.is_some_and(|lock| !lock.unfinished);
-    if let Some((file, serial)) = operator.older_file.clone().filter(|_| finished) {
-        let request = operator.request.clone();
-        let mut other = Operator { file, serial, older_file: None, request, ..*operator };
-        other.is_outdated = true;
+    let Some(mut other) = operator.older.clone() else { return };
+    let applied = other.known.as_ref().and_then(|known| known.file.as_ref());
+    let is_applied = applied.is_some_and(|file| file.digest == other.digest());
+    if is_applied && other.certificate == operator.certificate && other.urls() != operator.urls() {
         up(world, &mut other, 3);
     }
 }
@@ -208,9 +230,7 @@ fn hang(world: &mut World) {
 
 /// Members that have never run are known by nothing but their addresses.
 fn are_addresses_needed(operator: &Operator) -> bool {
-    operator.lock.is_some_and(|lock| {
-        lock.unfinished || lock.members.all().iter().any(|member| !member.started)
-    })
+    operator.lock.is_none_or(|lock| lock.members.all().iter().any(|member| !member.started))
 }
 
 fn swap_addresses(world: &mut World, operator: &mut Operator) {
@@ -291,7 +311,8 @@ fn replace_file(world: &mut World, operator: &mut Operator) {
     let machines = world.machines.iter().map(|machine| machine.address);
     let new = machines.filter(|address| !operator.file.contains(address));
     let new: Vec<_> = new.take(operator.file.len()).collect();
-    if !new.is_empty() {
+    // Until the setup has written the lock, nothing would lead to the cluster.
+    if !new.is_empty() && operator.lock.is_some() {
         operator.change_file(|file| *file = new);
     }
 }
@@ -301,10 +322,8 @@ fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
     let joined =
         |at: At| matches!(world.machines[at].settings, Settings::Join(_) | Settings::Joined);
     let mut nodes = operator.file.iter().filter_map(|at| world.machine(*at));
-    let finished = operator.lock.is_some_and(|lock| !lock.unfinished);
-    if finished && nodes.any(joined) {
-        let (file, request) = (operator.file.clone(), operator.request.clone());
-        let mut colleague = Operator { file, lock: None, older_file: None, request, ..*operator };
+    if operator.lock.is_some() && nodes.any(joined) {
+        let mut colleague = Operator { known: None, lock: None, ..operator.clone() };
         up(world, &mut colleague, 3);
     }
 }
@@ -312,6 +331,5 @@ fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
 fn replace_machine(world: &mut World, operator: &mut Operator) {
     let unreachable = |machine: &Machine| !machine.on || !machine.reachable;
     let found = any(world, |machine| unreachable(machine) && machine.disk.is_some());
-    let member = found.and_then(|at| world.log(at)).map(|log| log.member);
-    operator.request.replace.extend(member.map(|id| MemberId(u64::from(id))));
+    operator.replace = found.and_then(|at| world.log(at)).map(|log| log.member);
 }

@@ -34,12 +34,9 @@ pub(crate) fn needs_person(world: &World, operator: &Operator, ended: Ended) -> 
 /// that quorate finds.
 pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At) -> bool) -> bool {
     // A setup can only be finished with the file that it was started with.
-    let calculated = u32::try_from(operator.calculated().0).unwrap();
-    let Some(cluster) = world.clusters().next().or(operator.lock.map(|lock| lock.cluster)) else {
-        return true;
-    };
-    let begun = operator.lock.is_none_or(|lock| lock.unfinished);
-    if begun && cluster != calculated && world.leader().is_none() {
+    let begun = operator.lock.is_none();
+    let is_other = world.clusters().any(|cluster| cluster != operator.urls());
+    if begun && is_other && world.leader().is_none() {
         return false;
     }
     let logs = || (0..world.machines.len()).filter_map(|at| Some((at, world.log(at)?)));
@@ -58,7 +55,7 @@ pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At)
         return begun
             && operator.file.iter().all(|address| world.machine(*address).is_some_and(fresh));
     };
-    let known = operator.known(world);
+    let known = known_addresses(world, operator);
     let answers =
         |at: At| world.machines[at].runs() && known & 1 << world.machines[at].address != 0;
     // A member that joins asks the others at their listed addresses.
@@ -79,4 +76,16 @@ pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At)
     // While nobody runs, only the stored list says who is needed.
     let stored = operator.lock.filter(|_| !logs().any(|(at, _)| answers(at)));
     enough(&newest.members) && stored.is_none_or(|lock| enough(&lock.members))
+}
+
+/// As bits: the addresses in the file, in the lock, and in the lists of members that run on its nodes.
+fn known_addresses(world: &World, operator: &Operator) -> u32 {
+    let file = operator.urls();
+    let running = world
+        .machines
+        .iter()
+        .filter(|machine| machine.runs() && machine.reachable && file & 1 << machine.address != 0);
+    let lists = running.filter_map(|machine| machine.disk.as_ref()).map(|log| &log.members);
+    let stored = operator.lock.as_ref().map(|lock| &lock.members);
+    lists.chain(stored).fold(file, |known, members| known | members.urls())
 }

@@ -18,9 +18,11 @@ pub(crate) struct Failure {
 /// Each `up` can run into one more disk that is damaged.
 const RETRIES: usize = 6;
 
+/// `script` names the events; without any, they are random too.
+///
 /// # Errors
 /// What went wrong, with the story if it was asked for.
-pub(crate) fn run(seed: u64, rules: Rules, tell: bool) -> Result<(), Failure> {
+pub(crate) fn run(seed: u64, script: &[&str], rules: Rules, tell: bool) -> Result<(), Failure> {
     let mut random = Random::new(seed);
     let members = [1, 2, 3, 3, 3, 4, 5, 5][random.below(8)];
     let mut world = World::new(random, members + 2);
@@ -31,8 +33,8 @@ pub(crate) fn run(seed: u64, rules: Rules, tell: bool) -> Result<(), Failure> {
     if world.random.one_in(8) {
         leave_as_release_0_1(&mut world, &mut operator);
     }
-    let events = 1 + world.random.below(6);
-    for _ in 0..events {
+    let events = if script.is_empty() { 1 + world.random.below(6) } else { script.len() };
+    for event in 0..events {
         if world.failure.is_some() {
             break;
         }
@@ -41,7 +43,7 @@ pub(crate) fn run(seed: u64, rules: Rules, tell: bool) -> Result<(), Failure> {
             let at = world.random.below(world.machines.len());
             world.machines[at].backup = world.machines[at].disk;
         }
-        happen(&mut world, &mut operator);
+        happen(&mut world, &mut operator, script.get(event).copied());
         if world.over || world.random.one_in(2) {
             up(&mut world, &mut operator, 3);
         }
@@ -52,6 +54,7 @@ pub(crate) fn run(seed: u64, rules: Rules, tell: bool) -> Result<(), Failure> {
     if world.failure.is_none() && !world.over {
         end(&mut world, &mut operator);
     }
+    world.tell_state();
     let story = world.story.take().unwrap_or_default();
     world.failure.map_or(Ok(()), |what| Err(Failure { what, story }))
 }
@@ -61,7 +64,7 @@ fn leave_as_release_0_1(world: &mut World, operator: &mut Operator) {
     if world.leader().is_none() {
         return;
     }
-    operator.lock = None;
+    (operator.lock, operator.known) = (None, None);
     let new = Settings::New(operator.urls());
     for machine in world.machines.iter_mut().filter(|machine| machine.disk.is_some()) {
         (machine.settings, machine.vouched) = (new, false);
@@ -72,7 +75,7 @@ fn leave_as_release_0_1(world: &mut World, operator: &mut Operator) {
 
 pub(crate) fn up(world: &mut World, operator: &mut Operator, crashes: usize) -> Ended {
     let crash =
-        world.random.one_in(crashes).then(|| u32::try_from(world.random.below(24)).unwrap());
+        world.random.one_in(crashes).then(|| u32::try_from(world.random.below(32)).unwrap());
     world.tell(|| format!("up, crash {crash:?}"));
     let ended = operator.up(world, crash);
     world.tell(|| format!("  {ended:?}"));
@@ -87,7 +90,7 @@ fn end(world: &mut World, operator: &mut Operator) {
     if World::is_wrong(operator.setup) {
         operator.setup += 1;
     }
-    if operator.lock.is_some_and(|lock| !lock.unfinished) {
+    if operator.lock.is_some() {
         start_what_is_there(world, operator);
     }
     for at in 0..world.machines.len() {
@@ -106,6 +109,7 @@ fn end(world: &mut World, operator: &mut Operator) {
     for _ in 0..RETRIES {
         ended = operator.up(world, None);
         world.tell(|| format!("  {ended:?}"));
+        operator.follow_advice(ended);
         if ended == Ended::NoChanges || world.failure.is_some() {
             break;
         }
@@ -125,6 +129,7 @@ fn recover(world: &mut World, operator: &mut Operator) {
     let mut ended = Ended::Crashed;
     for attempt in 0..RETRIES {
         ended = up(world, operator, if attempt == 0 { 2 } else { usize::MAX });
+        operator.follow_advice(ended);
         if ended == Ended::NoChanges || world.failure.is_some() {
             return;
         }

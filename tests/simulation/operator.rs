@@ -1,31 +1,33 @@
-//! A person with a cluster file, who runs `quorate up`.
+//! A user with a cluster file, who runs `quorate up`. The product makes every decision of that run.
+
+use std::collections::BTreeMap;
 
 use quorate::{
-    cluster::{ClusterId, MemberId},
-    plan::{
-        self, Authority, Change, Forecast, Kind, Observed, Place, Reason, Request, Rule, Rules,
-        Step,
+    cluster::{Cluster, Digest, MemberName},
+    plan::{Action, Decision, Kind, Plan, Reason, Reconciler, Round, Rules},
+    steps::{
+        Facts, Request,
+        reconcile::{Assessment, Inputs, KnownCluster, Stage, stages},
     },
 };
 
 use super::{
-    checks::{
-        check_add, check_aside, check_join, check_quorum, check_remove, check_restart, check_start,
-        check_unforeseen, check_upgrade,
-    },
-    etcd::first_members,
+    actions::Work,
+    checks::{check_still_serving, check_unforeseen, serving},
+    events::time_out,
     members::Members,
-    observer::RELEASES,
-    world::{Address, At, Settings, Unit, World},
+    names::{self, member_name, members_of, release_of},
+    world::{Address, World},
 };
 
+#[derive(Clone)]
 pub(crate) struct Operator {
     /// The addresses in the cluster file.
     pub(crate) file: Vec<Address>,
     /// It grows with each change of the members in the file.
     pub(crate) serial: u64,
-    /// The file before the last change, which somebody else may still have.
-    pub(crate) older_file: Option<(Vec<Address>, u64)>,
+    /// A colleague who still has the file and the lock from before the last such change.
+    pub(crate) older: Option<Box<Self>>,
     pub(crate) is_outdated: bool,
     /// Which settings are in the cluster file. [`World::is_wrong`] says with which etcd does not start.
     pub(crate) setup: u8,
@@ -33,19 +35,20 @@ pub(crate) struct Operator {
     pub(crate) certificate: u8,
     /// The CA that signed them.
     pub(crate) authority: u8,
-    /// The place of the wanted release in [`RELEASES`].
+    /// The place of the wanted release in [`names::RELEASES`].
     pub(crate) release: usize,
     /// `cluster.lock`.
+    pub(crate) known: Option<KnownCluster>,
+    /// The same in the model's terms.
     pub(crate) lock: Option<Locked>,
+    /// The member for `quorate replace`.
+    pub(crate) replace: Option<u32>,
     pub(crate) request: Request,
     pub(crate) rules: Rules,
 }
 
 #[derive(Clone, Copy)]
 pub(crate) struct Locked {
-    pub(crate) unfinished: bool,
-    pub(crate) cluster: u32,
-    pub(crate) index: u32,
     pub(crate) members: Members,
 }
 
@@ -59,356 +62,210 @@ pub(crate) enum Ended {
     NotApproved,
     /// quorate was killed.
     Crashed,
-    /// A step did not work.
-    Failed(Step),
+    Failed(Action),
 }
 
-/// When quorate is killed: after that many steps.
+/// When quorate is killed: after that many actions.
 pub(crate) type Crash = Option<u32>;
 
-/// Addresses that no machine has.
-const PLACEHOLDERS: std::ops::Range<Address> = 24..32;
+/// One survey, and what the product makes of it.
+pub(crate) struct View {
+    pub(crate) facts: BTreeMap<MemberName, Facts>,
+    pub(crate) assessment: Assessment,
+}
 
-const MOST_ROUNDS: usize = 100;
+const MAX_ROUNDS: usize = 300;
 
 impl Operator {
     pub(crate) fn new(file: Vec<Address>, rules: Rules) -> Self {
-        let request = Request::default();
         Self {
             file,
             serial: 1,
-            older_file: None,
+            older: None,
             is_outdated: false,
             setup: 0,
             certificate: 0,
             authority: 0,
             release: 2,
+            known: None,
             lock: None,
-            request,
+            replace: None,
+            request: Request::default(),
             rules,
         }
     }
 
     pub(crate) fn change_file(&mut self, change: impl FnOnce(&mut Vec<Address>)) {
-        self.older_file = Some((self.file.clone(), self.serial));
+        self.older = None;
+        self.older = Some(Box::new(Self { is_outdated: true, ..self.clone() }));
         self.serial += 1;
         change(&mut self.file);
-    }
-
-    pub(crate) fn calculated(&self) -> ClusterId {
-        ClusterId(u64::from(self.urls()))
     }
 
     pub(crate) fn urls(&self) -> u32 {
         self.file.iter().fold(0, |urls, address| urls | 1 << address)
     }
 
-    pub(crate) fn up(&mut self, world: &mut World, mut crash: Crash) -> Ended {
-        let observed = self.observe(world);
-        // Without a quorum, the member list can be out of date. After a disk went back in time, an
-        // election can lose writes.
-        world.quiet = !world.rolled_back
-            && !observed.answers.is_empty()
-            && observed
-                .answers
-                .iter()
-                .all(|answer| answer.consistent && answer.place == Place::Listed)
-            && world.machines.iter().all(|machine| !machine.hangs && machine.cut == 0);
-        let planned = self.plan(world, &observed);
-        world.tell(|| format!("  plan: {planned:?}"));
-        let approved = match planned {
-            Ok(forecast) => forecast,
-            Err(reason) => {
-                world.tell(|| format!("  observed: {observed:?}"));
-                return Ended::Refused(reason);
-            }
-        };
-        let mut next = approved.changes.first().cloned();
-        if next.is_some() {
-            self.sign(world);
+    pub(crate) fn digest(&self) -> Digest {
+        let content = (self.urls(), self.setup, self.certificate, self.release);
+        Digest::of(format!("{content:?}").as_bytes())
+    }
+
+    pub(crate) fn up(&mut self, world: &mut World, crash: Crash) -> Ended {
+        let replace = self.replace.map(|id| member_name(id).parse().unwrap());
+        self.request = Request { replace, recover: self.request.recover, ..Request::default() };
+        (world.crash, world.disturbed) = (crash, false);
+        world.settle();
+        let served = serving(world);
+        time_out(world, 8);
+        let ended = self.run(world).unwrap_or_else(|ended| ended);
+        world.timeout = None;
+        world.settle();
+        if ended != Ended::Crashed {
+            check_still_serving(world, &served);
         }
-        for _ in 0..MOST_ROUNDS {
-            let Some(change) = next else {
-                self.vouch(world);
-                return Ended::NoChanges;
-            };
-            if !approved.changes.contains(&change) {
-                world.tell(|| format!("  next: {change:?}"));
-                check_unforeseen(world);
-                return Ended::NotApproved;
-            }
-            if let Err(ended) = self.run(world, &change, &mut crash) {
-                return ended;
-            }
-            let observed = self.observe(world);
-            next = match plan::next(self.calculated(), &observed, &self.request, self.rules) {
-                Ok(next) => next,
-                Err(reason) => {
-                    world.tell(|| format!("  left: {reason:?}, observed: {observed:?}"));
-                    if approved.left.is_none() {
+        self.lock = self.known.as_ref().map(|known| Locked { members: members_of(&known.members) });
+        ended
+    }
+
+    /// Calls the product in the same order as `engine/coordinator/reconcile.rs`.
+    fn run(&mut self, world: &mut World) -> Result<Ended, Ended> {
+        let cluster = &names::cluster(&self.file);
+        let (mut view, plan) = self.review(world, cluster);
+        if let Some(reason) = plan.refusal() {
+            return Err(Ended::Refused(reason));
+        }
+        if plan.has(Kind::SetUp) {
+            return self.set_up(world, cluster, &view, &plan);
+        }
+        let mut reconciler = Reconciler::new(&plan);
+        let mut patient = true;
+        for _ in 0..MAX_ROUNDS {
+            self.store_lock(&mut view);
+            match reconciler.decide(view.assessment.situation()) {
+                Decision::Run(round) => {
+                    let stages = stages(cluster, &view.assessment, &view.facts, &round);
+                    let stages = &stages.ok_or(Ended::Left(Reason::NoQuorum))?;
+                    let done =
+                        Work { operator: self, view: &view, round: &round, stages }.run(world);
+                    if let Err(Ended::Failed(_)) = done {
+                        self.store_lock(&mut self.assess(world, cluster));
+                    }
+                    done?;
+                    patient = true;
+                    time_out(world, 40);
+                }
+                Decision::Stop(reason) if reconciler.has_foreseen(reason) => {
+                    return Err(Ended::Left(reason));
+                }
+                Decision::Stop(_) if patient => (patient, world.timeout) = (false, None),
+                Decision::Stop(reason) => {
+                    world.tell(|| format!("  unforeseen: {}", describe(&view.assessment.plan())));
+                    let is_beyond = reason == Reason::NotReviewed;
+                    if is_beyond || plan.left.is_none() {
                         check_unforeseen(world);
                     }
-                    return Ended::Left(reason);
+                    return Err(if is_beyond { Ended::NotApproved } else { Ended::Left(reason) });
                 }
-            };
+                Decision::Done if self.agree_to_removals(&view) => return Err(Ended::NotApproved),
+                Decision::Done => {
+                    self.vouch(world);
+                    return Ok(Ended::NoChanges);
+                }
+            }
+            view = self.assess(world, cluster);
         }
         world.fail("19: a circle");
-        Ended::NoChanges
+        Err(Ended::Crashed)
     }
 
-    /// From now on, an older file is refused.
-    fn sign(&self, world: &mut World) {
-        let nodes = world.machines.iter_mut().filter(|m| m.on && m.reachable);
-        for machine in nodes.filter(|machine| self.file.contains(&machine.address)) {
-            machine.file = machine.file.max(self.serial);
-        }
+    /// A new cluster runs the setup on all nodes, and gets its lock from the verification.
+    fn set_up(
+        &mut self,
+        world: &mut World,
+        cluster: &Cluster,
+        view: &View,
+        plan: &Plan,
+    ) -> Result<Ended, Ended> {
+        let (change, actions) = (&plan.changes[0], Kind::SetUp.rounds()[0]);
+        let round = &Round { change: change.clone(), actions, nodes: change.nodes.clone() };
+        let stage = |name: &MemberName| (name.clone(), Stage::new(change, actions.to_vec()));
+        let stages = &view.facts.keys().map(stage).collect();
+        Work { operator: self, view, round, stages }.run(world)?;
+        self.store_lock(&mut self.assess(world, cluster));
+        let is_verified = serving(world).len() == self.file.len();
+        if is_verified { Ok(Ended::NoChanges) } else { Err(Ended::Failed(Action::Start)) }
     }
 
-    /// Plans, and answers each question with yes.
-    fn plan(&mut self, world: &World, observed: &Observed) -> Result<Forecast, Reason> {
+    fn assess(&self, world: &mut World, cluster: &Cluster) -> View {
+        world.settle();
+        let mut facts = self.survey(world, cluster);
+        let (known, digest) = (self.known.as_ref(), &self.digest());
+        let inputs = Inputs { cluster, request: &self.request, known, digest, rules: self.rules };
+        View { assessment: Assessment::new(inputs, &mut facts), facts }
+    }
+
+    fn store_lock(&mut self, view: &mut View) {
+        self.known = view.assessment.known.take().or(self.known.take());
+    }
+
+    /// Plans, and adds the options that quorate suggests.
+    fn review(&mut self, world: &mut World, cluster: &Cluster) -> (View, Plan) {
         loop {
-            let planned = plan::forecast(self.calculated(), observed, &self.request, self.rules);
-            match planned {
-                Err(Reason::ConfirmRemoval(id)) if !self.request.remove.contains(&id) => {
-                    self.request.remove.push(id);
-                }
-                Err(Reason::ConfirmInterruption) if !self.request.interrupt => {
-                    self.request.interrupt = true;
-                }
-                Err(Reason::ConfirmCluster(id))
-                    if self.request.adopt.is_none() && world.is_ours(id) =>
-                {
-                    self.request.adopt = Some(id);
-                }
-                _ => return planned,
-            }
-        }
-    }
-
-    fn run(&mut self, world: &mut World, change: &Change, crash: &mut Crash) -> Result<(), Ended> {
-        for step in change.kind.steps() {
-            if !world.calm && world.random.one_in(40) {
-                let machine = world.pick();
-                machine.hangs = machine.runs();
-                world.quiet = false;
-                world.settle();
-            }
-            self.ask_again(world, *step, change)?;
-            if is_for_later(*step) {
-                self.run_step(world, *step, change, crash)?;
+            let view = self.assess(world, cluster);
+            if self.agree_to_removals(&view) {
                 continue;
             }
-            let (lost, served) = (world.lost, world.leader().is_some());
-            self.run_step(world, *step, change, crash)?;
-            self.check_writes(world, lost);
-            if served {
-                check_quorum(world);
+            let plan = view.assessment.plan();
+            world.tell_state();
+            world.tell(|| format!("  plan for {:?}: {}", self.file, describe(&plan)));
+            if plan.left == Some(Reason::Circle) {
+                world.fail("19: a circle");
             }
-            if world.failure.is_some() {
-                return Err(Ended::Crashed);
-            }
-        }
-        Ok(())
-    }
-
-    /// On each node, and a client goes on writing.
-    fn run_step(
-        &mut self,
-        world: &mut World,
-        step: Step,
-        change: &Change,
-        crash: &mut Crash,
-    ) -> Result<(), Ended> {
-        if matches!(step, Step::Remove | Step::Lock | Step::UpdateToPlaceholder | Step::Disarm) {
-            self.step(world, step, change, None)?;
-        } else {
-            for node in &change.nodes {
-                let address = self.file[*node];
-                self.step(world, step, change, Some(address))?;
-                if stops(crash) {
-                    return Err(Ended::Crashed);
-                }
-                if world.random.one_in(4) {
-                    world.write();
-                }
+            if !plan.left.is_some_and(|reason| self.agree(world, cluster, reason)) {
+                world.quiet = world.is_predictable();
+                return (view, plan);
             }
         }
-        if stops(crash) { Err(Ended::Crashed) } else { Ok(()) }
     }
 
-    /// Between the plan and the change, a member may have failed.
-    fn ask_again(&mut self, world: &mut World, step: Step, change: &Change) -> Result<(), Ended> {
-        let matters = matches!(
-            step,
-            Step::Remove | Step::Promote | Step::AddVoter | Step::MoveAside | Step::Restart
-        );
-        if !matters || !self.rules.has(Rule::AskAgain) {
-            return Ok(());
-        }
-        let observed = self.observe(world);
-        plan::check(self.calculated(), &observed, &self.request, self.rules, change)
-            .map_err(Ended::Left)
+    /// Names the members that are not in the file. False if there are no more.
+    fn agree_to_removals(&mut self, view: &View) -> bool {
+        let others = view.assessment.existing.iter().flat_map(|existing| existing.others());
+        let ids = others.map(|member| member.id.to_string());
+        let new: Vec<_> = ids.filter(|id| !self.request.remove.contains(id)).collect();
+        self.request.remove.extend_from_slice(&new);
+        !new.is_empty()
     }
 
-    fn step(
-        &mut self,
-        world: &mut World,
-        step: Step,
-        change: &Change,
-        address: Option<Address>,
-    ) -> Result<(), Ended> {
-        let at = address.and_then(|address| world.machine(address));
-        world.tell(|| format!("  {step:?} {address:?} {:?}", change.about));
-        let failed = Err(Ended::Failed(step));
-        let about = |id: MemberId| u32::try_from(id.0).unwrap_or(u32::MAX);
-        let done = match (step, address, at) {
-            (Step::Lock, ..) => {
-                let (cluster, members) = (self.urls(), first_members(self.urls()));
-                self.lock = Some(Locked { unfinished: true, cluster, index: 0, members });
-                true
+    /// False if there is nothing more to agree to.
+    fn agree(&mut self, world: &World, cluster: &Cluster, reason: Reason) -> bool {
+        let request = &mut self.request;
+        match reason {
+            Reason::ConfirmCluster(id) if world.is_ours(id) => request.adopt.replace(id).is_none(),
+            Reason::Damaged(at) => request.move_aside.insert(cluster.members[at].name.clone()),
+            Reason::OlderFile if !self.is_outdated => {
+                !std::mem::replace(&mut request.accept_older_file, true)
             }
-            (Step::Disarm, ..) => {
-                world.full_with = None;
-                true
-            }
-            (Step::Remove, ..) => {
-                let id = change.about.map_or(0, about);
-                check_remove(world, id, self);
-                world.remove(id).is_ok()
-            }
-            (Step::UpdateToPlaceholder, ..) => {
-                let id = change.about.map_or(0, about);
-                PLACEHOLDERS.into_iter().any(|free| world.update(id, free).is_ok())
-            }
-            (Step::UpdateAddress, Some(address), _) => {
-                world.update(change.about.map_or(0, about), address).is_ok()
-            }
-            (_, Some(address), Some(at)) => self.step_on(world, step, change, address, at),
             _ => false,
-        };
-        if done { Ok(()) } else { failed }
+        }
     }
 
-    fn step_on(
-        &self,
-        world: &mut World,
-        step: Step,
-        change: &Change,
-        address: Address,
-        at: At,
-    ) -> bool {
-        let expired = world.is_expired(at);
-        let machine = &mut world.machines[at];
-        match step {
-            Step::MoveAside if machine.disk.is_some() => {
-                check_aside(world, at);
-                (world.machines[at].disk, world.machines[at].unit) = (None, Unit::Stopped);
+    /// Edits the version in the file as a refusal advises.
+    pub(crate) fn follow_advice(&mut self, ended: Ended) {
+        let (Ended::Left(reason) | Ended::Refused(reason)) = ended else { return };
+        match reason {
+            Reason::OtherVersion(cluster) => {
+                self.release = self.release.clamp(release_of(cluster), release_of(cluster) + 1);
             }
-            Step::DropSecondAddress => machine.second_address = None,
-            Step::AddSecondAddress => {
-                let own = machine.disk.map_or(0, |log| log.member);
-                let listed = world.newest_running().and_then(|log| log.members.get(own));
-                let old = listed.map(|member| member.address);
-                let taken = world.machines.iter().any(|machine| Some(machine.address) == old);
-                world.machines[at].second_address = old;
-                return !taken;
-            }
-            Step::Certificates => {
-                let new = 1 << self.authority;
-                let is_fresh = machine.accepts == 0;
-                machine.accepts = match change.authority {
-                    Authority::OnlyNew => new,
-                    // It gets the CA file that the members have.
-                    _ if is_fresh => new | (new - 1),
-                    _ => machine.accepts | new,
-                };
-                if change.authority != Authority::AcceptBoth || expired || is_fresh {
-                    (machine.certificate, machine.signed_by) = (self.certificate, self.authority);
-                }
-            }
-            // One that joins restarts in any case.
-            Step::Install
-                if machine.runs() && change.kind != Kind::Upgrade && !change.kind.joins() => {}
-            Step::Install => {
-                let release = RELEASES.iter().position(|release| Some(*release) == change.version);
-                machine.release = release.unwrap_or(self.release);
-            }
-            Step::SettingsOfNewCluster => {
-                machine.listens = address;
-                (machine.settings, machine.setup) = (Settings::New(self.urls()), self.setup);
-                machine.vouched = false;
-            }
-            Step::SettingsToJoin => {
-                machine.listens = address;
-                (machine.setup, machine.vouched) = (self.setup, false);
-                let urls = world.newest_running().map_or(0, |log| log.members.urls());
-                world.machines[at].settings = Settings::Join(urls);
-            }
-            Step::SettingsOfMember => {
-                (machine.settings, machine.setup) = (Settings::Joined, self.setup);
-            }
-            Step::Start | Step::Restart => {
-                machine.enabled = true;
-                if step == Step::Restart {
-                    check_restart(world, at);
-                    check_upgrade(world, at);
-                    world.machines[at].unit = Unit::Stopped;
-                }
-                let outdated = step == Step::Start && !world.machines[at].runs_with_its_files();
-                if !world.machines[at].runs() || outdated {
-                    check_join(world, at);
-                    check_start(world, at);
-                    world.machines[at].unit = Unit::Stopped;
-                    world.start(at);
-                }
-                let machine = &mut world.machines[at];
-                if machine.unit == Unit::Running {
-                    machine.vouched = true;
-                    if self.rules.has(Rule::JoinedNamesOnlyItself) {
-                        machine.settings = Settings::Joined;
-                    }
-                }
-                return machine.unit == Unit::Running;
-            }
-            Step::StartAlone => {
-                machine.enabled = true;
-                world.start_alone(at);
-                return world.machines[at].unit == Unit::Running;
-            }
-            Step::AddLearner | Step::AddVoter => {
-                check_add(world, step == Step::AddVoter);
-                return world.add(address, step == Step::AddLearner).is_ok();
-            }
-            Step::Promote => {
-                let Some(id) = machine.disk.map(|log| log.member) else { return false };
-                check_add(world, true);
-                return world.promote(id).is_ok();
-            }
+            Reason::NeedsVersion { cluster, .. } => self.release = release_of(cluster),
+            Reason::QuorumHasData => self.request.recover = false,
             _ => {}
         }
-        true
     }
 }
 
-/// It writes what etcd reads only when it starts.
-fn is_for_later(step: Step) -> bool {
-    matches!(
-        step,
-        Step::Install
-            | Step::SettingsOfNewCluster
-            | Step::SettingsToJoin
-            | Step::SettingsOfMember
-            | Step::Lock
-    )
-}
-
-fn stops(crash: &mut Crash) -> bool {
-    match crash {
-        Some(0) => true,
-        Some(steps) => {
-            *steps -= 1;
-            false
-        }
-        None => false,
-    }
+fn describe(plan: &Plan) -> String {
+    let changes = plan.changes.iter().map(|change| format!("{:?}{:?} ", change.kind, change.nodes));
+    format!("{}left {:?}", changes.collect::<String>(), plan.left)
 }

@@ -1,8 +1,8 @@
 //! Machines with disks, a network between them, and etcd on them.
 
-use quorate::cluster::ClusterId;
+use quorate::{cluster::ClusterId, steps::reconcile::FileVersion};
 
-use super::{members::Members, random::Random};
+use super::{members::Members, names::cluster_id, operator::Crash, random::Random};
 
 pub(crate) type Address = u8;
 /// A cluster that is not the operator's.
@@ -35,6 +35,16 @@ pub(crate) struct World {
     pub(crate) quiet: bool,
     /// Nothing else happens while quorate runs.
     pub(crate) calm: bool,
+    /// A member has failed during this run, through no fault of quorate's.
+    pub(crate) disturbed: bool,
+    pub(crate) crash: Crash,
+    pub(crate) timeout: Option<(At, Query)>,
+    /// etcd rejects wrong settings on scratch data already, not only on the real data.
+    pub(crate) rehearsal_notices: bool,
+    /// A data disk that is not mounted shows in fstab.
+    pub(crate) uses_fstab: bool,
+    /// Every note about the applied cluster file that a node ever got.
+    pub(crate) notes: Vec<FileVersion>,
     /// What went wrong first.
     pub(crate) failure: Option<&'static str>,
     pub(crate) story: Option<Vec<String>>,
@@ -76,8 +86,15 @@ pub(crate) struct Machine {
     pub(crate) runs_release: usize,
     /// quorate said that nothing is left to do here.
     pub(crate) vouched: bool,
-    /// A restore has begun here.
-    pub(crate) restoring: bool,
+    pub(crate) installed: bool,
+    /// The address that the running etcd has read.
+    pub(crate) runs_at: Address,
+    /// etcd has found a quorum since it started.
+    pub(crate) ready: bool,
+    /// What an unfinished switch has replaced.
+    pub(crate) replaced: Option<Files>,
+    /// An index into [`World::notes`].
+    pub(crate) applied: Option<usize>,
     /// The cluster file with which quorate last changed it.
     pub(crate) file: u64,
 }
@@ -88,6 +105,23 @@ pub(crate) enum Unit {
     Stopped,
     Running,
     Failed,
+}
+
+/// A part of a survey that can time out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Query {
+    Survey,
+    Status,
+    Revision,
+}
+
+/// The fields of a [`Machine`] that a switch replaces.
+#[derive(Clone, Copy)]
+pub(crate) struct Files {
+    pub(crate) setup: u8,
+    pub(crate) listens: Address,
+    pub(crate) accepts: u8,
+    pub(crate) release: usize,
 }
 
 /// What etcd does without data. The bits are peer URLs.
@@ -119,13 +153,36 @@ impl Machine {
         Self { address, listens: address, on: true, reachable: true, ..Self::default() }
     }
 
-    /// Its etcd has read the settings and the CA file as they are now.
-    pub(crate) fn runs_with_its_files(&self) -> bool {
-        self.runs_with == self.setup && self.runs_accepting == self.accepts
+    /// Its etcd runs with these settings, and with the CA file and the release that are in place.
+    pub(crate) fn runs_as(&self, setup: u8, address: Address) -> bool {
+        self.runs()
+            && (self.runs_with, self.runs_at) == (setup, address)
+            && (self.runs_accepting, self.runs_release) == (self.accepts, self.release)
+    }
+
+    /// Returns the files that were in place.
+    pub(crate) fn put(&mut self, files: Files) -> Files {
+        let Self { setup, listens, accepts, release, .. } = *self;
+        (self.setup, self.listens) = (files.setup, files.listens);
+        (self.accepts, self.release) = (files.accepts, files.release);
+        Files { setup, listens, accepts, release }
+    }
+
+    pub(crate) fn has_address(&self, address: Address) -> bool {
+        self.address == address || self.second_address == Some(address)
+    }
+
+    /// An etcd whose address is gone is stranded: it reaches nobody, and nobody reaches it.
+    pub(crate) fn is_listening(&self) -> bool {
+        self.runs() && self.has_address(self.runs_at)
+    }
+
+    pub(crate) fn is_active(&self) -> bool {
+        self.runs() && self.ready
     }
 
     pub(crate) fn runs(&self) -> bool {
-        self.on && self.unit == Unit::Running
+        self.on && matches!(self.unit, Unit::Running)
     }
 }
 
@@ -134,7 +191,13 @@ impl World {
         let strict = random.one_in(2);
         let machines = (0..machines).map(Machine::new);
         Self {
+            rehearsal_notices: random.one_in(2),
+            uses_fstab: random.one_in(2),
             random,
+            disturbed: false,
+            crash: None,
+            timeout: None,
+            notes: Vec::new(),
             machines: machines.collect(),
             acknowledged: 0,
             lost: 0,
@@ -175,19 +238,73 @@ impl World {
     }
 
     pub(crate) fn is_ours(&self, cluster: ClusterId) -> bool {
-        self.clusters().any(|id| id != SOMEONE_ELSES && u64::from(id) == cluster.0)
+        self.clusters().any(|id| id != SOMEONE_ELSES && cluster_id(id) == cluster)
     }
 
-    /// A machine that quorate reaches has a connection to it.
-    pub(crate) fn is_reached_by_others(&self, at: At) -> bool {
-        if self.is_expired(at) {
-            return false;
+    pub(crate) fn disturb(&mut self, what: impl FnOnce() -> String) {
+        (self.disturbed, self.quiet) = (true, false);
+        self.tell(|| format!("  {}", what()));
+    }
+
+    pub(crate) fn tell_state(&mut self) {
+        let Some(story) = &mut self.story else { return };
+        for (at, m) in self.machines.iter().enumerate() {
+            let Some(log) = &m.disk else { continue };
+            let list = log.members.all().iter().map(|m| format!(" {}@{}", m.id, m.address));
+            let flags = [
+                (!m.on, " off"),
+                (!m.reachable, " unreachable"),
+                (m.hangs, " hangs"),
+                (m.cut != 0, " cut"),
+                (m.runs() && !m.ready, " activating"),
+                (m.leader.is_some(), " serves"),
+                (log.damaged, " damaged"),
+            ];
+            let flags: String = flags.iter().filter(|flag| flag.0).map(|flag| flag.1).collect();
+            story.push(format!(
+                "    {at}: {}@{} {:?}{flags}, revision {}, lists{}",
+                log.member,
+                m.address,
+                m.unit,
+                log.revision,
+                list.collect::<String>()
+            ));
         }
-        let others = self.machines.iter().enumerate().filter(|(other, _)| *other != at);
-        let mut others = others.filter(|(_, machine)| machine.on && machine.reachable);
-        others.any(|(other, machine)| {
-            machine.cut & 1 << at == 0 && self.machines[at].cut & 1 << other == 0
-        })
+    }
+
+    /// Without a quorum, the member list can be out of date. After a disk went back in time, an election
+    /// can lose writes.
+    pub(crate) fn is_predictable(&self) -> bool {
+        let works = |m: &Machine| {
+            let own = m.disk.as_ref().and_then(|log| log.members.get(log.member));
+            let is_in_place = own.is_some_and(|own| m.has_address(own.address));
+            !m.hangs && m.cut == 0 && (!m.runs() || m.leader.is_some() && is_in_place)
+        };
+        !self.rolled_back
+            && self.timeout.is_none()
+            && self.leader().is_some()
+            && self.machines.iter().all(works)
+    }
+
+    pub(crate) fn is_surveyed(&self, at: At) -> bool {
+        self.machines[at].on
+            && self.machines[at].reachable
+            && self.timeout != Some((at, Query::Survey))
+    }
+
+    /// The machine whose etcd listens at an address.
+    pub(crate) fn listener(&self, address: Address) -> Option<At> {
+        self.machines.iter().position(|m| m.is_listening() && m.runs_at == address)
+    }
+
+    /// Whether etcdctl on one machine gets through to the etcd on another.
+    pub(crate) fn can_ask(&self, from: At, to: At) -> bool {
+        let (client, server) = (&self.machines[from], &self.machines[to]);
+        client.cut & 1 << to == 0
+            && server.cut & 1 << from == 0
+            && client.accepts & 1 << server.signed_by != 0
+            && server.runs_accepting & 1 << client.signed_by != 0
+            && !self.is_expired(from)
     }
 
     pub(crate) fn is_expired(&self, at: At) -> bool {

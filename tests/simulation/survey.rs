@@ -1,0 +1,214 @@
+//! What the machines answer to a survey. What that means is left to the product.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use quorate::{
+    cluster::{Cluster, Etcd, MemberName},
+    event::{Step, TaskId},
+    plan::{Access, Certificate, Trust},
+    steps::{
+        Facts,
+        facts::{Data, Running, Tls},
+        process::{Process, UNIT},
+        reconcile::addresses_to_ask,
+        start::STARTED,
+    },
+};
+
+use super::{
+    names::{RELEASES, SAMPLE, address_of, cluster_id, host, member_id, member_list},
+    operator::Operator,
+    world::{At, Machine, Query, Settings, Unit, World},
+};
+
+const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
+
+/// Each new set of settings doubles the quota.
+fn quota_bytes(setup: u8) -> u64 {
+    1 << (20 + setup.min(40))
+}
+
+impl Operator {
+    pub(crate) fn survey(&self, world: &World, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
+        let mut etcd = Etcd::default();
+        etcd.version = Some(RELEASES[self.release]);
+        etcd.settings.insert("quota-backend-bytes".into(), quota_bytes(self.setup).to_string());
+        let etcd = Arc::new(etcd);
+        let (mut reached, mut unreachable) = (Vec::new(), Vec::new());
+        for (member, address) in cluster.members.iter().zip(&self.file) {
+            match world.machine(*address).filter(|at| world.is_surveyed(*at)) {
+                Some(at) => reached.push((member.name.clone(), at)),
+                None => unreachable.push(member.name.clone()),
+            }
+        }
+        let mut all = BTreeMap::new();
+        for (name, at) in reached {
+            let mut facts = files_and_unit(world, at, &etcd);
+            self.examine(world, at, &mut facts);
+            if facts.owner().is_some() {
+                let known = self.known.as_ref();
+                let others = addresses_to_ask(cluster, &facts, known, &unreachable, self.rules);
+                let others = others.into_iter().filter_map(|to| world.listener(address_of(to)));
+                let others = others.filter(|other| world.can_ask(at, *other));
+                facts.others = others.filter_map(|other| status(world, other)).collect();
+            }
+            all.insert(name, facts);
+        }
+        all
+    }
+
+    fn examine(&self, world: &World, at: At, facts: &mut Facts) {
+        let machine = &world.machines[at];
+        let Some(log) = &machine.disk else { return };
+        facts.data = Some(Data::Of(member_id(log.member), cluster_id(log.cluster)));
+        facts.never_written = !machine.is_active() && log.revision == 1;
+        facts.tls = Some(self.tls(world, at));
+        facts.drift = Some(self.drift(machine));
+        let revision = (world.timeout != Some((at, Query::Revision))).then(|| log.revision.into());
+        if !machine.runs() {
+            facts.inspection.revision = revision;
+            // Only etcd can tell, and only when it starts.
+            if log.damaged && machine.unit == Unit::Failed && !World::is_wrong(machine.runs_with) {
+                facts.inspection.failures.push("walpb: crc mismatch".to_owned());
+            }
+            return;
+        }
+        facts.inspection.ca_changed = machine.accepts != machine.runs_accepting;
+        let accepts_us = machine.runs_accepting & 1 << self.authority != 0;
+        let distrust = (!accepts_us).then(|| "unknown certificate authority".to_owned());
+        facts.running = status(world, at).map(|etcd| Running { distrust, ..etcd });
+        let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
+        if !has_list && accepts_us && responds(world, at) {
+            facts.peer_members = Some(member_list(&log.members));
+            facts.inspection.revision = revision.filter(|_| facts.running.is_none());
+        }
+    }
+
+    fn tls(&self, world: &World, at: At) -> Tls {
+        let (machine, ours) = (&world.machines[at], 1 << self.authority);
+        let others = (0..8).filter(|ca| machine.accepts & !ours & 1 << ca != 0);
+        Tls {
+            trust: match machine.accepts {
+                accepts if accepts & !ours == 0 => Trust::New,
+                accepts if accepts & ours != 0 => Trust::Both,
+                _ => Trust::Old,
+            },
+            certificate: if world.is_expired(at) || machine.accepts == 0 {
+                Certificate::Unusable
+            } else if machine.signed_by != self.authority {
+                Certificate::OldCa
+            } else if machine.certificate == self.certificate {
+                Certificate::Current
+            } else {
+                Certificate::Differs
+            },
+            has_same_cas: machine.accepts == ours,
+            other_cas: others.map(|ca: u8| ca.to_string()).collect(),
+            other_names: BTreeSet::new(),
+        }
+    }
+
+    fn drift(&self, machine: &Machine) -> BTreeMap<TaskId, Vec<String>> {
+        let written = (machine.setup, machine.listens) == (self.setup, machine.address);
+        let probes = [
+            (Step::Certificates, "ca", machine.accepts == 1 << self.authority),
+            (Step::Certificates, "certificate", machine.certificate == self.certificate),
+            (Step::Configure, "settings", written),
+            (Step::Start, "enabled", machine.enabled),
+            (Step::Start, "finish", machine.replaced.is_none()),
+            (Step::Start, STARTED, machine.runs_as(self.setup, machine.address)),
+        ];
+        let failed = probes.iter().filter(|(.., holds)| !holds);
+        failed.map(|(step, name, _)| (TaskId::new(*step, name), Vec::new())).collect()
+    }
+}
+
+fn files_and_unit(world: &World, at: At, etcd: &Arc<Etcd>) -> Facts {
+    let machine = &world.machines[at];
+    let addresses = [machine.address].into_iter().chain(machine.second_address);
+    let installed = machine.installed.then(|| RELEASES[machine.release]);
+    let (key, value) = match machine.unit {
+        Unit::Running if machine.ready => ("ActiveState", "active"),
+        Unit::Running => ("ActiveState", "activating"),
+        Unit::Stopped => ("ActiveState", "inactive"),
+        Unit::Failed => ("Result", "exit-code"),
+    };
+    let process = || Process {
+        pid: 1,
+        executable: "/opt/etcd/current/etcd".to_owned(),
+        unit: Some(UNIT.to_owned()),
+        settings: entry(PEER_URLS, &host(machine.runs_at).peer_url),
+        ignores_env_file: false,
+        unreadable: BTreeSet::new(),
+    };
+    let in_fstab = world.uses_fstab && machine.unmounted.is_some();
+    Facts {
+        addresses: addresses.map(|address| host(address).member.address.ip()).collect(),
+        installed,
+        upstream: installed,
+        offered: etcd.version,
+        etcd: Arc::clone(etcd),
+        unit: entry(key, value),
+        process: machine.runs().then(process),
+        settings_lines: settings_lines(machine),
+        unmounted: in_fstab.then(|| "/var/lib/etcd".to_owned()),
+        interrupted: machine.replaced.is_some(),
+        applied: machine.applied.map(|note| world.notes[note].clone()),
+        ..Facts::default()
+    }
+}
+
+fn entry(key: &str, value: &str) -> BTreeMap<String, String> {
+    let mut map = BTreeMap::new();
+    map.insert(key.to_owned(), value.to_owned());
+    map
+}
+
+fn settings_lines(machine: &Machine) -> Vec<String> {
+    let (state, members) = match machine.settings {
+        Settings::Unwritten => return Vec::new(),
+        Settings::New(_) => ("new", "itself,others"),
+        Settings::Join(_) => ("existing", "itself,others"),
+        Settings::Joined => ("existing", "itself"),
+    };
+    vec![
+        format!("{PEER_URLS}={}", host(machine.listens).peer_url),
+        format!("ETCD_INITIAL_CLUSTER={members}"),
+        format!("ETCD_INITIAL_CLUSTER_STATE={state}"),
+        format!("ETCD_INITIAL_CLUSTER_TOKEN={}", SAMPLE.token),
+    ]
+}
+
+fn responds(world: &World, at: At) -> bool {
+    let machine = &world.machines[at];
+    machine.is_listening()
+        && !machine.hangs
+        && !world.is_expired(at)
+        && world.timeout != Some((at, Query::Status))
+}
+
+/// etcd answers clients only once it has found a quorum. A learner answers nothing but its status.
+fn status(world: &World, at: At) -> Option<Running> {
+    let machine = &world.machines[at];
+    let log = world.log(at).filter(|_| machine.ready && responds(world, at))?;
+    let learns = log.members.get(log.member).is_some_and(|own| own.learner);
+    let quorum = machine.leader.is_some() && !learns;
+    Some(Running {
+        cluster: cluster_id(log.cluster),
+        id: member_id(log.member),
+        version: Some(RELEASES[machine.runs_release]),
+        index: log.index.into(),
+        members: if quorum { member_list(&log.members) } else { Vec::new() },
+        leader: machine.leader.and_then(|leader| Some(member_id(world.log(leader)?.member))),
+        quorum,
+        revision: Some(log.revision.into()),
+        db_bytes: world.full_with.map_or(0, quota_bytes),
+        is_full: world.full_with.is_some(),
+        is_corrupt: false,
+        access: Access::Open,
+        distrust: None,
+    })
+}
