@@ -1,13 +1,13 @@
 //! Plans as people read them. `tests/simulation.rs` tests whether they are safe.
 
 use super::*;
-use crate::cluster::{EtcdVersion, MemberId, file::tests::lab};
+use crate::cluster::{EtcdVersion, Identity, MemberId, file::tests::lab};
 
 const VERSION: EtcdVersion = EtcdVersion::new(3, 5, 16);
 
 fn fresh() -> Node {
     Node {
-        restoring: false,
+        old_address: None,
         second_address: false,
         unit: Unit::Stopped,
         data: None,
@@ -16,7 +16,9 @@ fn fresh() -> Node {
         trust: Trust::New,
         runs_with_new_ca: true,
         installed: Some(VERSION),
-        wanted: VERSION,
+        offered: Some(VERSION),
+        program: Program::Package,
+        needs_repair: false,
     }
 }
 
@@ -27,35 +29,54 @@ fn healthy() -> Observed {
     let listed = |(at, id)| Listed { id, node: Some(at), started: true, learner: false };
     let members: Vec<_> = ids().enumerate().map(listed).collect();
     let node = |member| {
-        let data = Data { cluster, member, revision: 7, damaged: false };
+        let data = Data {
+            cluster,
+            member,
+            revision: Some(7),
+            version: None,
+            unused: false,
+            has_v2_keys: None,
+            damaged: false,
+        };
         let settings = Settings { initial: Initial::Joined, current: true };
         Some(Node { unit: Unit::Running, data: Some(data), settings, ..fresh() })
     };
     let answer = |id| Answer {
         id,
         cluster,
-        version: VERSION,
-        revision: 7,
-        index: 20,
+        version: Some(VERSION),
+        revision: Some(7),
+        index: Some(20),
         leads: id == MemberId(1),
         place: Place::Listed,
         has_new_ca: true,
         consistent: true,
-        members: members.clone(),
+        members: Some(members.clone()),
     };
     Observed {
-        lock: Some(Lock { unfinished: false, cluster, index: 20, members: members.clone() }),
+        lock: Some(Lock { index: Some(20), members: members.clone() }),
         nodes: ids().map(node).collect(),
         answers: ids().map(answer).collect(),
-        releases: vec![VERSION],
-        ..Observed::default()
+        cluster: Some(cluster),
+        calculated: cluster,
+        unconfirmed: false,
+        older_file: false,
+        wanted: None,
+        corrupt: false,
+        access: Some(Access::Open),
+        space: Space::Enough,
+        unmounted: None,
     }
 }
 
+fn planned(observed: &Observed) -> Plan {
+    plan(Situation { observed, request: &Request::default(), rules: Rules::ALL })
+}
+
 fn whys(observed: &Observed) -> Vec<String> {
-    let plan = plan(&lab(), observed, &Request::default()).unwrap();
+    let (cluster, plan) = (lab(), planned(observed));
     assert_eq!(plan.left, None);
-    plan.phases.into_iter().map(|phase| phase.why).collect()
+    plan.changes.iter().map(|change| words::Names::new(&cluster).change(change)).collect()
 }
 
 #[test]
@@ -65,7 +86,13 @@ fn a_healthy_cluster_needs_no_changes() {
 
 #[test]
 fn a_new_cluster_is_set_up_in_one_phase() {
-    let observed = Observed { nodes: vec![Some(fresh()); 5], ..Observed::default() };
+    let observed = Observed {
+        nodes: vec![Some(fresh()); 5],
+        cluster: None,
+        lock: None,
+        answers: Vec::new(),
+        ..healthy()
+    };
     assert_eq!(
         whys(&observed),
         ["Set up a new cluster on icc-etcd-1, icc-etcd-2, icc-etcd-3, icc-etcd-4, icc-etcd-5"]
@@ -89,7 +116,7 @@ fn a_stopped_cluster_starts_with_its_newest_data() {
     observed.answers.clear();
     for (node, revision) in observed.nodes.iter_mut().flatten().zip([5, 9, 6, 8, 7]) {
         node.unit = Unit::Stopped;
-        node.data = node.data.map(|data| Data { revision, ..data });
+        node.data = node.data.map(|data| Data { revision: Some(revision), ..data });
     }
     assert_eq!(
         whys(&observed),
@@ -108,8 +135,32 @@ fn a_refusal_says_what_would_be_right() {
     for node in observed.nodes.iter_mut().take(3).flatten() {
         (node.unit, node.data) = (Unit::Failed, None);
     }
-    let refusal = plan(&lab(), &observed, &Request::default()).unwrap_err();
+    let (wrong, right) = words::Names::new(&lab()).reason(planned(&observed).refusal().unwrap());
     let want = "too few members still have their data for a quorum; bring back their disks, or restore a \
                 snapshot";
-    assert_eq!(refusal.to_string(), want);
+    assert_eq!(format!("{wrong}; {right}"), want);
+}
+
+fn with_old_settings() -> Observed {
+    let mut observed = healthy();
+    observed.nodes.iter_mut().flatten().for_each(|node| node.settings.current = false);
+    observed
+}
+
+#[test]
+fn promise_12_running_members_restart_one_at_a_time_and_the_leader_last() {
+    assert_eq!(
+        whys(&with_old_settings()),
+        [2, 3, 4, 5, 1].map(|n| format!("Restart icc-etcd-{n}"))
+    );
+}
+
+#[test]
+fn a_stopped_member_starts_before_any_other_restarts() {
+    let mut observed = with_old_settings();
+    observed.answers.remove(3);
+    observed.nodes[3].as_mut().unwrap().unit = Unit::Stopped;
+    let whys = whys(&observed);
+    assert_eq!(whys[0], "Bring back icc-etcd-4, which has its data");
+    assert_eq!(whys[1..], [2, 3, 5, 1].map(|n| format!("Restart icc-etcd-{n}")));
 }

@@ -1,16 +1,32 @@
 //! Who is who in clusters that were changed by hand, and what is said about them.
 
+mod decisions;
+mod observation;
+
+use std::collections::BTreeSet;
+
 use super::*;
 use crate::{
-    cluster::{Release, file::tests::lab},
+    cluster::{EtcdVersion, Identity, Member, MemberId, Release, file::tests::lab},
     event::Severity,
-    plan::Kind,
-    steps::{facts::Running, members::placeholder_url},
+    plan::{Access, Certificate, Kind, Reason, Trust},
+    steps::{
+        facts::{Data, Running, Tls},
+        members::placeholder_url,
+        process::{self, Process},
+    },
 };
+
+const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
 
 /// Five members that run as the file says; `change` is what happened since.
 fn world(change: impl FnOnce(&mut World)) -> World {
-    let cluster = lab();
+    world_of(5, change)
+}
+
+fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
+    let mut cluster = lab();
+    cluster.members.truncate(members);
     let who = Identity::predict(&cluster);
     let entry = |m: &Member| KnownMember {
         id: who.members[&m.name],
@@ -23,12 +39,41 @@ fn world(change: impl FnOnce(&mut World)) -> World {
     let node = |m: &Member| {
         let mut facts = Facts::assumed(Release::Bookworm);
         facts.data = Some(Data::Of(who.members[&m.name], who.cluster));
+        facts.inspection.revision = Some(7);
+        facts.drift = Some(BTreeMap::new());
+        facts.tls = Some(Tls {
+            trust: Trust::New,
+            certificate: Certificate::Current,
+            has_same_cas: true,
+            other_cas: BTreeSet::new(),
+            other_names: BTreeSet::new(),
+        });
+        facts.settings_lines = vec![
+            format!("ETCD_INITIAL_CLUSTER={}={}", m.name, m.address.peer_url()),
+            "ETCD_INITIAL_CLUSTER_STATE=existing".to_owned(),
+        ];
         (m.name.clone(), facts)
     };
     let facts = cluster.members.iter().map(node).collect();
-    let mut world = World { cluster, id: who.cluster, list: Some(list), facts };
+    let mut world = World {
+        cluster,
+        id: who.cluster,
+        list: Some(list),
+        facts,
+        request: Request::default(),
+        known: None,
+    };
     change(&mut world);
     world
+}
+
+/// Five members that serve, and their lock. The first one leads.
+fn serving(change: impl FnOnce(&mut World)) -> World {
+    world(|w| {
+        w.run();
+        w.known = w.assess().known;
+        change(w);
+    })
 }
 
 struct World {
@@ -37,6 +82,8 @@ struct World {
     /// What all that run and have data answer; `None`: all are stopped.
     list: Option<Vec<KnownMember>>,
     facts: BTreeMap<MemberName, Facts>,
+    request: Request,
+    known: Option<KnownCluster>,
 }
 
 impl World {
@@ -49,6 +96,49 @@ impl World {
         self.list.as_mut().unwrap()
     }
 
+    fn etcd(&mut self, number: usize) -> &mut Running {
+        self.node(number).running.as_mut().unwrap()
+    }
+
+    fn tls(&mut self, number: usize) -> &mut Tls {
+        self.node(number).tls.as_mut().unwrap()
+    }
+
+    fn want(&mut self, version: &str) {
+        for facts in self.facts.values_mut() {
+            Arc::make_mut(&mut facts.etcd).version = version.parse().ok();
+        }
+    }
+
+    fn stop(&mut self, numbers: impl IntoIterator<Item = usize>) {
+        for number in numbers {
+            let facts = self.node(number);
+            (facts.running, facts.process, facts.unit) = (None, None, BTreeMap::new());
+        }
+    }
+
+    fn power_off(&mut self, number: usize) {
+        self.facts.remove(&self.cluster.members[number - 1].name);
+    }
+
+    fn unmount(&mut self, number: usize) {
+        self.stop([number]);
+        let facts = self.node(number);
+        (facts.data, facts.unmounted) = (None, Some("/var/lib/etcd".to_owned()));
+    }
+
+    fn damage(&mut self, number: usize) {
+        self.stop([number]);
+        let facts = self.node(number);
+        facts.unit.insert("Result".to_owned(), "exit-code".to_owned());
+        facts.inspection.failures.push("walpb: crc mismatch".to_owned());
+    }
+
+    /// Another copy of the cluster file has changed a node.
+    fn change_elsewhere(&mut self) {
+        self.node(2).applied = Some(FileVersion { serial: 1, digest: Digest::of(b"other") });
+    }
+
     /// Those that have data of a listed member run, and answer with the list.
     fn run(&mut self) {
         for facts in self.facts.values_mut().filter(|facts| facts.running.is_none()) {
@@ -57,21 +147,51 @@ impl World {
             };
             if cluster == self.id && list.iter().any(|member| member.id == id) {
                 let others = list.iter().filter(|member| member.name == "icc-etcd-6");
-                let others = others.map(|member| member.id).collect();
-                facts.running = Some(Running { others, ..running(id, cluster, list.clone()) });
+                facts.others =
+                    others.map(|other| running(other.id, cluster, list.clone())).collect();
+                facts.running = Some(running(id, cluster, list.clone()));
             }
         }
+        for facts in self.facts.values_mut().filter(|facts| facts.running.is_some()) {
+            facts.process.get_or_insert_with(etcd_process);
+            facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
+        }
+    }
+
+    fn inputs<'a>(&'a self, digest: &'a Digest) -> Inputs<'a> {
+        let Self { cluster, request, known, .. } = self;
+        Inputs { cluster, request, known: known.as_ref(), digest, rules: Rules::ALL }
+    }
+
+    fn assess(&mut self) -> Assessment {
+        let mut facts = self.facts.clone();
+        let assessment = Assessment::new(self.inputs(&Digest::of(b"file")), &mut facts);
+        self.facts = facts;
+        assessment
+    }
+
+    /// Each planned change, with the numbers of its nodes.
+    fn changes(&mut self) -> Vec<(Kind, Vec<usize>)> {
+        let changes = self.assess().plan().changes.into_iter();
+        changes
+            .map(|change| (change.kind, change.nodes.iter().map(|at| at + 1).collect()))
+            .collect()
     }
 
     /// Each finding's name, severity, and node.
     fn found(mut self, changes: bool) -> Vec<String> {
         self.run();
-        let existing = Existing::of(&self.cluster, &self.facts, &Request::default(), None)
-            .map(std::sync::Arc::new);
-        for facts in self.facts.values_mut() {
-            facts.existing.clone_from(&existing);
-        }
-        let found = findings(&self.cluster, existing.as_deref(), &self.facts, changes);
+        let assessment = self.assess();
+        let (inputs, plan) = (self.inputs(&assessment.file.digest), assessment.plan());
+        let mut found = findings(inputs, &assessment, &self.facts, &plan, changes);
+        // The engine leaves these out, too.
+        let refusal = plan.refusal().filter(|refusal| match refusal {
+            Reason::SomeoneElses { .. } => found.is_empty(),
+            Reason::ConfirmCluster(_) => changes,
+            _ => true,
+        });
+        let local = LocalNames { users: &[], lock: None };
+        found.extend(refusal.map(|why| reason(inputs, &assessment, &self.facts, why, local)));
         let told = |finding: &crate::event::Finding| {
             let mark = if finding.severity == Severity::Stop { "!" } else { "" };
             let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
@@ -79,6 +199,17 @@ impl World {
             format!("{mark}{}{node}", finding.id)
         };
         found.iter().map(told).collect()
+    }
+}
+
+fn etcd_process() -> Process {
+    Process {
+        pid: 1,
+        executable: "/usr/bin/etcd".to_owned(),
+        unit: Some(process::UNIT.to_owned()),
+        settings: BTreeMap::new(),
+        ignores_env_file: false,
+        unreadable: BTreeSet::new(),
     }
 }
 
@@ -90,8 +221,11 @@ fn running(id: MemberId, cluster: ClusterId, members: Vec<KnownMember>) -> Runni
         members,
         leader,
         quorum: true,
-        revision: None,
-        others: Vec::new(),
+        revision: Some(7),
+        version: None,
+        index: 20,
+        is_corrupt: false,
+        access: Access::Open,
         distrust: None,
         db_bytes: 0,
         is_full: false,
@@ -213,8 +347,8 @@ fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
     let outcome = |change: fn(&mut World)| {
         let mut world = world(change);
         world.run();
-        let existing = Existing::of(&world.cluster, &world.facts, &Request::default(), None);
-        existing.unwrap().outcome(&world.cluster).unwrap()
+        let assessment = world.assess();
+        assessment.existing.as_ref().unwrap().outcome(&world.cluster, &assessment.plan()).unwrap()
     };
     let same = world(|_| ()).list.unwrap();
     assert_eq!(outcome(|_| ()), same);
@@ -244,17 +378,15 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
     loop {
         world.facts.values_mut().for_each(|facts| facts.running = None);
         world.run();
-        let request = Request::default();
-        let existing = Existing::of(&world.cluster, &world.facts, &request, None).unwrap();
-        let Some(phase) = existing.changes.phases.first() else { break };
-        let id = phase.change.about.unwrap();
-        let url = match phase.change.kind {
+        let Some(change) = world.assess().plan().changes.into_iter().next() else { break };
+        let id = change.about.unwrap();
+        let url = match change.kind {
             Kind::FreeAddress => placeholder_url(id),
-            Kind::MoveAddress => world.cluster.member(&phase.nodes[0]).unwrap().address.peer_url(),
+            Kind::MoveAddress => world.cluster.members[change.nodes[0]].address.peer_url(),
             other => panic!("{other:?}"),
         };
         world.list().iter_mut().find(|member| member.id == id).unwrap().peer_urls = vec![url];
-        changes.push(phase.change.kind);
+        changes.push(change.kind);
     }
     assert_eq!(changes, [Kind::FreeAddress, Kind::MoveAddress, Kind::MoveAddress]);
     assert_eq!(world.list, right);
@@ -265,21 +397,18 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
 fn a_member_that_is_called_at_its_new_address_restarts_there_before_others_move() {
     let mut world = world(|w| {
         for number in 1..=5 {
-            let old = format!("10.0.0.{number}").parse().ok();
             let facts = w.node(number);
-            (facts.called_at, facts.addresses) =
-                (old, old.map(|old: crate::cluster::Address| old.ip()).into_iter().collect());
-            facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
+            let settings = [(PEER_URLS.to_owned(), format!("https://10.0.0.{number}:2380"))].into();
+            facts.process = Some(Process { settings, ..etcd_process() });
+            facts.addresses = vec![format!("10.0.0.{number}").parse().unwrap()];
             if number != 3 {
                 w.list()[number - 1].peer_urls = vec![format!("https://10.0.0.{number}:2380")];
             }
         }
     });
     world.run();
-    let existing = Existing::of(&world.cluster, &world.facts, &Request::default(), None).unwrap();
-    let phases = existing.changes.phases.iter();
-    let phases: Vec<_> = phases.map(|p| (p.change.kind, p.nodes[0].as_str())).collect();
-    assert_eq!(phases[0], (Kind::MoveAddress, "icc-etcd-3"));
+    let phases = world.changes();
+    assert_eq!(phases[0], (Kind::MoveAddress, vec![3]));
     assert_eq!(phases.len(), 5, "{phases:?}");
 }
 
@@ -291,6 +420,7 @@ fn promise_11_an_existing_cluster_is_never_mistaken_for_a_new_one() {
             let gone = without.contains(&number);
             let node = world.node(number);
             node.data = node.data.filter(|_| !gone);
+            node.settings_lines.clear();
             node.never_written = unused && !gone;
         }
         world
@@ -317,6 +447,7 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
                 let (id, cluster) = (MemberId(0x8e9e), ClusterId(0xcdf8));
                 let list = vec![entry(0x8e9e, "host", "localhost")];
                 facts.data = None;
+                facts.settings_lines.clear();
                 facts.running =
                     Some(Running { revision: Some(revision), ..running(id, cluster, list) });
             }
@@ -361,12 +492,9 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
 fn after_a_full_stop_a_quorum_with_the_newest_data_starts_first() {
     let mut world = world(|world| world.list = None);
     for (facts, revision) in world.facts.values_mut().zip([7, 7, 3, 9, 8]) {
-        facts.revision = Some(revision);
+        facts.inspection.revision = Some(revision);
     }
-    let existing = Existing::of(&world.cluster, &world.facts, &Request::default(), None).unwrap();
-    let [first] = &existing.changes.phases[..] else { panic!("{:?}", existing.changes) };
-    let nodes: Vec<_> = first.nodes.iter().map(MemberName::as_str).collect();
-    assert_eq!(nodes, ["icc-etcd-4", "icc-etcd-5", "icc-etcd-1"]);
+    assert_eq!(world.changes()[0], (Kind::StartQuorum, vec![4, 5, 1]));
 }
 
 #[test]
@@ -378,9 +506,17 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
             facts.data = Some(Data::Of(member, id));
         }
     }
-    let unknown = |facts: &BTreeMap<_, _>, adopt, known| {
+    let unknown = |facts: &BTreeMap<_, _>, adopt, known: Option<ClusterId>| {
         let request = Request { adopt, ..Request::default() };
-        Existing::of(&world.cluster, facts, &request, known).unwrap().unknown
+        let known = known.map(|cluster| KnownCluster {
+            cluster,
+            members: Vec::new(),
+            index: None,
+            file: None,
+        });
+        let digest = Digest::of(b"file");
+        let inputs = Inputs { request: &request, known: known.as_ref(), ..world.inputs(&digest) };
+        Assessment::new(inputs, &mut facts.clone()).observed.unconfirmed
     };
     assert!(unknown(&world.facts, None, None));
     assert!(unknown(&world.facts, Some(ClusterId(8)), None), "another one was confirmed");
@@ -407,10 +543,49 @@ fn a_cluster_that_is_known_is_recognized_by_few_of_its_members() {
             facts.data = Some(Data::Of(member, id));
         }
     }
-    let of = |known| Existing::of(&world.cluster, &facts, &Request::default(), known);
+    let of = |known| Existing::of(&world.cluster, &facts, known);
     assert!(of(None).is_none(), "two of five may be somebody else's");
     assert_eq!(of(Some(id)).map(|existing| existing.id), Some(id));
     let calculated = Identity::predict(&world.cluster).cluster;
-    let existing = Existing::of(&world.cluster, &world.facts, &Request::default(), Some(id));
+    let existing = Existing::of(&world.cluster, &world.facts, Some(id));
     assert_eq!(existing.map(|existing| existing.id), Some(calculated));
+}
+
+#[test]
+fn those_that_moved_find_each_other_through_one_old_address() {
+    let move_away = |count: usize| {
+        let mut world = world(|_| ());
+        for number in 1..=count {
+            world
+                .node(number)
+                .settings_lines
+                .push(format!("{PEER_URLS}=https://10.0.0.{number}:2380"));
+        }
+        world.node(2).inspection.revision = Some(9);
+        let changes = world.changes().into_iter();
+        changes.map(|(kind, nodes)| (kind, nodes[0])).collect::<Vec<_>>()
+    };
+    assert_eq!(move_away(2)[0].0, Kind::StartQuorum, "the others can start, and have a quorum");
+    let changes = move_away(3);
+    assert_eq!(changes[0], (Kind::BringBackAddress, 2), "it has the newest data");
+    assert_eq!(changes[3], (Kind::MoveAddress, 2), "the others need it until then");
+    assert_eq!(changes.len(), 4, "only the three that moved get a new address");
+}
+
+/// Another machine has the old address of each, so none may get it back.
+#[test]
+fn those_that_swapped_start_where_the_one_in_place_is_found() {
+    let mut world = world_of(3, |w| {
+        for (number, old) in [(1, 1), (2, 0)] {
+            let line = format!("{PEER_URLS}={}", w.cluster.members[old].address.peer_url());
+            w.node(number).settings_lines.push(line);
+        }
+    });
+    let changes = world.changes();
+    assert_eq!(changes[0], (Kind::StartQuorum, vec![3, 1]));
+    let changes: Vec<_> = changes.iter().filter(|(kind, _)| !kind.starts()).collect();
+    assert_eq!(changes[0].0, Kind::FreeAddress);
+    let mut moves: Vec<_> = changes[1..].iter().flat_map(|(_, nodes)| nodes).collect();
+    moves.sort();
+    assert_eq!(moves, [&1, &2]);
 }

@@ -1,0 +1,221 @@
+//! From facts to a plan or a refusal.
+
+use super::*;
+use crate::plan::{Authority, Decision, Reconciler};
+
+fn refusal(world: &mut World) -> Option<Reason> {
+    world.assess().plan().refusal()
+}
+
+fn one_by_one(kind: Kind, numbers: &[usize]) -> Vec<(Kind, Vec<usize>)> {
+    numbers.iter().map(|number| (kind, vec![*number])).collect()
+}
+
+fn install(world: &mut World, number: usize, version: &str) {
+    let version = version.parse().ok();
+    world.etcd(number).version = version;
+    (world.node(number).installed, world.node(number).upstream) = (version, version);
+}
+
+fn upgrade(from: &str, to: &str) -> World {
+    serving(|w| {
+        (1..=5).for_each(|number| install(w, number, from));
+        w.want(to);
+    })
+}
+
+fn lose_data(world: &mut World, numbers: &[usize]) {
+    for number in numbers {
+        world.stop([*number]);
+        world.node(*number).data = None;
+    }
+}
+
+#[test]
+fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
+    let version = |text: &str| text.parse().unwrap();
+    for (from, to, reason) in [
+        ("3.5.16", "3.6.17", Reason::PatchFirst(version("3.5.32"))),
+        ("3.6.4", "3.7.4", Reason::PatchFirst(version("3.6.11"))),
+        ("3.5.36", "3.7.4", Reason::OtherVersion(version("3.5.36"))),
+        ("3.6.17", "3.5.36", Reason::OtherVersion(version("3.6.17"))),
+    ] {
+        assert_eq!(refusal(&mut upgrade(from, to)), Some(reason), "{from} to {to}");
+    }
+    for (from, to) in [("3.5.16", "3.5.36"), ("3.5.32", "3.6.17"), ("3.4.23", "3.5.36")] {
+        assert_eq!(upgrade(from, to).changes(), one_by_one(Kind::Upgrade, &[2, 3, 4, 5, 1]));
+    }
+}
+
+#[test]
+fn users_prevent_the_upgrade_from_3_4() {
+    let mut world = upgrade("3.4.23", "3.5.36");
+    world.etcd(1).access = Access::Granted;
+    assert_eq!(refusal(&mut world), Some(Reason::UpgradeWithUsers));
+}
+
+#[test]
+fn v2_keys_prevent_the_upgrade_to_3_6() {
+    let mut world = upgrade("3.5.36", "3.6.17");
+    world.node(4).inspection.has_v2_keys = Some(true);
+    assert_eq!(refusal(&mut world), Some(Reason::V2Keys(3)));
+}
+
+#[test]
+fn an_unfinished_upgrade_can_go_back_or_continue() {
+    let mut world = upgrade("3.5.36", "3.5.36");
+    install(&mut world, 2, "3.6.17");
+    assert_eq!(world.changes(), one_by_one(Kind::Upgrade, &[2]));
+    world.want("3.6.17");
+    assert_eq!(world.changes(), one_by_one(Kind::Upgrade, &[3, 4, 5, 1]));
+}
+
+#[test]
+fn no_member_restarts_under_the_alarm_corrupt() {
+    let mut world = upgrade("3.5.36", "3.6.17");
+    world.etcd(3).is_corrupt = true;
+    assert_eq!(refusal(&mut world), Some(Reason::Corrupt));
+}
+
+#[test]
+fn denied_access_prevents_only_changes_to_the_member_list() {
+    let mut world = serving(|w| w.etcd(1).access = Access::Denied);
+    world.stop([2]);
+    assert_eq!(world.changes(), one_by_one(Kind::Start, &[2]));
+    lose_data(&mut world, &[2]);
+    assert_eq!(refusal(&mut world), Some(Reason::AccessDenied));
+}
+
+#[test]
+fn recover_does_not_choose_while_a_revision_is_unknown() {
+    let mut world = serving(|w| w.request.recover = true);
+    world.stop(1..=5);
+    lose_data(&mut world, &[1, 2, 3]);
+    world.node(5).inspection.revision = None;
+    assert_eq!(refusal(&mut world), Some(Reason::UnknownRevision(4)));
+    world.node(5).inspection.revision = Some(8);
+    assert_eq!(world.assess().plan().survivor(), Some(4));
+}
+
+#[test]
+fn recover_refuses_while_a_quorum_has_its_data() {
+    let mut world = serving(|w| w.request.recover = true);
+    lose_data(&mut world, &[4, 5]);
+    assert_eq!(refusal(&mut world), Some(Reason::QuorumHasData));
+    world.stop(1..=5);
+    assert_eq!(refusal(&mut world), Some(Reason::QuorumHasData));
+}
+
+#[test]
+fn recover_needs_every_missing_machine_declared_gone() {
+    let mut world = serving(|w| w.request.recover = true);
+    world.stop(1..=5);
+    (3..=5).for_each(|number| world.power_off(number));
+    world.cluster.members.truncate(2);
+    for number in 3..=5 {
+        assert_eq!(refusal(&mut world), Some(Reason::Unclear(None)));
+        world.request.gone.push(format!("icc-etcd-{number}"));
+    }
+    assert_eq!(world.assess().plan().survivor(), Some(0));
+}
+
+#[test]
+fn an_unmounted_disk_is_not_lost_data() {
+    let mut world = serving(|w| w.unmount(2));
+    assert_eq!(refusal(&mut world), Some(Reason::NotMounted(1)));
+    (1..=5).for_each(|number| world.unmount(number));
+    world.known = None;
+    assert_eq!(refusal(&mut world), Some(Reason::NotMounted(0)));
+}
+
+#[test]
+fn damaged_data_is_replaced_only_once_its_node_is_named() {
+    let mut world = serving(|w| w.damage(2));
+    assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
+    world.request.move_aside.insert("icc-etcd-2".parse().unwrap());
+    assert_eq!(
+        world.changes(),
+        [Kind::Remove, Kind::JoinAsLearner, Kind::Promote].map(|kind| (kind, vec![2]))
+    );
+}
+
+#[test]
+fn an_older_file_is_refused_until_it_is_accepted() {
+    let mut world = serving(World::change_elsewhere);
+    assert_eq!(refusal(&mut world), Some(Reason::OlderFile));
+    world.request.accept_older_file = true;
+    assert_eq!(refusal(&mut world), None);
+}
+
+#[test]
+fn a_stopped_cluster_starts_before_it_grows() {
+    for (members, has_lock) in [(3, true), (3, false), (2, true), (2, false), (1, true), (1, false)]
+    {
+        let mut world = world_of(members, World::run);
+        world.known = world.assess().known.filter(|_| has_lock);
+        world.stop(1..=members);
+        let token = format!("ETCD_INITIAL_CLUSTER_TOKEN={}", world.cluster.token);
+        world.facts.values_mut().for_each(|facts| facts.settings_lines.push(token.clone()));
+        world.cluster = lab();
+        for member in &world.cluster.members[members..] {
+            world.facts.insert(member.name.clone(), Facts::assumed(Release::Bookworm));
+        }
+        let (plan, case) = (world.assess().plan(), format!("{members}, lock: {has_lock}"));
+        if members < 3 && !has_lock {
+            // A minority of the file's nodes does not show whose cluster it is.
+            assert!(matches!(plan.refusal(), Some(Reason::SomeoneElses { .. })), "{case}");
+            continue;
+        }
+        assert_eq!((plan.changes[0].kind, plan.left), (Kind::StartQuorum, None), "{case}");
+        assert!(!plan.has(Kind::Remove), "{case}");
+        let joins = plan.changes.iter().filter(|change| change.kind.joins());
+        assert_eq!(joins.count(), 5 - members, "{case}");
+    }
+}
+
+#[test]
+fn the_old_ca_stays_while_a_member_is_off() {
+    let plan = |members| {
+        let mut world = world_of(members, World::run);
+        for number in 1..=members {
+            (world.tls(number).trust, world.tls(number).certificate) =
+                (Trust::Old, Certificate::OldCa);
+        }
+        world.power_off(3);
+        world.assess().plan()
+    };
+    assert_eq!(plan(3).refusal(), Some(Reason::TooFewHealthy { healthy: 1, needed: 2 }));
+    let five = plan(5);
+    assert!(five.has(Kind::Restart) && five.left.is_some());
+    assert!(five.changes.iter().all(|change| change.authority != Authority::OnlyNew));
+}
+
+#[test]
+fn nothing_runs_beyond_the_reviewed_plan() {
+    let mut world = serving(|w| w.stop([2]));
+    let reviewed = world.assess();
+    let mut reconciler = Reconciler::new(&reviewed.plan());
+    lose_data(&mut world, &[2]);
+    let stop = Decision::Stop(Reason::NotReviewed);
+    assert_eq!(reconciler.decide(world.assess().situation()), stop);
+    assert!(matches!(reconciler.decide(reviewed.situation()), Decision::Run(_)));
+    assert_eq!(reconciler.decide(reviewed.situation()), stop, "each change runs once");
+}
+
+#[test]
+fn a_takeover_keeps_the_version_and_takes_the_leader_last() {
+    let mut world = serving(|w| {
+        for number in 1..=5 {
+            w.etcd(number).version = "3.5.36".parse().ok();
+            w.node(number).process.as_mut().unwrap().ignores_env_file = true;
+        }
+    });
+    let cluster = "3.5.36".parse().unwrap();
+    for other in ["none", "3.5.16", "3.6.17"] {
+        world.want(other);
+        assert_eq!(refusal(&mut world), Some(Reason::NeedsVersion { node: 1, cluster }), "{other}");
+    }
+    world.want("3.5.36");
+    assert_eq!(world.changes()[..5], one_by_one(Kind::TakeOver, &[2, 3, 4, 5, 1]));
+    assert_eq!(world.assess().plan().changes[0].version, Some(cluster));
+}
