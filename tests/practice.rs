@@ -23,14 +23,22 @@ mod practice {
         pub(crate) mod check;
         pub(crate) mod latency;
         pub(crate) mod node_diff;
+        pub(crate) mod status;
     }
 
     pub(crate) mod reconcile {
+        pub(crate) mod campaign;
         pub(crate) mod changes;
         pub(crate) mod data_safety;
         pub(crate) mod existing;
         pub(crate) mod model_conformance;
         pub(crate) mod outage;
+        pub(crate) mod recover;
+        pub(crate) mod repair;
+        pub(crate) mod rollback;
+        pub(crate) mod small_clusters;
+        pub(crate) mod takeover;
+        pub(crate) mod upgrade;
     }
 
     pub(crate) mod safety {
@@ -55,7 +63,9 @@ mod practice {
     }
 
     pub(crate) mod support {
+        pub(crate) mod background;
         pub(crate) mod client;
+        pub(crate) mod firewall;
         pub(crate) mod fixture;
         pub(crate) mod image;
         pub(crate) mod lab;
@@ -64,7 +74,9 @@ mod practice {
         pub(crate) mod proxy;
         pub(crate) mod releases;
         pub(crate) mod run;
+        pub(crate) mod scenario;
         pub(crate) mod slot;
+        pub(crate) mod unit_log;
     }
 
     pub(crate) mod tui {

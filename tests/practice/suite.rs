@@ -2,6 +2,7 @@
 
 use quorate::cluster::Release::{self, Bullseye, Trixie};
 
+use super::reconcile::campaign;
 use super::support::{
     fixture::{Fixture, bare, cluster, image, installed, nothing},
     lab::Lab,
@@ -22,12 +23,15 @@ macro_rules! tests {
 fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
     let mut path = path.to_vec();
     path.extend((fixture.release != Release::default()).then(|| fixture.release.code_name()));
-    Test { name: path.join("::"), fixture, body }
+    Test { name: path.join("::"), fixture, body: Box::new(body) }
 }
 
 /// Groups with long tests come first, so that all labs finish at about the same time.
 pub(crate) fn tests() -> Vec<Test> {
-    [reconcile(), tui(), setup(), safety(), health()].into_iter().flatten().collect()
+    [reconcile(), campaign::rounds(), faults(), tui(), setup(), safety(), health()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 fn reconcile() -> Vec<Test> {
@@ -59,6 +63,38 @@ fn reconcile() -> Vec<Test> {
         outage::a_full_database_gets_a_larger_quota => installed(5).on(release),
         outage::expired_certificates_are_renewed => installed(5).on(release),
         outage::machines_that_have_all_moved_find_each_other_again => cluster(5).on(release),
+    }
+}
+
+/// Changes and repairs that meet an obstacle.
+fn faults() -> Vec<Test> {
+    tests! { reconcile:
+        recover::a_crashed_cluster_whose_file_has_grown_is_started_not_recovered => cluster(3).machines(7),
+        recover::machines_that_are_declared_gone_are_not_needed => cluster(3),
+        recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5),
+        repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3),
+        repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3),
+        repair::a_corrupt_alarm_is_never_cleared => bare(3),
+        repair::with_authentication_a_member_change_needs_the_root_role => cluster(3),
+        rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3),
+        rollback::a_quota_below_the_size_of_the_database_is_refused => cluster(3),
+        rollback::promise_13_a_setting_that_fails_on_the_node_is_rolled_back => cluster(3),
+        rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3),
+        rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3),
+        rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3),
+        rollback::an_older_copy_of_the_folder_does_not_undo_a_change => cluster(3),
+        small_clusters::one_member_is_changed_after_a_warning => bare(3),
+        small_clusters::two_members_are_changed_after_a_warning => bare(3),
+        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3),
+        takeover::a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over => bare(3),
+        takeover::dns_names_in_urls_and_certificates_keep_working => bare(3),
+        takeover::the_data_of_a_single_etcd_is_never_left_behind_silently => bare(3),
+        upgrade::promise_12_a_member_that_stops_after_the_plan_does_not_cost_the_quorum => cluster(3),
+        upgrade::the_package_is_replaced_despite_its_own_folder_or_a_mounted_disk => cluster(3),
+        upgrade::settings_that_the_new_version_rejects_stop_no_member => bare(3),
+        upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3),
+        upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3),
+        upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
     }
 }
 
@@ -152,5 +188,6 @@ fn health() -> Vec<Test> {
         check::a_members_name_cannot_reach_the_terminal => cluster(5),
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(5),
+        status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
     }
 }

@@ -9,6 +9,7 @@ use quorate::{
 };
 
 use crate::practice::support::{
+    firewall::Firewall,
     lab::{Lab, until},
     run::tasks,
 };
@@ -212,32 +213,4 @@ fn gateway(lab: &Lab, node: &str, path: &str, body: &str) -> serde_json::Value {
     let (path, body) = (path.to_owned(), Some(body.to_owned()));
     let answer = tls.send(wire, address, &Request { method: "POST", path, body });
     serde_json::from_slice(&answer.expect("an answer").body).expect("JSON")
-}
-
-/// Rules for what comes to one machine from the others, until dropped.
-struct Firewall<'a> {
-    lab: &'a Lab,
-    node: &'a str,
-}
-
-impl<'a> Firewall<'a> {
-    fn new(lab: &'a Lab, node: &'a str, rules: &[&str]) -> Self {
-        let firewall = Self { lab, node };
-        firewall.nft("add table inet truth");
-        firewall.nft("add chain inet truth in { type filter hook input priority 0; }");
-        for rule in rules {
-            firewall.nft(&format!("add rule inet truth in iifname host0 {rule}"));
-        }
-        firewall
-    }
-
-    fn nft(&self, command: &str) {
-        self.lab.in_network_of(self.node, &["nft", command]);
-    }
-}
-
-impl Drop for Firewall<'_> {
-    fn drop(&mut self) {
-        self.nft("delete table inet truth");
-    }
 }

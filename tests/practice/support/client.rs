@@ -6,8 +6,8 @@ use std::{
     net::{IpAddr, SocketAddr, TcpStream},
     path::Path,
     sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
+        Arc, Weak,
+        atomic::{AtomicUsize, Ordering},
     },
     thread::{self, JoinHandle},
     time::{Duration, Instant},
@@ -19,15 +19,23 @@ use quorate::{
     ssh::https::{Connection, Request, TlsClient},
 };
 
-use super::lab::Lab;
+use super::lab::{Lab, until};
 
 /// How long an answer may take before the client asks the next member. etcd drops what reaches a leader
 /// that is handing over, and says nothing: that is no time without a quorum.
 const PATIENCE: Duration = Duration::from_millis(400);
-const PAUSE: Duration = Duration::from_millis(10);
+const FAST: Pace = Pace { pause: Duration::from_millis(10), timeout: PATIENCE };
+const SLOW: Pace = Pace { pause: Duration::from_millis(100), timeout: Duration::from_secs(2) };
+
+#[derive(Clone, Copy)]
+struct Pace {
+    pause: Duration,
+    timeout: Duration,
+}
 
 pub(crate) struct Client {
-    stop: Arc<AtomicBool>,
+    /// Counts acknowledged writes. The thread ends when this is dropped, even in a failed test.
+    count: Arc<AtomicUsize>,
     thread: JoinHandle<Writes>,
 }
 
@@ -53,6 +61,15 @@ impl Client {
 
     /// The same at these addresses.
     pub(crate) fn at(members: &[String], prefix: &str, folders: &[&Path]) -> Self {
+        Self::paced(members, prefix, folders, FAST)
+    }
+
+    /// For tests that measure no gaps: it leaves the CPU to quorate.
+    pub(crate) fn slow(members: &[String], prefix: &str, folders: &[&Path]) -> Self {
+        Self::paced(members, prefix, folders, SLOW)
+    }
+
+    fn paced(members: &[String], prefix: &str, folders: &[&Path], pace: Pace) -> Self {
         let file = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
         let ca: Vec<u8> = folders.iter().flat_map(|folder| file(folder, "ca.pem")).collect();
         let tls = folders.iter().map(|folder| {
@@ -62,15 +79,21 @@ impl Client {
         let tls: Vec<_> = tls.collect();
         let address = |member: &String| member.parse().expect("an address");
         let members: Vec<IpAddr> = members.iter().map(address).collect();
-        let stop = Arc::new(AtomicBool::new(false));
-        let (stopped, prefix) = (Arc::clone(&stop), prefix.to_owned());
-        Self { stop, thread: thread::spawn(move || write(&tls, &members, prefix, &stopped)) }
+        let count = Arc::default();
+        let (counter, prefix) = (Arc::downgrade(&count), prefix.to_owned());
+        Self { count, thread: thread::spawn(move || write(&tls, &members, prefix, pace, &counter)) }
+    }
+
+    /// Waits until more than ten further writes are acknowledged.
+    pub(crate) fn await_writes(&self) {
+        let before = self.count.load(Ordering::Relaxed);
+        until("the client writes", || self.count.load(Ordering::Relaxed) > before + 10);
     }
 
     /// All that was acknowledged must be there; how long nothing was.
     #[track_caller]
     pub(crate) fn end(self, lab: &Lab, node: &str) -> Writes {
-        self.stop.store(true, Ordering::Relaxed);
+        drop(self.count);
         let writes = self.thread.join().expect("its writes");
         let command = format!(
             ". /etc/profile.d/etcdctl.sh; etcdctl get {}/ --prefix --keys-only\n",
@@ -86,18 +109,22 @@ impl Client {
     }
 }
 
-fn write(tls: &[TlsClient], members: &[IpAddr], prefix: String, stop: &AtomicBool) -> Writes {
+fn write(
+    tls: &[TlsClient],
+    members: &[IpAddr],
+    prefix: String,
+    pace: Pace,
+    count: &Weak<AtomicUsize>,
+) -> Writes {
     let mut writes = Writes { prefix, acknowledged: BTreeSet::new(), gap: Duration::ZERO };
     // After silence, the next member comes first, then the next certificate.
     let ways = tls.iter().flat_map(|tls| members.iter().map(move |member| (tls, *member)));
     let (mut open, mut next) = (None, ways.cycle());
     let mut last = Instant::now();
     for number in 0.. {
-        if stop.load(Ordering::Relaxed) {
-            break;
-        }
+        let Some(count) = count.upgrade() else { break };
         if open.is_none() {
-            open = next.next().and_then(|(tls, member)| connect(tls, member));
+            open = next.next().and_then(|(tls, member)| connect(tls, member, pace.timeout));
         }
         let key = encode_block(format!("{}/{number}", writes.prefix).as_bytes());
         let body = Some(format!(r#"{{"key":"{key}","value":"{key}"}}"#));
@@ -107,17 +134,18 @@ fn write(tls: &[TlsClient], members: &[IpAddr], prefix: String, stop: &AtomicBoo
             writes.acknowledged.insert(number);
             writes.gap = writes.gap.max(last.elapsed());
             last = Instant::now();
-            thread::sleep(PAUSE);
+            count.fetch_add(1, Ordering::Relaxed);
         } else {
             open = None;
         }
+        thread::sleep(pace.pause);
     }
     writes.gap = writes.gap.max(last.elapsed());
     writes
 }
 
-fn connect(tls: &TlsClient, member: IpAddr) -> Option<Connection<TcpStream>> {
-    let wire = TcpStream::connect_timeout(&SocketAddr::new(member, CLIENT_PORT), PATIENCE).ok()?;
-    wire.set_read_timeout(Some(PATIENCE)).ok()?;
+fn connect(tls: &TlsClient, member: IpAddr, timeout: Duration) -> Option<Connection<TcpStream>> {
+    let wire = TcpStream::connect_timeout(&SocketAddr::new(member, CLIENT_PORT), timeout).ok()?;
+    wire.set_read_timeout(Some(timeout)).ok()?;
     tls.open(wire, member).ok()
 }

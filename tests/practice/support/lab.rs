@@ -172,7 +172,7 @@ impl Lab {
         Going::new(program.spawn().expect("quorate starts"))
     }
 
-    fn program(&self, args: &[&str]) -> Command {
+    pub(super) fn program(&self, args: &[&str]) -> Command {
         // A session of its own has no terminal to ask on; the process keeps its ID.
         let mut program = Command::new("setsid");
         program.arg(self::program()).args(args);
@@ -243,12 +243,24 @@ impl Lab {
         });
     }
 
-    /// Runs a program of this computer in that machine's network, whatever address it has.
-    pub(crate) fn in_network_of(&self, node: &str, command: &[&str]) {
+    /// The process ID of the machine's systemd on this computer.
+    fn init_pid(&self, node: &str) -> String {
         let root = self.dir().join("machines").join(node).join("root");
         let find = "pgrep -P \"$(pgrep -f \"^systemd-nspawn .*-D $0 \")\"";
         let found = Command::new("sh").args(["-c", find]).arg(root).output().expect("pgrep");
-        let pid = String::from_utf8_lossy(&found.stdout).trim().to_owned();
+        String::from_utf8_lossy(&found.stdout).trim().to_owned()
+    }
+
+    /// Ends all of the machine's processes at once. [`Lab::up`] boots it again.
+    pub(crate) fn power_off(&self, node: &str) {
+        let pid = self.init_pid(node);
+        assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill").success());
+        until("the machine is off", || !Path::new("/proc").join(&pid).exists());
+    }
+
+    /// Runs a program of this computer in that machine's network, whatever address it has.
+    pub(crate) fn in_network_of(&self, node: &str, command: &[&str]) {
+        let pid = self.init_pid(node);
         let done = Command::new("nsenter").args(["-t", &pid, "-n"]).args(command).output();
         let done = done.expect("nsenter starts");
         assert!(done.status.success(), "{command:?}: {done:?}");

@@ -20,7 +20,7 @@ const MAX_LABS: usize = 8;
 pub(crate) struct Test {
     pub(crate) name: String,
     pub(crate) fixture: Fixture,
-    pub(crate) body: fn(&Lab),
+    pub(crate) body: Box<dyn Fn(&Lab) + Send + Sync>,
 }
 
 pub(crate) struct Pool {

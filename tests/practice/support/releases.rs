@@ -3,18 +3,28 @@
 use std::{
     path::{Path, PathBuf},
     process::Command,
+    sync::LazyLock,
 };
 
 /// The release that every run has.
 pub(crate) const VERSION: &str = "3.6.17";
+/// The minor version before it, in a patch release that etcd supports upgrading from.
+pub(crate) const PREVIOUS: &str = "3.5.36";
 
 /// The releases, built once. `QUORATE_RELEASES` names a folder that has them.
 pub(crate) fn releases() -> PathBuf {
+    static FOLDER: LazyLock<PathBuf> = LazyLock::new(build);
+    FOLDER.clone()
+}
+
+fn build() -> PathBuf {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"));
     let own = std::env::var_os("QUORATE_RELEASES");
     let folder = own.map_or_else(|| repository.join("target/releases"), PathBuf::from);
-    let built =
-        Command::new(repository.join(".ci/etcd-releases")).arg(&folder).arg(VERSION).status();
-    assert!(built.is_ok_and(|status| status.success()), "etcd {VERSION} is built");
+    let built = Command::new(repository.join(".ci/etcd-releases"))
+        .arg(&folder)
+        .args([PREVIOUS, VERSION])
+        .status();
+    assert!(built.is_ok_and(|status| status.success()), "etcd {PREVIOUS} and {VERSION} are built");
     folder
 }

@@ -1,0 +1,31 @@
+//! Packet filters on a machine.
+
+use super::lab::Lab;
+
+/// Rules for what comes to one machine from the others, until dropped.
+pub(crate) struct Firewall<'a> {
+    lab: &'a Lab,
+    node: &'a str,
+}
+
+impl<'a> Firewall<'a> {
+    pub(crate) fn new(lab: &'a Lab, node: &'a str, rules: &[&str]) -> Self {
+        let firewall = Self { lab, node };
+        firewall.nft("add table inet truth");
+        firewall.nft("add chain inet truth in { type filter hook input priority 0; }");
+        for rule in rules {
+            firewall.nft(&format!("add rule inet truth in iifname host0 {rule}"));
+        }
+        firewall
+    }
+
+    fn nft(&self, command: &str) {
+        self.lab.in_network_of(self.node, &["nft", command]);
+    }
+}
+
+impl Drop for Firewall<'_> {
+    fn drop(&mut self) {
+        self.nft("delete table inet truth");
+    }
+}

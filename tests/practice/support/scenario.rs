@@ -1,0 +1,259 @@
+//! A cluster, the file that an operator edits, and checks that do not rely on quorate's word.
+
+use std::{
+    fs,
+    net::{SocketAddr, TcpStream},
+    path::PathBuf,
+    thread,
+    time::Duration,
+};
+
+use quorate::{
+    cluster::{CLIENT_PORT, Secret},
+    ssh::https::{Request, TlsClient},
+};
+use serde_json::Value;
+use tempfile::TempDir;
+
+use super::{
+    client::Client,
+    fixture::Stage,
+    lab::{Lab, until},
+    members::Members,
+    releases::releases,
+    run::Ran,
+};
+
+pub(crate) const N1: &str = "icc-etcd-1";
+pub(crate) const N2: &str = "icc-etcd-2";
+pub(crate) const N3: &str = "icc-etcd-3";
+
+/// A harmless change, and how it shows in the environment of etcd.
+pub(crate) const SETTING: &str = "snapshot-count = 5000";
+pub(crate) const VARIABLE: &str = "ETCD_SNAPSHOT_COUNT=5000";
+/// Passes the rehearsal, but fails on the node: the port is etcd's own client port.
+pub(crate) const PORT_IN_USE: &str = "listen-metrics-urls = \"http://127.0.0.1:2379\"";
+
+const PIDS: &str = "pgrep -x etcd || :\n";
+/// The files that decide how etcd starts.
+const FILES: &str = "sha256sum /etc/default/etcd /etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
+    /etc/etcd/kubernetes-key.pem /etc/systemd/system/etcd.service 2>&1\n\
+    ls /usr/bin/etcd 2>&1; readlink /opt/etcd/current || :\n";
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The public fields are the cluster file, which is written before each command.
+pub(crate) struct Scenario<'a> {
+    pub(crate) nodes: Vec<&'static str>,
+    pub(crate) version: Option<&'static str>,
+    pub(crate) settings: &'static str,
+    pub(crate) certificates: PathBuf,
+    lab: &'a Lab,
+    file: Members,
+}
+
+impl<'a> Scenario<'a> {
+    /// The cluster of the test's fixture, from Debian's package.
+    pub(crate) fn prepared(lab: &'a Lab) -> Self {
+        let Stage::Cluster { members } = lab.fixture().stage else {
+            panic!("this test does not start with a cluster")
+        };
+        Self { file: Members::prepared(lab), ..Self::file_only(lab, members) }
+    }
+
+    /// Sets up a release on bare machines.
+    pub(crate) fn release(lab: &'a Lab, members: usize, version: &'static str) -> Self {
+        let cluster = Self { version: Some(version), ..Self::file_only(lab, members) };
+        cluster.run(&["up"]).exits(0);
+        cluster
+    }
+
+    pub(crate) fn file_only(lab: &'a Lab, members: usize) -> Self {
+        Self {
+            nodes: lab.nodes()[..members].to_vec(),
+            version: None,
+            settings: "",
+            certificates: lab.dir().to_owned(),
+            lab,
+            file: Members::first(lab, members),
+        }
+    }
+
+    /// Writes the cluster file, and returns its path.
+    pub(crate) fn save(&self) -> &str {
+        let release = self.version.map(|version| {
+            let source = releases().join(format!("v{version}"));
+            format!("version = \"{version}\"\nsource = \"{}\"\n", source.display())
+        });
+        let lines = format!("{}[etcd.settings]\n{}\n", release.unwrap_or_default(), self.settings);
+        let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
+        self.file.write(self.lab, &nodes, &lines);
+        self.file.certify(self.lab, &self.certificates);
+        self.file.file()
+    }
+
+    pub(crate) fn run(&self, args: &[&str]) -> Ran {
+        self.lab.quorate(&[args, &[self.save(), "--plain", "--yes"]].concat())
+    }
+
+    /// The command must leave etcd's process and files alone on these nodes.
+    #[track_caller]
+    pub(crate) fn run_sparing(&self, nodes: &[&str], args: &[&str]) -> Ran {
+        let before = self.fingerprints(nodes);
+        let run = self.run(args);
+        assert_eq!(self.fingerprints(nodes), before, "a member was changed:\n{}", run.all());
+        run
+    }
+
+    #[track_caller]
+    pub(crate) fn refuses(&self, args: &[&str]) -> Ran {
+        let run = self.run_sparing(&self.nodes, args);
+        run.exits(3);
+        run
+    }
+
+    /// Runs `up`, and again for as long as it advises further options. Returns all runs.
+    pub(crate) fn up_as_advised(&self, options: &[&str]) -> Vec<Ran> {
+        let mut args: Vec<_> = ["up"].iter().chain(options).map(|&word| word.to_owned()).collect();
+        let mut runs = Vec::new();
+        loop {
+            let run = self.run(&args.iter().map(String::as_str).collect::<Vec<_>>());
+            let given = args.len();
+            for option in advised_options(&run) {
+                if !args.windows(2).any(|pair| pair == option) {
+                    args.extend(option);
+                }
+            }
+            let is_last = run.code == 0 || args.len() == given;
+            runs.push(run);
+            if is_last {
+                return runs;
+            }
+        }
+    }
+
+    /// Issues certificates for the members from a new CA.
+    pub(crate) fn new_ca(&self) -> TempDir {
+        self.save();
+        self.file.issue(self.lab, &["--new-ca"])
+    }
+
+    /// A client that has already written. It has both the lab's certificate and the file's.
+    pub(crate) fn client(&self) -> Client {
+        let mut folders = vec![self.lab.dir(), &self.certificates];
+        folders.dedup();
+        let addresses: Vec<_> = self.nodes.iter().map(|node| self.lab.address(node)).collect();
+        let client = Client::slow(&addresses, "writes", &folders);
+        client.await_writes();
+        client
+    }
+
+    /// Exactly the file's members vote and serve, the client still writes, and it lost nothing.
+    #[track_caller]
+    pub(crate) fn assert_healthy(&self, client: Client) {
+        self.await_serving(&self.nodes);
+        let list = self.post(self.nodes[0], "cluster/member/list", "{}").expect("the members");
+        let members = list["members"].as_array().expect("a list");
+        assert_eq!(members.len(), self.nodes.len(), "{list}");
+        assert!(members.iter().all(|member| member["isLearner"] != true), "{list}");
+        client.await_writes();
+        client.end(self.lab, self.nodes[0]);
+    }
+
+    /// Waits for a consistent read from each, which may take an election.
+    pub(crate) fn await_serving(&self, nodes: &[&str]) {
+        for node in nodes {
+            let read = || self.post(node, "kv/range", r#"{"key":"aw=="}"#).is_some();
+            until(&format!("{node} serves"), read);
+        }
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_version(&self, version: &str) {
+        for node in &self.nodes {
+            assert_eq!(self.status(node)["version"], version, "{node}");
+        }
+    }
+
+    /// How many members run with this text in their environment.
+    pub(crate) fn running_with(&self, variable: &str) -> usize {
+        let script = "cat /proc/$(systemctl show etcd -p MainPID --value)/environ\n";
+        self.on(&self.nodes, script).iter().filter(|text| text.contains(variable)).count()
+    }
+
+    pub(crate) fn leader(&self) -> &'static str {
+        let leads = |node: &&str| {
+            let status = self.status(node);
+            status["leader"] == status["header"]["member_id"]
+        };
+        let mut leader = None;
+        until("there is a leader", || {
+            leader = self.nodes.iter().copied().find(leads);
+            leader.is_some()
+        });
+        leader.expect("a leader")
+    }
+
+    pub(crate) fn others(&self, node: &str) -> Vec<&'static str> {
+        self.nodes.iter().copied().filter(|other| *other != node).collect()
+    }
+
+    pub(crate) fn pids(&self) -> Vec<String> {
+        self.on(&self.nodes, PIDS)
+    }
+
+    pub(crate) fn files(&self) -> Vec<String> {
+        self.on(&self.nodes, FILES)
+    }
+
+    pub(crate) fn fingerprints(&self, nodes: &[&str]) -> Vec<String> {
+        self.on(nodes, &format!("{PIDS}{FILES}"))
+    }
+
+    /// Proves that the files on the nodes are enough to start the cluster.
+    pub(crate) fn restart_all(&self) {
+        self.on(&self.nodes, "systemctl daemon-reload; timeout 120 systemctl restart etcd\n");
+    }
+
+    /// Runs a script on these nodes at the same time.
+    pub(crate) fn on(&self, nodes: &[&str], script: &str) -> Vec<String> {
+        thread::scope(|scope| {
+            let threads: Vec<_> =
+                nodes.iter().map(|node| scope.spawn(|| self.lab.on(node, script))).collect();
+            threads.into_iter().map(|thread| thread.join().expect("the script")).collect()
+        })
+    }
+
+    pub(crate) fn status(&self, node: &str) -> Value {
+        self.post(node, "maintenance/status", "{}").unwrap_or_else(|| panic!("{node} is down"))
+    }
+
+    pub(crate) fn post(&self, node: &str, path: &str, body: &str) -> Option<Value> {
+        let (path, body) = (format!("/v3/{path}"), Some(body.to_owned()));
+        self.send(node, &Request { method: "POST", path, body })
+    }
+
+    /// Opens a new connection with the file's certificates. `None` unless the request succeeds.
+    pub(crate) fn send(&self, node: &str, request: &Request) -> Option<Value> {
+        let file = |name| fs::read(self.certificates.join(name)).expect("a certificate");
+        let key = Secret::new(file("kubernetes-key.pem"));
+        let tls = TlsClient::new(&file("ca.pem"), &file("kubernetes.pem"), &key).expect("a client");
+        let ip = self.lab.address(node).parse().expect("an address");
+        let wire = TcpStream::connect_timeout(&SocketAddr::new(ip, CLIENT_PORT), TIMEOUT).ok()?;
+        wire.set_read_timeout(Some(TIMEOUT)).ok()?;
+        let response = tls.send(wire, ip, request).ok().filter(|response| response.status < 300)?;
+        serde_json::from_slice(&response.body).ok()
+    }
+}
+
+/// The options of `up` that a run's output suggests, with their values.
+pub(crate) fn advised_options(run: &Ran) -> Vec<[String; 2]> {
+    let output = run.all();
+    let words = output.split_whitespace().map(|word| word.trim_matches(['`', '.', ',', ';']));
+    let words: Vec<_> = words.collect();
+    let is_advice = |pair: &&[&str]| match pair[0] {
+        "--adopt" => u64::from_str_radix(pair[1], 16).is_ok(),
+        "--move-aside" => pair[1].starts_with("icc-etcd-"),
+        _ => false,
+    };
+    words.windows(2).filter(is_advice).map(|pair| [pair[0], pair[1]].map(str::to_owned)).collect()
+}
