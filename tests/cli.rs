@@ -1,0 +1,109 @@
+//! Commands that need no machines, through the binary.
+#![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
+
+use std::{env, fs, process::Command};
+
+use assert_cmd::assert::OutputAssertExt;
+use openssl::{asn1::Asn1Time, x509::X509};
+use quorate::pki::{Authority, Subject, describe};
+use tempfile::TempDir;
+
+/// A folder with a cluster file, a CA and one shared certificate.
+fn cluster_folder() -> TempDir {
+    let dir = TempDir::new().unwrap();
+    fs::write(dir.path().join("cluster.toml"), include_str!("../assets/cluster.toml")).unwrap();
+    quorate(&dir, "certs issue --into .").assert().success();
+    dir
+}
+
+fn quorate(dir: &TempDir, args: &str) -> Command {
+    let built = || env!("CARGO_BIN_EXE_quorate").into();
+    let mut command = Command::new(env::var_os("QUORATE_BIN").unwrap_or_else(built));
+    command.args(args.split(' ')).current_dir(dir).env("QUORATE_STATE", dir.path().join("state"));
+    command
+}
+
+/// `plan` starts by hashing a key, as `up` does. glibc's `atexit` calls `__cxa_atexit`.
+#[test]
+fn openssl_registers_no_exit_handler_that_could_crash_a_running_thread() {
+    let dir = cluster_folder();
+    let source = r#"
+        #include <stdio.h>
+        __attribute__((constructor)) static void loaded(void) { fputs("[loaded]", stderr); }
+        int __cxa_atexit(void (*handler)(void *), void *argument, void *library) {
+            return fputs("[handler]", stderr) < 0;
+        }
+    "#;
+    fs::write(dir.path().join("trace.c"), source).unwrap();
+    let args = ["-shared", "-fPIC", "-o", "trace.so", "trace.c"];
+    Command::new("cc").args(args).current_dir(&dir).assert().success();
+    let library = dir.path().join("trace.so");
+    quorate(&dir, "plan").env("LD_PRELOAD", library).assert().success().stderr("[loaded]");
+}
+
+fn certificate(dir: &TempDir, name: &str) -> X509 {
+    X509::from_pem(&fs::read(dir.path().join(name)).unwrap()).unwrap()
+}
+
+#[test]
+fn a_renewed_certificate_keeps_its_names_and_gains_those_of_the_members() {
+    let dir = cluster_folder();
+    let mut expected = describe::names(&certificate(&dir, "kubernetes.pem"));
+    let subject = Subject {
+        common_name: "etcd-admin".to_owned(),
+        dns: vec!["localhost".to_owned(), "*.lab.test".to_owned()],
+        ips: vec!["192.0.2.7".parse().unwrap()],
+    };
+    let now = jiff::Timestamp::now().as_second();
+    let ca = Authority::read(&dir.path().join("ca.pem"), now).unwrap();
+    let old = ca.issue(&subject, now, 2).unwrap();
+    fs::write(dir.path().join("kubernetes.pem"), old.cert_pem).unwrap();
+
+    quorate(&dir, "certs renew").assert().success();
+    let renewed = certificate(&dir, "kubernetes.pem");
+    expected.dns.push("*.lab.test".to_owned());
+    expected.ips.extend(subject.ips);
+    assert_eq!(describe::names(&renewed), expected);
+    assert_eq!(describe::subject(&renewed), "etcd-admin");
+    quorate(&dir, "certs inspect").assert().success();
+}
+
+#[test]
+fn an_expiring_api_server_certificate_is_renewed_or_reported() {
+    let dir = cluster_folder();
+    let current = || certificate(&dir, "k8s/apiserver-etcd-client.crt");
+    let run = |code| {
+        let run = quorate(&dir, "kubernetes --into k8s").assert().code(code);
+        String::from_utf8_lossy(&run.get_output().stderr).into_owned()
+    };
+    quorate(&dir, "kubernetes --into k8s --days 2").assert().code(4);
+    let old = current();
+
+    let [key, elsewhere] = ["ca-key.pem", "elsewhere"].map(|name| dir.path().join(name));
+    fs::rename(&key, &elsewhere).unwrap();
+    assert!(run(4).contains("expires in"));
+    assert_eq!(current(), old);
+
+    fs::rename(&elsewhere, &key).unwrap();
+    assert!(run(0).contains("Renewed"));
+    let renewed = current();
+    assert!(renewed.not_after() > Asn1Time::days_from_now(360).unwrap());
+    let files = fs::read_dir(dir.path().join("k8s")).unwrap();
+    let mut contents = files.map(|file| fs::read(file.unwrap().path()).unwrap());
+    assert!(contents.any(|content| content == old.to_pem().unwrap()), "the old one is kept");
+
+    assert!(!run(0).contains("Renewed"));
+    assert_eq!(current(), renewed);
+}
+
+#[test]
+fn an_expired_api_server_certificate_is_renewed_for_the_same_user() {
+    let dir = cluster_folder();
+    let now = jiff::Timestamp::now().as_second();
+    let ca = Authority::read(&dir.path().join("ca.pem"), now).unwrap();
+    let old = ca.issue_client("api", now - 2 * 24 * 60 * 60, 1).unwrap();
+    fs::write(dir.path().join("apiserver-etcd-client.crt"), old.cert_pem).unwrap();
+    fs::write(dir.path().join("apiserver-etcd-client.key"), old.key_pem.reveal()).unwrap();
+    quorate(&dir, "kubernetes --into .").assert().success();
+    assert_eq!(describe::subject(&certificate(&dir, "apiserver-etcd-client.crt")), "api");
+}
