@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fs, path::Path, time::Duration};
 use crate::practice::support::{
     client::Client,
     lab::{Lab, NODES, until},
-    members::Members,
+    members::{GO_BACK, Members},
     releases::releases,
 };
 
@@ -112,8 +112,8 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
     fewer.up(lab, &[]).exits(0).says("No changes");
     fewer.check(lab).is_fine();
     // Those that left come back with the data of members that no longer exist.
-    resolves(lab, "seven again", &seven, &[], || ());
-    let six_and_seven = ["--remove", "icc-etcd-6", "--remove", "icc-etcd-7"];
+    resolves(lab, "seven again", &seven, &[GO_BACK], || ());
+    let six_and_seven = ["--remove", "icc-etcd-6", "--remove", "icc-etcd-7", GO_BACK];
     resolves(lab, "five again", &five, &six_and_seven, || ());
 }
 
@@ -190,7 +190,7 @@ pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {
     resolves(lab, "a new address", &moved, &["--accept-new-host-keys"], || {
         lab.moves(node, &old, &new);
     });
-    resolves(lab, "the old address", &five, &[], || lab.moves(node, &new, &old));
+    resolves(lab, "the old address", &five, &[GO_BACK], || lab.moves(node, &new, &old));
 
     // A new machine has another host key.
     let known = fs::read(lab.dir().join("known_hosts")).expect("the host keys");
@@ -218,7 +218,7 @@ pub(crate) fn members_move_while_their_old_addresses_still_work(lab: &Lab) {
     let both: Vec<_> = both.collect();
     for (what, file) in [("there", &moved), ("back", &five)] {
         let client = Client::at(&both, &format!("moves-{what}"), &[lab.dir()]);
-        let up = file.up(lab, &["--accept-new-host-keys"]);
+        let up = file.up(lab, &["--accept-new-host-keys", GO_BACK]);
         let writes = client.end(lab, "icc-etcd-1");
         up.exits(0);
         println!("moves {what}: {:.1} s, {} ms", up.took.as_secs_f32(), writes.gap.as_millis());
@@ -252,6 +252,6 @@ pub(crate) fn what_was_changed_by_hand_is_continued(lab: &Lab) {
     });
     let six = Members::first(lab, 6);
     resolves(lab, "added by hand, then in the file", &six, &[], || add("icc-etcd-6"));
-    resolves(lab, "five once more", &five, &["--remove", "icc-etcd-6"], || ());
+    resolves(lab, "five once more", &five, &["--remove", "icc-etcd-6", GO_BACK], || ());
     assert_eq!(member("list").lines().count(), NODES.len());
 }

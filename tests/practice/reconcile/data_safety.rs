@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::practice::support::{
     lab::{Lab, until},
-    members::Members,
+    members::{GO_BACK, Members},
 };
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
@@ -231,7 +231,8 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
     assert_eq!(lab.on("icc-etcd-4", &ids), before, "the same members");
     assert!(has(lab, "icc-etcd-4", "precious"));
 
-    // By the old file, only one member still has its data. It finds the others all the same.
+    // By the old file alone, only one member still has its data. It finds the others all the same.
+    fs::remove_file(old.lock()).expect("the failed run has stored the members");
     lab.on("icc-etcd-1", "systemctl stop etcd\n");
     for left in ["icc-etcd-2", "icc-etcd-3"] {
         lab.on(left, "systemctl stop etcd; rm -rf /var/lib/etcd/member\n");
@@ -241,7 +242,7 @@ pub(crate) fn an_old_file_does_not_revive_those_that_left(lab: &Lab) {
     let after = lab.on("icc-etcd-4", &ids);
     assert!(before.lines().all(|member| after.contains(member)), "{before} {after}");
     assert!(has(lab, "icc-etcd-4", "precious"));
-    new.up(lab, &["--remove", "icc-etcd-2", "--remove", "icc-etcd-3"]).exits(0);
+    new.up(lab, &["--remove", "icc-etcd-2", "--remove", "icc-etcd-3", GO_BACK]).exits(0);
     assert!(has(lab, "icc-etcd-1", "precious"));
     new.reset(lab);
 }

@@ -9,6 +9,9 @@ use tempfile::TempDir;
 
 use super::{fixture::Stage, lab::Lab, run::Ran};
 
+/// Lets a file undo what another one has changed since.
+pub(crate) const GO_BACK: &str = "--accept-older-file";
+
 /// A cluster file with some of the machines.
 pub(crate) struct Members {
     _dir: TempDir,
