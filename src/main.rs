@@ -7,6 +7,9 @@ use clap::Parser;
 use quorate::cli::{self, Cli};
 
 fn main() -> ExitCode {
+    // The first call into OpenSSL decides whether it frees its locks at exit, which crashes any
+    // thread that still uses them. `init` passes OPENSSL_INIT_NO_ATEXIT; `openssl::sha` skips `init`.
+    openssl::init();
     if let Err(error) = color_eyre::install() {
         eprintln!("quorate: {error}");
     }

@@ -1,0 +1,40 @@
+//! Commands that need no machines, through the binary.
+#![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
+
+use std::{env, fs, process::Command};
+
+use assert_cmd::assert::OutputAssertExt;
+use tempfile::TempDir;
+
+/// A folder with a cluster file, a CA and one shared certificate.
+fn cluster_folder() -> TempDir {
+    let dir = TempDir::new().unwrap();
+    fs::write(dir.path().join("cluster.toml"), include_str!("../assets/cluster.toml")).unwrap();
+    quorate(&dir, "certs issue --into .").assert().success();
+    dir
+}
+
+fn quorate(dir: &TempDir, args: &str) -> Command {
+    let built = || env!("CARGO_BIN_EXE_quorate").into();
+    let mut command = Command::new(env::var_os("QUORATE_BIN").unwrap_or_else(built));
+    command.args(args.split(' ')).current_dir(dir).env("QUORATE_STATE", dir.path().join("state"));
+    command
+}
+
+/// `plan` starts by hashing a key, as `up` does. glibc's `atexit` calls `__cxa_atexit`.
+#[test]
+fn openssl_registers_no_exit_handler_that_could_crash_a_running_thread() {
+    let dir = cluster_folder();
+    let source = r#"
+        #include <stdio.h>
+        __attribute__((constructor)) static void loaded(void) { fputs("[loaded]", stderr); }
+        int __cxa_atexit(void (*handler)(void *), void *argument, void *library) {
+            return fputs("[handler]", stderr) < 0;
+        }
+    "#;
+    fs::write(dir.path().join("trace.c"), source).unwrap();
+    let args = ["-shared", "-fPIC", "-o", "trace.so", "trace.c"];
+    Command::new("cc").args(args).current_dir(&dir).assert().success();
+    let library = dir.path().join("trace.so");
+    quorate(&dir, "plan").env("LD_PRELOAD", library).assert().success().stderr("[loaded]");
+}
