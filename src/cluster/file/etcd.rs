@@ -38,6 +38,20 @@ const OWN: [(&str, &str); 19] = [
     ("config-file", "etcd would ignore all other settings"),
 ];
 
+/// Flags that would hide a member's state from quorate, with the reason.
+const UNSUPPORTED: [(&str, &str); 2] = [
+    (
+        "wal-dir",
+        "is not supported: quorate looks for the WAL in the data directory; put data_dir on the \
+         fast disk instead",
+    ),
+    (
+        "listen-client-http-urls",
+        "is not supported: quorate needs etcd's HTTP API on port 2379; for metrics on another \
+         port, use listen-metrics-urls",
+    ),
+];
+
 /// The directory goes into an environment file and into scripts, so it holds only characters that
 /// neither systemd nor a shell reads as anything else (systemd.exec(5), `EnvironmentFile=`).
 pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
@@ -91,6 +105,9 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
         let flag = flag.strip_prefix("etcd-").unwrap_or(&flag).to_owned();
         if let Some((_, instead)) = OWN.iter().find(|(own, _)| *own == flag) {
             return Err(bad(line, Problem::OwnSetting { key, instead }));
+        }
+        if let Some((_, why)) = UNSUPPORTED.iter().find(|(name, _)| *name == flag) {
+            return Err(bad(line, Problem::Setting { key, why }));
         }
         let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if flag.is_empty() || !flag.chars().all(letters) {

@@ -359,6 +359,14 @@ fn what_is_wrong_with_a_release_is_one_sentence() {
             "ETCD_DATA_DIR cannot be set in [etcd.settings]; use data_dir in [etcd]",
         ),
         (
+            "settings = { ETCD_WAL_DIR = \"/a\" }",
+            "ETCD_WAL_DIR in [etcd.settings] is not supported",
+        ),
+        (
+            "settings = { listen-client-http-urls = \"https://127.0.0.1:2381\" }",
+            "listen-client-http-urls in [etcd.settings] is not supported",
+        ),
+        (
             "settings = { log-level = [1] }",
             "log-level in [etcd.settings] is a list; it must be a text, a number",
         ),
