@@ -4,6 +4,8 @@
 use std::{env, fs, process::Command};
 
 use assert_cmd::assert::OutputAssertExt;
+use openssl::x509::X509;
+use quorate::pki::{Authority, Subject, describe};
 use tempfile::TempDir;
 
 /// A folder with a cluster file, a CA and one shared certificate.
@@ -37,4 +39,31 @@ fn openssl_registers_no_exit_handler_that_could_crash_a_running_thread() {
     Command::new("cc").args(args).current_dir(&dir).assert().success();
     let library = dir.path().join("trace.so");
     quorate(&dir, "plan").env("LD_PRELOAD", library).assert().success().stderr("[loaded]");
+}
+
+fn certificate(dir: &TempDir, name: &str) -> X509 {
+    X509::from_pem(&fs::read(dir.path().join(name)).unwrap()).unwrap()
+}
+
+#[test]
+fn a_renewed_certificate_keeps_its_names_and_gains_those_of_the_members() {
+    let dir = cluster_folder();
+    let mut expected = describe::names(&certificate(&dir, "kubernetes.pem"));
+    let subject = Subject {
+        common_name: "etcd-admin".to_owned(),
+        dns: vec!["localhost".to_owned(), "*.lab.test".to_owned()],
+        ips: vec!["192.0.2.7".parse().unwrap()],
+    };
+    let now = jiff::Timestamp::now().as_second();
+    let ca = Authority::read(&dir.path().join("ca.pem"), now).unwrap();
+    let old = ca.issue(&subject, now, 2).unwrap();
+    fs::write(dir.path().join("kubernetes.pem"), old.cert_pem).unwrap();
+
+    quorate(&dir, "certs renew").assert().success();
+    let renewed = certificate(&dir, "kubernetes.pem");
+    expected.dns.push("*.lab.test".to_owned());
+    expected.ips.extend(subject.ips);
+    assert_eq!(describe::names(&renewed), expected);
+    assert_eq!(describe::subject(&renewed), "etcd-admin");
+    quorate(&dir, "certs inspect").assert().success();
 }

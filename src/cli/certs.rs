@@ -19,7 +19,7 @@ use crate::{
     exit::Exit,
     pki::{
         Authority, BadAuthority, Requirement, Verdict, gitignore, inspect_files,
-        missing::{Issued, Wanted},
+        missing::{Issued, OldCertificates, Wanted},
     },
     plain::lines::Paint,
 };
@@ -133,6 +133,7 @@ pub(super) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
     let names: Vec<_> = names.map(|name| format!("{}.*", name.display())).collect();
     gitignore::name_keys(folder, names.iter().map(String::as_str))
         .map_err(|error| failed(&error))?;
+    let old = OldCertificates::read(&certificates);
     let mut renamed = Vec::new();
     let renewed = certificates
         .into_iter()
@@ -141,7 +142,7 @@ pub(super) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
             renamed.push((move_aside(&path)?, path));
             Ok::<_, Report>(())
         })
-        .and_then(|()| Ok(wanted.issue(now, days)?.set.write_set(folder)?));
+        .and_then(|()| Ok(wanted.reissue(&old, now, days)?.set.write_set(folder)?));
     renewed.map_err(|error| {
         for (aside, path) in &renamed {
             // The first error is the one to tell.

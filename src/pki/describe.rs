@@ -30,6 +30,12 @@ pub fn subject(cert: &X509) -> String {
     in_words(cert.subject_name())
 }
 
+/// Of several common names, Go uses the last (`FillFromRDNSequence` in `crypto/x509/pkix`).
+pub(super) fn common_name(cert: &X509) -> Option<String> {
+    let entry = cert.subject_name().entries_by_nid(Nid::COMMONNAME).last()?;
+    String::from_utf8(entry.data().as_slice().to_vec()).ok()
+}
+
 /// The issuer, in the same way.
 #[must_use]
 pub fn issuer(cert: &X509) -> String {

@@ -2,16 +2,20 @@
 //! the cluster file.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     io,
     path::{Path, PathBuf},
 };
+
+use openssl::x509::X509;
 
 use super::{
     Authority, BadAuthority, IssueError, Pair, Set,
     ca::{key_beside, unreadable},
     client::Client,
+    describe,
     files::read,
+    pem,
     set::{CA_DAYS, subject},
 };
 use crate::cluster::{Cluster, Member};
@@ -60,11 +64,48 @@ enum Owner<'a> {
 }
 
 impl Owner<'_> {
-    fn issue(&self, ca: &Authority, now_unix: i64, days: u32) -> Result<Pair, IssueError> {
+    /// Keeps the names of the `old` certificate: clients may connect by any of them, and with
+    /// authentication on, the common name is etcd's user name.
+    fn issue(
+        &self,
+        ca: &Authority,
+        old: Option<&X509>,
+        now_unix: i64,
+        days: u32,
+    ) -> Result<Pair, IssueError> {
+        let common_name = old.and_then(describe::common_name);
+        let common_name = common_name.as_deref();
         match self {
-            Self::Members(name, members) => ca.issue(&subject(name, members), now_unix, days),
-            Self::Client(client) => ca.issue_client(client.common_name(), now_unix, days),
+            Self::Members(name, members) => {
+                let mut subject = subject(common_name.unwrap_or(name), members);
+                let mut extra = old.map(describe::names).unwrap_or_default();
+                extra.dns.retain(|dns| !subject.dns.contains(dns));
+                extra.ips.retain(|ip| !subject.ips.contains(ip));
+                subject.dns.extend(extra.dns);
+                subject.ips.extend(extra.ips);
+                ca.issue(&subject, now_unix, days)
+            }
+            Self::Client(client) => {
+                ca.issue_client(common_name.unwrap_or(client.common_name()), now_unix, days)
+            }
         }
+    }
+}
+
+/// The certificates that a renewal replaces, by path.
+#[derive(Default)]
+pub(crate) struct OldCertificates(BTreeMap<PathBuf, X509>);
+
+impl OldCertificates {
+    /// Skips damaged files, so that a renewal can replace them too.
+    pub(crate) fn read(paths: &[PathBuf]) -> Self {
+        let leaf = |path: &PathBuf| {
+            let chain = pem::certificates(&read(path).ok()?).ok()?;
+            // Some files have the CA first.
+            let leaf = chain.into_iter().min_by_key(describe::self_issued)?;
+            Some((path.clone(), leaf))
+        };
+        Self(paths.iter().filter_map(leaf).collect())
     }
 }
 
@@ -75,6 +116,16 @@ impl<'a> Wanted<'a> {
     /// # Errors
     /// If a CA is there, but cannot sign.
     pub fn issue(&self, now_unix: i64, days: u32) -> Result<Issued, BadAuthority> {
+        self.reissue(&OldCertificates::default(), now_unix, days)
+    }
+
+    /// Like [`Self::issue`], but each certificate also gets the names of the one it replaces.
+    pub(crate) fn reissue(
+        &self,
+        old: &OldCertificates,
+        now_unix: i64,
+        days: u32,
+    ) -> Result<Issued, BadAuthority> {
         let all = self.all();
         let places = || all.iter().flat_map(|s| s.pairs.iter().map(|(_, p)| p).chain([&s.ca]));
         let own: Vec<_> = places().flat_map(|place| self.own_names(place)).collect();
@@ -96,7 +147,7 @@ impl<'a> Wanted<'a> {
             let new = there.is_empty().then_some(title.as_str());
             let ca = self.authority(ca, names(ca), new, &mut issued, now_unix, days)?;
             for (owner, [cert, key]) in missing {
-                let pair = owner.issue(&ca, now_unix, days)?;
+                let pair = owner.issue(&ca, old.0.get(&self.folder.join(&cert)), now_unix, days)?;
                 issued.set.public.push((cert, pair.cert_pem));
                 issued.set.private.push((key, pair.key_pem));
             }
