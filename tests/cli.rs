@@ -4,7 +4,7 @@
 use std::{env, fs, process::Command};
 
 use assert_cmd::assert::OutputAssertExt;
-use openssl::x509::X509;
+use openssl::{asn1::Asn1Time, x509::X509};
 use quorate::pki::{Authority, Subject, describe};
 use tempfile::TempDir;
 
@@ -66,4 +66,44 @@ fn a_renewed_certificate_keeps_its_names_and_gains_those_of_the_members() {
     assert_eq!(describe::names(&renewed), expected);
     assert_eq!(describe::subject(&renewed), "etcd-admin");
     quorate(&dir, "certs inspect").assert().success();
+}
+
+#[test]
+fn an_expiring_api_server_certificate_is_renewed_or_reported() {
+    let dir = cluster_folder();
+    let current = || certificate(&dir, "k8s/apiserver-etcd-client.crt");
+    let run = |code| {
+        let run = quorate(&dir, "kubernetes --into k8s").assert().code(code);
+        String::from_utf8_lossy(&run.get_output().stderr).into_owned()
+    };
+    quorate(&dir, "kubernetes --into k8s --days 2").assert().code(4);
+    let old = current();
+
+    let [key, elsewhere] = ["ca-key.pem", "elsewhere"].map(|name| dir.path().join(name));
+    fs::rename(&key, &elsewhere).unwrap();
+    assert!(run(4).contains("expires in"));
+    assert_eq!(current(), old);
+
+    fs::rename(&elsewhere, &key).unwrap();
+    assert!(run(0).contains("Renewed"));
+    let renewed = current();
+    assert!(renewed.not_after() > Asn1Time::days_from_now(360).unwrap());
+    let files = fs::read_dir(dir.path().join("k8s")).unwrap();
+    let mut contents = files.map(|file| fs::read(file.unwrap().path()).unwrap());
+    assert!(contents.any(|content| content == old.to_pem().unwrap()), "the old one is kept");
+
+    assert!(!run(0).contains("Renewed"));
+    assert_eq!(current(), renewed);
+}
+
+#[test]
+fn an_expired_api_server_certificate_is_renewed_for_the_same_user() {
+    let dir = cluster_folder();
+    let now = jiff::Timestamp::now().as_second();
+    let ca = Authority::read(&dir.path().join("ca.pem"), now).unwrap();
+    let old = ca.issue_client("api", now - 2 * 24 * 60 * 60, 1).unwrap();
+    fs::write(dir.path().join("apiserver-etcd-client.crt"), old.cert_pem).unwrap();
+    fs::write(dir.path().join("apiserver-etcd-client.key"), old.key_pem.reveal()).unwrap();
+    quorate(&dir, "kubernetes --into .").assert().success();
+    assert_eq!(describe::subject(&certificate(&dir, "apiserver-etcd-client.crt")), "api");
 }

@@ -18,7 +18,12 @@ use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, kubeadm::OLDEST},
     exit::Exit,
     history::last::last_run,
-    pki::{BadAuthority, client::for_api_server, gitignore},
+    pki::{
+        BadAuthority, Set,
+        client::{api_server_expiry, for_api_server},
+        gitignore,
+        inspect::SOON,
+    },
     steps::kubernetes::{CONFIGURATION, FLAGS, configuration, directions, flags, refusal},
 };
 
@@ -40,13 +45,17 @@ pub(super) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
             cluster.name
         )?;
     }
-    for path in hand_over(cluster, etcd, &args.into, args.days)? {
+    let handover = hand_over(cluster, etcd, &args.into, args.days)?;
+    for path in &handover.written {
         writeln!(io::stdout(), "{}", path.display())?;
+    }
+    if let Some(note) = handover.note() {
+        writeln!(io::stderr(), "\n{note}")?;
     }
     if !how.quiet {
         write!(io::stdout(), "\n{}", directions(cluster, &args.into))?;
     }
-    Ok(if refusal.is_some() { Exit::Look } else { Exit::Success })
+    Ok(if refusal.is_some() || handover.expiry.is_some() { Exit::Look } else { Exit::Success })
 }
 
 /// How many days the API server's certificate is valid if nothing else is said.
@@ -56,13 +65,14 @@ pub(super) const DAYS: u32 = 365;
 pub(super) fn connect(found: &Found) -> Result<String> {
     let (cluster, etcd) = (&*found.cluster, &*found.etcd);
     let into = artifacts::folder(found)?.join("kubernetes");
-    hand_over(cluster, etcd, &into, DAYS)?;
+    let note = hand_over(cluster, etcd, &into, DAYS)?.note();
     let refusal = version(cluster, etcd).and_then(refusal);
     let refusal =
         refusal.map(|says| format!("\nkubeadm will not accept this cluster:\n  {says}\n"));
     Ok(format!(
-        "Everything that Kubernetes needs is in this folder:\n  {}\n{}\n{}",
+        "Everything that Kubernetes needs is in this folder:\n  {}\n{}{}\n{}",
         into.display(),
+        note.map(|note| format!("\n{note}\n")).unwrap_or_default(),
         refusal.unwrap_or_default(),
         directions(cluster, &into)
     ))
@@ -77,21 +87,56 @@ pub(super) fn version(cluster: &Cluster, etcd: &Etcd) -> Option<EtcdVersion> {
     etcd.version.or_else(seen)
 }
 
-/// Writes all files that Kubernetes needs; those that are there already stay. Gives the paths of
-/// those that were written.
-pub(super) fn hand_over(
-    cluster: &Cluster,
-    etcd: &Etcd,
-    into: &Path,
-    days: u32,
-) -> Result<Vec<PathBuf>> {
+struct Handover {
+    written: Vec<PathBuf>,
+    renewed: bool,
+    /// When the API server's certificate expires, if that is soon.
+    expiry: Option<String>,
+}
+
+impl Handover {
+    fn note(&self) -> Option<String> {
+        if let Some(expiry) = &self.expiry {
+            return Some(format!(
+                "The certificate {expiry}.\nTo renew it, run `quorate kubernetes` again. That needs \
+                 the CA's key, and a CA that is valid for over {SOON} days."
+            ));
+        }
+        let renewed = "Renewed the API server's certificate. Copy it and its key to each control \
+                       plane node.";
+        self.renewed.then(|| renewed.to_owned())
+    }
+}
+
+/// Writes all files that Kubernetes needs. Existing ones stay, except an expiring certificate.
+fn hand_over(cluster: &Cluster, etcd: &Etcd, into: &Path, days: u32) -> Result<Handover> {
     let now = jiff::Timestamp::now().as_second();
+    let expiry = || api_server_expiry(cluster, etcd.client_ca.as_deref(), into, now, days);
+    let mut written = match expiry().and_then(|expiry| expiry.replacement) {
+        Some(pair) => {
+            replace(&pair, into).wrap_err("failed to renew the API server's certificate")?
+        }
+        None => Vec::new(),
+    };
+    let renewed = !written.is_empty();
     let set = for_api_server(cluster, etcd.client_ca.as_deref(), into, now, days)
         .map_err(|error| refused(no_certificate(&error, cluster, into)))?;
     let set = set.with(CONFIGURATION, configuration(cluster)).with(FLAGS, flags(cluster));
     fs::create_dir_all(into).wrap_err_with(|| format!("failed to create {}", into.display()))?;
     gitignore::name_keys(into, set.keys()).wrap_err("failed to write .gitignore")?;
-    set.missing_in(into).write_set(into).map_err(|error| refused(error.to_string()))
+    written
+        .extend(set.missing_in(into).write_set(into).map_err(|error| refused(error.to_string()))?);
+    Ok(Handover { written, renewed, expiry: expiry().map(|expiry| expiry.message) })
+}
+
+/// The old files get dated names, and the old key stays out of git.
+fn replace(pair: &Set, into: &Path) -> Result<Vec<PathBuf>> {
+    let old_keys: Vec<_> = pair.keys().map(|key| format!("{key}.*")).collect();
+    gitignore::name_keys(into, old_keys.iter().map(String::as_str))?;
+    for name in pair.names() {
+        artifacts::move_aside(&into.join(name))?;
+    }
+    Ok(pair.write_set(into)?)
 }
 
 fn no_certificate(error: &BadAuthority, cluster: &Cluster, into: &Path) -> String {

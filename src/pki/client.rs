@@ -4,8 +4,11 @@
 use std::path::{Path, PathBuf};
 
 use super::{
-    Authority, BadAuthority, Bundle, Pair, Set, Verdict, ca::unreadable, files::read,
-    pem::normalize,
+    Authority, BadAuthority, Bundle, Check, Pair, Set, Verdict,
+    ca::unreadable,
+    describe,
+    files::read,
+    pem::{self, normalize},
 };
 use crate::cluster::{Cluster, Secret};
 
@@ -100,9 +103,60 @@ pub fn for_api_server(
     })
 }
 
+/// An API server's certificate that has expired, or expires soon.
+pub(crate) struct Expiry {
+    /// The date, as a clause.
+    pub(crate) message: String,
+    /// A certificate and key that last longer, under the same file names.
+    pub(crate) replacement: Option<Set>,
+}
+
+/// Checks the pair in `into`. `None` if it is fine, missing, or has a fault other than its dates.
+pub(crate) fn api_server_expiry(
+    cluster: &Cluster,
+    client_ca: Option<&Path>,
+    into: &Path,
+    now_unix: i64,
+    days: u32,
+) -> Option<Expiry> {
+    let signer = client_ca.unwrap_or(&cluster.tls.ca);
+    let ca = read(signer).ok()?;
+    let faults = |pair: &Pair| {
+        let mut rows =
+            Bundle::read(&ca, &pair.cert_pem, &pair.key_pem).ok()?.inspect_client(now_unix);
+        rows.retain(|row| match row.check {
+            Check::Dates => row.verdict != Verdict::Ok,
+            _ => row.verdict == Verdict::Wrong,
+        });
+        Some(rows)
+    };
+    let [cert, key] = [".crt", ".key"].map(|end| format!("{}{end}", Client::ApiServer.file()));
+    let old = read_pair(&[into.join(&cert), into.join(&key)])?;
+    let message = match faults(&old)?.as_slice() {
+        [only] if only.check == Check::Dates => only.says.clone(),
+        _ => return None,
+    };
+    let lasts = |pair: &Pair| faults(pair).is_some_and(|rows| rows.is_empty());
+    let issue = || {
+        let name = describe::common_name(pem::certificates(&old.cert_pem).ok()?.first()?);
+        let name = name.as_deref().unwrap_or(Client::ApiServer.common_name());
+        Authority::read(signer, now_unix).ok()?.issue_client(name, now_unix, days).ok()
+    };
+    let beside_ca = read_pair(&Client::ApiServer.pair(cluster)).filter(lasts);
+    let replacement = beside_ca.or_else(|| issue().filter(lasts)).map(|pair| Set {
+        public: vec![(cert, pair.cert_pem)],
+        private: vec![(key, pair.key_pem)],
+    });
+    Some(Expiry { message, replacement })
+}
+
+fn read_pair([cert, key]: &[PathBuf; 2]) -> Option<Pair> {
+    Some(Pair { cert_pem: read(cert).ok()?, key_pem: Secret::new(read(key).ok()?) })
+}
+
 /// Reads a client's two files; `None` if one is not there. What is wrong with them is a clause.
-fn pair(ca: &[u8], [cert, key]: &[PathBuf; 2], now_unix: i64) -> Option<Result<Pair, String>> {
-    let pair = Pair { cert_pem: read(cert).ok()?, key_pem: Secret::new(read(key).ok()?) };
+fn pair(ca: &[u8], paths: &[PathBuf; 2], now_unix: i64) -> Option<Result<Pair, String>> {
+    let pair = read_pair(paths)?;
     let rows = match Bundle::read(ca, &pair.cert_pem, &pair.key_pem) {
         Ok(bundle) => bundle.inspect_client(now_unix),
         Err(error) => return Some(Err(error.to_string())),
