@@ -32,7 +32,8 @@ use crate::{
 pub(super) fn status(how: &How, target: &Target) -> Result<Exit> {
     let found = opened(how, target)?;
     let off = all_off(&found).is_some();
-    let status = if off { switched_off_all(&found) } else { asked(how, &found)? };
+    let (status, notes) =
+        if off { (switched_off_all(&found), Vec::new()) } else { asked(how, &found)? };
     let certificates = known_clusters::certificates(&found, jiff::Timestamp::now());
     let mut says = status.says();
     if off {
@@ -42,7 +43,7 @@ pub(super) fn status(how: &How, target: &Target) -> Result<Exit> {
         );
     }
     let out = if how.json {
-        format!("{:#}\n", as_json(&found, &status, &says))
+        format!("{:#}\n", as_json(&found, &status, &says, &notes))
     } else {
         let paint = Paint(how.manner().colour);
         let mark = match status.health() {
@@ -52,8 +53,12 @@ pub(super) fn status(how: &How, target: &Target) -> Result<Exit> {
         };
         let soon =
             certificates.as_ref().map(|(_, says)| format!("\n{} The {says}.\n", paint.look("!")));
-        let more =
-            if how.quiet { String::new() } else { table(&status) + &soon.unwrap_or_default() };
+        let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();
+        let more = if how.quiet {
+            String::new()
+        } else {
+            table(&status) + &notes + &soon.unwrap_or_default()
+        };
         format!("{mark} {}: {says}\n{more}", found.cluster.name)
     };
     io::stdout().write_all(out.as_bytes())?;
@@ -81,13 +86,23 @@ fn switched_off_all(found: &Found) -> Status {
     Status { members: found.cluster.members.iter().map(member).collect() }
 }
 
-fn asked(how: &How, found: &Found) -> Result<Status> {
+/// The status, and notes on what it does not prove.
+fn asked(how: &How, found: &Found) -> Result<(Status, Vec<&'static str>)> {
     let prompter: Arc<dyn Prompter> =
         if how.json { Arc::new(Nobody) } else { Arc::new(OnTerminal) };
     let ssh = over_ssh(found, prompter, false);
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
     let log_in = switched_off(found).is_empty().then_some(log_in);
-    Ok(StatusReader::new(Arc::clone(&found.cluster), vault(found)?, log_in).members())
+    let reader = StatusReader::new(Arc::clone(&found.cluster), vault(found)?, log_in);
+    let status = reader.members();
+    let tunneled = reader.is_tunneled().then_some(
+        "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
+         `quorate check` tests that port between the nodes.",
+    );
+    let authentication = status.has_authentication().then_some(
+        "Authentication is enabled. quorate can confirm the quorum, but cannot read keys.",
+    );
+    Ok((status, tunneled.into_iter().chain(authentication).collect()))
 }
 
 /// A line for each member: its cells below each other, or why it does not answer.
@@ -128,7 +143,7 @@ fn cells(seen: &MemberSeen, quota: Option<u64>) -> [String; 4] {
     [format!("etcd {}", seen.version), bytes_of(seen.db_bytes, quota), took, role.to_owned()]
 }
 
-fn as_json(found: &Found, status: &Status, says: &str) -> serde_json::Value {
+fn as_json(found: &Found, status: &Status, says: &str, notes: &[&str]) -> serde_json::Value {
     let member = |member: &Asked| {
         let mut value = json!({
             "name": member.name,
@@ -156,6 +171,7 @@ fn as_json(found: &Found, status: &Status, says: &str) -> serde_json::Value {
         "cluster": found.cluster.name,
         "health": status.health().id(),
         "says": says,
+        "notes": notes,
         "can_lose": status.spare(),
         "members": status.members.iter().map(member).collect::<Vec<_>>(),
     })

@@ -13,7 +13,8 @@ use crate::{
         observation::{KnownMember, MemberSeen},
         words::{all, capital, number},
     },
-    steps::why_down::WhyDown,
+    ssh::HostError,
+    steps::{verify, why_down::WhyDown},
 };
 
 /// All members, as they answered at one moment.
@@ -77,6 +78,10 @@ impl Asked {
         }
     }
 
+    fn needs_login(&self) -> bool {
+        self.said.as_ref().is_err_and(needs_login)
+    }
+
     /// It may be running, but its certificate has expired.
     fn has_expired(&self) -> bool {
         self.said.as_ref().is_err_and(NoAnswer::has_expired)
@@ -85,6 +90,11 @@ impl Asked {
     fn has_alarm(&self, kind: &str) -> bool {
         self.said.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
     }
+}
+
+/// The member answers, but only `etcdctl` on its node can get its status.
+fn needs_login(error: &NoAnswer) -> bool {
+    matches!(error, NoAnswer::Node(HostError::NoRoot(_)))
 }
 
 /// What it means that all of so many voters are up.
@@ -135,6 +145,13 @@ impl Status {
         self.members.iter().all(Asked::has_expired)
     }
 
+    /// etcd refused a read because the certificate's user lacks the permission.
+    #[must_use]
+    pub fn has_authentication(&self) -> bool {
+        let seen = self.members.iter().filter_map(|member| member.said.as_ref().ok());
+        seen.flat_map(|seen| &seen.errors).any(|error| error == verify::USERS)
+    }
+
     /// How many more members may fail before writes stop.
     #[must_use]
     pub fn spare(&self) -> usize {
@@ -174,6 +191,9 @@ impl Status {
                 format!("{} Writes still work{more}.", self.silent())
             }
             Health::NoWrites => self.why_no_writes(),
+            Health::Unknown if self.members.iter().any(Asked::needs_login) => {
+                "etcd answers, but its status needs an SSH login. Run `quorate check`.".to_owned()
+            }
             Health::Unknown => "No member answers.".to_owned(),
         }
     }
@@ -188,6 +208,9 @@ impl Status {
             (true, _, 1) => "is down",
             (true, ..) => "are down",
             (_, true, _) => "cannot reach the others",
+            _ if silent.iter().all(|member| member.needs_login()) => {
+                "cannot be checked without SSH"
+            }
             (.., 1) => "does not answer",
             _ => "do not answer",
         };
@@ -281,6 +304,7 @@ mod tests {
         let up = || Ok(true);
         let down = || Err(DOWN);
         let silent = || Err(NoAnswer::TimedOut);
+        let no_login = || Err(NoAnswer::Node(HostError::NoRoot(String::new())));
         let expired = || {
             let (fault, reason) = (TlsFault::Expired, String::new());
             Err(NoAnswer::Certificate { by_member: false, fault, reason })
@@ -333,6 +357,11 @@ mod tests {
                 vec![expired(); 3],
                 Health::NoWrites,
                 "No client can connect: the members' certificates have expired.",
+            ),
+            (
+                vec![no_login(); 3],
+                Health::Unknown,
+                "etcd answers, but its status needs an SSH login. Run `quorate check`.",
             ),
             (vec![silent(); 3], Health::Unknown, "No member answers."),
         ];

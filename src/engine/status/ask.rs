@@ -1,5 +1,5 @@
-//! Asks all members at the same time, as a client does: with a certificate, and without root. Only the
-//! machine of a member that is down is asked why, over SSH.
+//! Asks all members at the same time, as a client does: with a certificate, and without root. SSH is
+//! the fallback where that fails, and finds out why a member is down.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Asked, Status};
+use super::{Asked, Status, needs_login};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     engine::{
@@ -132,21 +132,43 @@ impl StatusReader {
 
     /// Asks all members.
     pub fn members(&self) -> Status {
-        let direct = || self.ask(&|member| self.one(&mut Direct, member));
-        if self.log_in.is_none() {
-            return direct();
-        }
-        if !self.far.load(Ordering::Relaxed) {
-            let status = direct();
+        let mut refused = BTreeMap::new();
+        if !self.is_tunneled() {
+            let status = self.ask(&|member| self.directly(member));
             let answers = status.members.iter().any(|member| member.said.is_ok());
-            let far = |member: &Asked| matches!(member.said, Err(NoAnswer::TimedOut));
-            if answers || !status.members.iter().any(far) {
+            // A firewall's REJECT looks like a closed port (iptables-extensions(8)).
+            let unreachable = |member: &Asked| {
+                matches!(member.said, Err(NoAnswer::TimedOut | NoAnswer::NotListening(_)))
+            };
+            if answers || self.log_in.is_none() || !status.members.iter().any(unreachable) {
                 return status;
             }
+            let errors =
+                status.members.into_iter().filter_map(|m| Some((m.address, m.said.err()?)));
+            refused.extend(errors.filter(|(_, error)| *error != NoAnswer::TimedOut));
         }
-        let status = self.ask(&|member| self.through_ssh(member));
+        let status = self.ask(&|member| {
+            // Monitoring often has no login, and must still see an outage.
+            let direct_error = |error| refused.get(&member.address).cloned().unwrap_or(error);
+            self.through_ssh(self.host(member).map_err(direct_error)?, member)
+        });
         self.far.store(status.members.iter().any(|member| member.said.is_ok()), Ordering::Relaxed);
         status
+    }
+
+    /// Whether the members last answered over SSH, but not on their client port from this computer.
+    pub fn is_tunneled(&self) -> bool {
+        self.far.load(Ordering::Relaxed)
+    }
+
+    /// Logs in only if the member answers, but its JSON gateway cannot be used.
+    fn directly(&self, member: &Member) -> Result<MemberSeen, NoAnswer> {
+        match self.one(&mut Direct, member) {
+            Err(error) if needs_login(&error) => {
+                self.through_ssh(self.host(member).map_err(|_| error)?, member)
+            }
+            answer => answer,
+        }
     }
 
     /// Asks those in the file, then those that only the cluster knows.
@@ -168,8 +190,11 @@ impl StatusReader {
         status
     }
 
-    fn through_ssh(&self, member: &Member) -> Result<MemberSeen, NoAnswer> {
-        let mut host = self.host(member)?;
+    fn through_ssh(
+        &self,
+        mut host: Box<dyn Host>,
+        member: &Member,
+    ) -> Result<MemberSeen, NoAnswer> {
         let said = self.one(host.as_mut(), member);
         // Any other answer may mean that the connection is lost.
         if matches!(said, Ok(_) | Err(NoAnswer::NotListening(_))) {
@@ -223,7 +248,7 @@ impl Host for Direct {
         _: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<Answer>, HostError> {
         Err(HostError::NoRoot(
-            "its JSON gateway is off, and quorate is not logged in there".to_owned(),
+            "it answers, but has authentication on or its JSON gateway off".to_owned(),
         ))
     }
 
