@@ -1,9 +1,9 @@
-//! Practice machines: three, five or seven throw-away machines on this computer, with systemd,
-//! sshd, apt, a name, an address and a disk of their own.
+//! Practice machines: three, five or seven disposable containers on this computer. Each has
+//! systemd, sshd, apt, and its own name, address and disk.
 //!
-//! Everything is in one folder ([`Options::dir`]), and needs root. What is there is asked of the
-//! kernel each time (processes, mounts, links), so that nothing here can believe in a machine that
-//! somebody killed. Knows nothing of etcd but the names of its packages.
+//! All files live in one directory ([`Options::dir`]), and changes need root. Processes, mounts and
+//! links are read from the kernel on every call, so a killed machine is never reported as running.
+//! The module knows nothing about etcd except its package names.
 
 mod agree;
 mod check;
@@ -23,9 +23,9 @@ mod tools;
 use std::{fs, net::Ipv4Addr, path::PathBuf, thread};
 
 use self::{
-    agree::{agreed, possible, settings},
+    agree::{resolve_settings, settings, validate},
     error::At,
-    machine::{Facts, Machine},
+    machine::{Machine, MachineConfig},
     place::{Place, Settings},
 };
 pub use self::{
@@ -35,29 +35,29 @@ pub use self::{
 };
 use crate::cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source};
 
-/// Where machines are if nothing else is said.
+/// The default directory for practice machines.
 pub const DIR: &str = "/var/lib/quorate";
-/// Their network if nothing else is said: RFC 2544 space, which few LANs use.
+/// The default subnet. It is in RFC 2544 space, which few LANs use.
 pub const SUBNET: Ipv4Addr = Ipv4Addr::new(198, 18, 30, 0);
-/// How many there are if nothing else is said.
+/// The default number of machines.
 pub const MACHINES: usize = 5;
-/// The lab's first member has this host number, the others follow.
-const FIRST: u8 = 32;
+/// The host number of the lab's first member. The others are numbered consecutively.
+const FIRST_HOST: u8 = 32;
 
-/// What a person chose. What is `None` is as the machines that are there have it, else the default.
+/// The user's choices. An unset option keeps its current value, or else takes the default.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The folder for all of it.
+    /// The directory for images, disks and keys.
     pub dir: PathBuf,
-    /// The Debian they run; [`Release::default`] if nothing else is said.
+    /// The Debian release. Defaults to [`Release::default`].
     pub release: Option<Release>,
-    /// How many: 3, 5 or 7; [`MACHINES`] if nothing else is said.
+    /// The number of machines: 3, 5 or 7. Defaults to [`MACHINES`].
     pub machines: Option<usize>,
-    /// Their /24 network; [`SUBNET`] if nothing else is said.
+    /// A /24 network. Defaults to [`SUBNET`].
     pub subnet: Option<Ipv4Addr>,
-    /// etcd's token in `cluster.toml`, the lab's if nothing else is said.
+    /// The cluster token for `cluster.toml`. Defaults to the lab's token.
     pub token: Option<Token>,
-    /// The upstream release in `cluster.toml`, and where it comes from. Without one, it is Debian's
+    /// The upstream etcd release for `cluster.toml`, and its source. `None` selects Debian's
     /// package.
     pub etcd: Option<(EtcdVersion, Source)>,
 }
@@ -75,177 +75,172 @@ impl Default for Options {
     }
 }
 
-/// How far something is.
+/// A progress update from [`build`] or [`up`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// 0 to 100; never falls.
+    /// From 0 to 100. Never decreases.
     pub percent: u8,
-    /// What is being done, as it reads after "now ".
+    /// The current activity, worded to follow "now ".
     pub doing: String,
 }
 
-/// Machines that are up.
+/// The result of [`up`].
 #[derive(Clone, Debug)]
 pub struct Up {
-    /// The cluster file for them.
     pub cluster_file: PathBuf,
-    /// Their names and addresses.
     pub machines: Vec<(MemberName, Ipv4Addr)>,
-    /// How many had to be booted: none if all were up.
+    /// The number of machines that had to be booted. Zero if all were already running.
     pub booted: usize,
 }
 
-/// How a machine is.
+/// The power state of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Its init runs.
+    /// The machine's init process is running.
     Running,
-    /// It is off; its disk is kept.
+    /// The machine is off, and its disk is kept.
     Stopped,
-    /// A part of it was killed: `up` ends the rest and boots it.
+    /// Some of the machine's processes were killed. [`up`] kills the rest and boots it again.
     Broken,
 }
 
-/// One machine, as it is.
+/// One machine, as reported by [`status`].
 #[derive(Clone, Debug)]
 pub struct Status {
-    /// Its name.
     pub name: MemberName,
-    /// Its address.
     pub address: Ipv4Addr,
-    /// How it is.
     pub state: State,
 }
 
-/// Whether practice machines are kept in that directory.
+/// Whether `dir` is a directory of practice machines.
 #[must_use]
 pub fn owns(dir: &std::path::Path) -> bool {
-    Place::look(dir).is_some()
+    Place::open(dir).is_some()
 }
 
-/// Whether the caller must call again as root: all but [`status`] need it.
+/// Whether the caller must rerun as root. Every command except [`status`] needs root.
 #[must_use]
 pub fn needs_root() -> bool {
     !rustix::process::geteuid().is_root()
 }
 
-/// Builds the image of the release, if it is not there.
+/// Builds the Debian image unless it exists. A partial build is never used.
 ///
 /// # Errors
-/// Without root, tools, network or disk; nothing half-built counts as built.
+/// If root access, a tool, the network or disk space is missing.
 pub fn build(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<(), Error> {
-    let place = take(options)?;
-    let settings = agreed(&place, options)?;
+    let place = lock_or_create(options)?;
+    let settings = resolve_settings(&place, options)?;
     image::build(&place, settings.release, progress)
 }
 
-/// Brings the machines up: builds what is missing, boots what is not running.
+/// Builds the image if needed, and boots every machine that is not running.
 ///
 /// # Errors
-/// As [`build`], or when a machine does not boot, with the end of its console.
+/// Same as [`build`]. If a machine fails to boot, the error includes the tail of its console.
 pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Up, Error> {
-    let place = take(options)?;
-    let settings = agreed(&place, options)?;
+    let place = lock_or_create(options)?;
+    let settings = resolve_settings(&place, options)?;
     image::build(&place, settings.release, progress)?;
     let machines = machines(&place, &settings)?;
     progress(Progress { percent: 100, doing: format!("booting {} machines", machines.len()) });
-    place.keep(&settings)?;
-    lab::furnish(&place, &settings, &machines, options, releases::fetch)?;
-    let facts = facts(&place, &machines)?;
-    network::up(&bridge(&place), settings.subnet)?;
-    let down: Vec<_> = machines.iter().filter(|m| !m.is_whole()).collect();
-    at_once(&down, |m| {
-        m.end()?;
-        m.start(&facts)
+    place.save_settings(&settings)?;
+    lab::provision(&place, &settings, &machines, options, releases::fetch)?;
+    let config = machine_config(&place, &machines)?;
+    network::up(&bridge_name(&place), settings.subnet)?;
+    let down: Vec<_> = machines.iter().filter(|m| !m.is_running()).collect();
+    in_parallel(&down, |m| {
+        m.kill()?;
+        m.start(&config)
     })?;
-    known_hosts(&place, &machines)?;
-    at_once(&machines.iter().collect::<Vec<_>>(), Machine::await_ssh)?;
+    write_known_hosts(&place, &machines)?;
+    in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::wait_for_ssh)?;
     Ok(Up {
         cluster_file: place.file(lab::CLUSTER_FILE),
-        machines: facts.hosts,
+        machines: config.hosts,
         booted: down.len(),
     })
 }
 
-/// Shuts the machines down in order and keeps their disks.
+/// Shuts the machines down gracefully and keeps their disks.
 ///
 /// # Errors
-/// Without root, or when a process cannot be ended.
+/// If the caller is not root, or a process cannot be killed.
 pub fn stop(options: &Options) -> Result<(), Error> {
-    let (place, settings) = there(options)?;
+    let (place, settings) = lock_existing(options)?;
     let machines = machines(&place, &settings)?;
-    at_once(&machines.iter().collect::<Vec<_>>(), Machine::stop)?;
-    network::down(&bridge(&place))
+    in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::stop)?;
+    network::down(&bridge_name(&place))
 }
 
-/// How the machines are; none, if there are none. Changes nothing.
+/// Returns the status of each existing machine. Read-only.
 ///
 /// # Errors
-/// None that a person could cause.
+/// Only if a built-in machine name is invalid, which a user cannot cause.
 pub fn status(options: &Options) -> Result<Vec<Status>, Error> {
-    let state = |m: &Machine| match (m.is_whole(), m.processes().is_empty()) {
+    let state = |m: &Machine| match (m.is_running(), m.processes().is_empty()) {
         (true, _) => State::Running,
         (false, true) => State::Stopped,
         (false, false) => State::Broken,
     };
-    let machines = existing(&options.dir)?;
+    let machines = existing_machines(&options.dir)?;
     let status = |m: Machine| Status { state: state(&m), name: m.name, address: m.address };
     Ok(machines.into_iter().map(status).collect())
 }
 
-/// The machines that are switched off: quickly, since every run asks it. Changes nothing.
+/// Returns the machines that are off. Read-only, and must be fast because every run calls it.
 #[must_use]
 pub fn switched_off(dir: &std::path::Path) -> Vec<MemberName> {
-    let machines = existing(dir).unwrap_or_default().into_iter();
-    machines.filter(|m| !m.has_link() && !m.is_whole()).map(|m| m.name).collect()
+    let machines = existing_machines(dir).unwrap_or_default().into_iter();
+    machines.filter(|m| !m.has_link() && !m.is_running()).map(|m| m.name).collect()
 }
 
-/// The machines in that folder, running or not.
-fn existing(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
-    let Some(place) = Place::look(dir) else { return Ok(Vec::new()) };
+/// Returns the machines in `dir`, running or not.
+fn existing_machines(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
+    let Some(place) = Place::open(dir) else { return Ok(Vec::new()) };
     let Some(settings) = place.settings() else { return Ok(Vec::new()) };
     machines(&place, &settings)
 }
 
-/// Gives these machines fresh disks, with new IDs and new host keys, and boots them.
+/// Gives the named machines fresh disks, machine IDs and host keys, and boots them.
 ///
 /// # Errors
-/// As [`up`], or when there is no machine of such a name; then none is touched.
+/// Same as [`up`]. An unknown name fails before any machine is changed.
 pub fn new_nodes(options: &Options, names: &[MemberName]) -> Result<(), Error> {
-    let (place, settings) = there(options)?;
+    let (place, settings) = lock_existing(options)?;
     let machines = machines(&place, &settings)?;
     if let Some(name) = names.iter().find(|name| !machines.iter().any(|m| m.name == **name)) {
         let there: Vec<_> = machines.iter().map(|m| m.name.as_str()).collect();
         return Err(Error::NoSuchMachine { name: name.clone(), there: there.join(", ") });
     }
     let new: Vec<_> = machines.iter().filter(|m| names.contains(&m.name)).collect();
-    let facts = facts(&place, &machines)?;
-    network::up(&bridge(&place), settings.subnet)?;
-    at_once(&new, |machine| {
-        machine.end()?;
-        machine.forget()?;
-        machine.start(&facts)
+    let config = machine_config(&place, &machines)?;
+    network::up(&bridge_name(&place), settings.subnet)?;
+    in_parallel(&new, |machine| {
+        machine.kill()?;
+        machine.delete_disk()?;
+        machine.start(&config)
     })?;
-    known_hosts(&place, &machines)?;
-    at_once(&new, Machine::await_ssh)
+    write_known_hosts(&place, &machines)?;
+    in_parallel(&new, Machine::wait_for_ssh)
 }
 
-/// Removes all of it: processes, mounts, links, and the folder with disks, images and keys.
-/// True if there was anything.
+/// Removes all processes, mounts and links, and the directory with its disks, images and keys.
+/// Returns whether there was anything to remove.
 ///
 /// # Errors
-/// Without root, or when something of somebody else is in the folder.
+/// If the caller is not root, or the directory has files or mounts that quorate does not own.
 pub fn delete(options: &Options) -> Result<bool, Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
-    let Some(place) = Place::take(&options.dir, false)? else { return Ok(false) };
-    process::end_all(|| process::all(place.dir()))?;
-    // All seven: what is there does not depend on a settings file that may be missing.
+    let Some(place) = Place::acquire(&options.dir, false)? else { return Ok(false) };
+    process::kill_all(|| process::all(place.dir()))?;
+    // The settings file may be missing, so clean up all seven possible machines.
     let all = Settings { machines: 7, ..settings(&place)? };
     let machines = machines(&place, &all)?;
-    at_once(&machines.iter().collect::<Vec<_>>(), Machine::end)?;
-    network::down(&bridge(&place))?;
+    in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
+    network::down(&bridge_name(&place))?;
     if let Some(mount) = mounts::under(place.dir()).first() {
         return Err(Error::Mounted(mount.point.clone()));
     }
@@ -253,65 +248,64 @@ pub fn delete(options: &Options) -> Result<bool, Error> {
     Ok(true)
 }
 
-fn take(options: &Options) -> Result<Place, Error> {
+fn lock_or_create(options: &Options) -> Result<Place, Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
-    possible(options)?;
-    Place::take(&options.dir, true)?.ok_or_else(|| Error::Nothing(options.dir.clone()))
+    validate(options)?;
+    Place::acquire(&options.dir, true)?.ok_or_else(|| Error::NoMachines(options.dir.clone()))
 }
 
-fn there(options: &Options) -> Result<(Place, Settings), Error> {
+fn lock_existing(options: &Options) -> Result<(Place, Settings), Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
-    let nothing = || Error::Nothing(options.dir.clone());
-    let place = Place::take(&options.dir, false)?.ok_or_else(nothing)?;
-    let settings = place.settings().ok_or_else(nothing)?;
+    let no_machines = || Error::NoMachines(options.dir.clone());
+    let place = Place::acquire(&options.dir, false)?.ok_or_else(no_machines)?;
+    let settings = place.settings().ok_or_else(no_machines)?;
     Ok((place, settings))
 }
 
 fn machines(place: &Place, settings: &Settings) -> Result<Vec<Machine>, Error> {
     let tag = place.tag();
-    let one = |(number, host): (usize, u8)| {
+    let machine = |(number, host): (usize, u8)| {
         let name: MemberName = format!("icc-etcd-{number}").parse()?;
         Ok(Machine {
             address: network::host(settings.subnet, host),
             dir: place.machine(&name),
             image: place.image(settings.release),
             handle: format!("q{tag}-{number}"),
-            bridge: bridge(place),
+            bridge: bridge_name(place),
             name,
         })
     };
-    (1..=settings.machines).zip(FIRST..).map(one).collect()
+    (1..=settings.machines).zip(FIRST_HOST..).map(machine).collect()
 }
 
-/// The bridge of these machines.
-fn bridge(place: &Place) -> String {
+fn bridge_name(place: &Place) -> String {
     format!("qrt-{}", place.tag())
 }
 
-/// The person's key, made once, and the names of all.
-fn facts(place: &Place, machines: &[Machine]) -> Result<Facts, Error> {
+/// Collects the hosts, TLS files and user's SSH key. Generates the key on first use.
+fn machine_config(place: &Place, machines: &[Machine]) -> Result<MachineConfig, Error> {
     let public = place.file("id_ed25519.pub");
     if !public.exists() {
-        let key = keys::host_key("practice")?;
+        let key = keys::generate_key_pair("practice")?;
         place.write("id_ed25519", key.private.reveal(), 0o600)?;
         place.write("id_ed25519.pub", key.public.as_bytes(), 0o644)?;
     }
-    let authorised = fs::read_to_string(&public).at(&public)?;
+    let authorized_key = fs::read_to_string(&public).at(&public)?;
     let tls = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"].map(|name| {
         let path = place.file(name);
         fs::read(&path).at(&path).map(|content| (name, Secret::new(content)))
     });
     let tls = tls.into_iter().collect::<Result<_, Error>>()?;
     let hosts = machines.iter().map(|m| (m.name.clone(), m.address)).collect();
-    Ok(Facts { hosts, authorised, tls })
+    Ok(MachineConfig { hosts, authorized_key, tls })
 }
 
-/// The host keys of all machines, known before they first boot.
-fn known_hosts(place: &Place, machines: &[Machine]) -> Result<(), Error> {
+/// Host keys are generated before the first boot, so they need no scanning.
+fn write_known_hosts(place: &Place, machines: &[Machine]) -> Result<(), Error> {
     let line = |m: &Machine| {
         let key = fs::read_to_string(m.host_key()).at(&m.host_key())?;
         Ok(format!("{},{} {key}", m.name, m.address))
@@ -320,17 +314,17 @@ fn known_hosts(place: &Place, machines: &[Machine]) -> Result<(), Error> {
     place.write("known_hosts", lines.concat().as_bytes(), 0o644)
 }
 
-/// Does it on all machines at once; the first failure, once all are done.
-fn at_once(
+/// Runs `work` on all machines in parallel. Waits for all of them, then returns the first error.
+fn in_parallel(
     machines: &[&Machine],
     work: impl Fn(&Machine) -> Result<(), Error> + Sync,
 ) -> Result<(), Error> {
     thread::scope(|scope| {
         let threads: Vec<_> =
             machines.iter().map(|machine| scope.spawn(|| work(machine))).collect();
-        let ended =
+        let results =
             threads.into_iter().map(|t| t.join().unwrap_or_else(|p| std::panic::resume_unwind(p)));
-        ended.collect::<Vec<_>>().into_iter().collect()
+        results.collect::<Vec<_>>().into_iter().collect()
     })
 }
 
@@ -340,9 +334,9 @@ mod tests {
     use crate::cluster::{Etcd, file};
 
     #[test]
-    fn names_that_the_kernel_keeps_short_fit() {
+    fn interface_names_fit_the_kernel_limit() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::take(dir.path(), true).unwrap().unwrap();
+        let place = Place::acquire(dir.path(), true).unwrap().unwrap();
         let seven = Settings { machines: 7, ..settings(&place).unwrap() };
         let machines = machines(&place, &seven).unwrap();
         assert_eq!(machines.last().map(|m| m.address.octets()[3]), Some(38));
@@ -350,31 +344,31 @@ mod tests {
     }
 
     #[test]
-    fn the_cluster_file_names_the_release_that_was_asked_for_and_keeps_it() {
+    fn the_cluster_file_keeps_the_requested_etcd_version() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::take(dir.path(), true).unwrap().unwrap();
+        let place = Place::acquire(dir.path(), true).unwrap().unwrap();
         let settings = settings(&place).unwrap();
         let machines = machines(&place, &settings).unwrap();
-        let furnish = |etcd: Option<&str>| {
+        let provision = |etcd: Option<&str>| {
             let etcd = etcd.map(|version| (version.parse().unwrap(), Source::Upstream));
             let options = Options { etcd, ..Options::default() };
             let fetch = |place: &Place, _| Ok(place.file("releases"));
-            lab::furnish(&place, &settings, &machines, &options, fetch).map_err(|e| e.to_string())
+            lab::provision(&place, &settings, &machines, &options, fetch).map_err(|e| e.to_string())
         };
         let written = || fs::read_to_string(place.file(lab::CLUSTER_FILE)).unwrap();
-        furnish(Some("3.6.17")).unwrap();
+        provision(Some("3.6.17")).unwrap();
         assert!(written().contains("\nversion = \"3.6.17\"\n"), "{}", written());
         assert!(written().contains("/releases\"\n"), "this computer has it: {}", written());
-        assert_eq!((furnish(None), furnish(Some("3.6.17"))), (Ok(()), Ok(())));
-        let error = furnish(Some("3.7.4")).unwrap_err();
+        assert_eq!((provision(None), provision(Some("3.6.17"))), (Ok(()), Ok(())));
+        let error = provision(Some("3.7.4")).unwrap_err();
         assert!(error.starts_with("the etcd of the existing machines is 3.6.17, not 3.7.4;"));
 
         fs::remove_file(place.file(lab::CLUSTER_FILE)).unwrap();
-        furnish(None).unwrap();
+        provision(None).unwrap();
         let (read, etcd) = file::read_all(&written(), place.dir(), None).unwrap();
         assert_eq!(etcd, Etcd::default());
         assert_eq!(written(), file::write(&read.cluster), "as it was without the option");
-        let error = furnish(Some("3.7.4")).unwrap_err();
+        let error = provision(Some("3.7.4")).unwrap_err();
         assert!(error.starts_with("the etcd of the existing machines is Debian's package, not"));
     }
 }

@@ -1,18 +1,18 @@
-//! Running this computer's own commands, and saying what they said when they fail.
+//! Runs local commands, and includes their output in errors.
 
 use std::{ffi::OsStr, io, process::Command};
 
 use super::error::Error;
 use crate::sanitize;
 
-/// A command with a plain, predictable environment.
+/// Creates a command with a predictable environment.
 pub(super) fn command(program: &str) -> Command {
     let mut command = Command::new(program);
     command.env("LC_ALL", "C.UTF-8").env_remove("TMPDIR").stdin(std::process::Stdio::null());
     command
 }
 
-/// Runs it to its end; its standard output, or why it failed in its own words.
+/// Runs `program` to completion and returns its stdout. An error includes the tail of stderr.
 pub(super) fn run<S: AsRef<OsStr>>(program: &'static str, args: &[S]) -> Result<String, Error> {
     let mut command = command(program);
     command.args(args);
@@ -20,38 +20,42 @@ pub(super) fn run<S: AsRef<OsStr>>(program: &'static str, args: &[S]) -> Result<
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(failed(&command, output.status, &last_lines(&said, 3)))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(failed(&command, output.status, &last_lines(&stderr, 3)))
 }
 
-/// It could not even be started.
+/// Builds the error for a command that could not be spawned.
 pub(super) fn not_started(program: &'static str, command: &Command, error: &io::Error) -> Error {
     match super::tools::package_of(program) {
         Some(package) if error.kind() == io::ErrorKind::NotFound => {
-            Error::Missing { command: program, package }
+            Error::MissingTool { command: program, package }
         }
         _ => Error::Command {
-            command: words(command),
+            command: command_line(command),
             status: "no start".to_owned(),
             says: error.to_string(),
         },
     }
 }
 
-/// It ran, and failed.
+/// Builds the error for a command that exited with a failure status.
 pub(super) fn failed(command: &Command, status: std::process::ExitStatus, says: &str) -> Error {
-    Error::Command { command: words(command), status: status.to_string(), says: says.to_owned() }
+    Error::Command {
+        command: command_line(command),
+        status: status.to_string(),
+        says: says.to_owned(),
+    }
 }
 
-fn words(command: &Command) -> String {
-    let words: Vec<_> = std::iter::once(command.get_program())
+fn command_line(command: &Command) -> String {
+    let args: Vec<_> = std::iter::once(command.get_program())
         .chain(command.get_args())
         .map(OsStr::to_string_lossy)
         .collect();
-    words.join(" ")
+    args.join(" ")
 }
 
-/// The last lines that say something, without escape sequences and control characters.
+/// Returns the last `count` non-blank lines, without escape sequences or control characters.
 pub(super) fn last_lines(text: &str, count: usize) -> String {
     let lines: Vec<_> = text
         .lines()
@@ -67,18 +71,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_console_cannot_reach_the_terminal() {
+    fn escape_sequences_are_stripped() {
         let raw = "[\u{1b}[0;32m  OK  \u{1b}[0m] Reached\n\u{1b}]52;c;aGk=\u{7}text\u{9b}31m";
         assert_eq!(last_lines(raw, 2), "[  OK  ] Reached\ntext");
     }
 
     #[test]
-    fn the_last_lines_are_those_that_say_something() {
+    fn last_lines_skips_blank_lines() {
         assert_eq!(last_lines("one\n\ntwo\n \nthree\n", 2), "two\nthree");
     }
 
     #[test]
-    fn a_failure_says_what_the_command_said() {
+    fn the_error_includes_stderr() {
         let error = run("sh", &["-c", "echo nothing there >&2; exit 3"]).unwrap_err().to_string();
         assert!(error.ends_with("failed (exit status: 3): nothing there"), "{error}");
     }

@@ -1,5 +1,5 @@
-//! What makes the machines a lab: certificates of an authority of its own, and a `cluster.toml`
-//! with which `quorate up practice` needs no further word.
+//! Creates the lab's CA, certificates and `cluster.toml`, so that `quorate up practice` needs no
+//! other arguments.
 
 use std::{
     fs,
@@ -21,14 +21,14 @@ use crate::{
     },
 };
 
-/// The cluster file's name; it is written last, and says that all of the lab is there.
+/// Written last, so its presence means that the lab is complete.
 pub(super) const CLUSTER_FILE: &str = "cluster.toml";
 const CERTIFICATES: [&str; 4] = ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"];
-/// A year: machines that are thrown away do not live longer.
-const DAYS: u32 = 365;
+/// Disposable machines do not need more than a year.
+const VALIDITY_DAYS: u32 = 365;
 
-/// Issues and writes what is not there.
-pub(super) fn furnish(
+/// Issues the certificates and writes the cluster file, unless that file exists.
+pub(super) fn provision(
     place: &Place,
     settings: &Settings,
     machines: &[Machine],
@@ -41,27 +41,28 @@ pub(super) fn furnish(
         ..Etcd::default()
     });
     if place.file(CLUSTER_FILE).exists() {
-        return etcd.map_or(Ok(()), |asked| same(place, &asked));
+        return etcd.map_or(Ok(()), |asked| ensure_same_version(place, &asked));
     }
     if let Some(Etcd { version: Some(version), source: source @ Source::Upstream, .. }) = &mut etcd
     {
         *source = Source::Folder(fetch(place, *version)?);
     }
     let cluster = cluster(place, settings, machines)?;
-    let no_certificates = |e: &dyn std::error::Error| Error::Certificates(e.to_string());
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|e| no_certificates(&e))?;
-    let now = i64::try_from(now.as_secs()).map_err(|e| no_certificates(&e))?;
-    let set = issue_for(&cluster, Pairs::Shared, now, DAYS).map_err(|e| no_certificates(&e))?;
-    // Without its cluster file a set is what an interrupted call left: nobody has used it.
+    let certificate_error = |e: &dyn std::error::Error| Error::Certificates(e.to_string());
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|e| certificate_error(&e))?;
+    let now = i64::try_from(now.as_secs()).map_err(|e| certificate_error(&e))?;
+    let set = issue_for(&cluster, Pairs::Shared, now, VALIDITY_DAYS)
+        .map_err(|e| certificate_error(&e))?;
+    // Certificates without a cluster file are unused leftovers of an interrupted call.
     for name in CERTIFICATES {
         remove(&place.file(name))?;
     }
-    for path in set.write_set(place.dir()).map_err(|e| no_certificates(&e))? {
-        place.hand_over(&path)?;
+    for path in set.write_set(place.dir()).map_err(|e| certificate_error(&e))? {
+        place.chown_to_owner(&path)?;
     }
     let keys = set.keys().chain(["id_ed25519"]);
-    gitignore::name_keys(place.dir(), keys).map_err(|e| no_certificates(&e))?;
-    place.hand_over(&place.file(".gitignore"))?;
+    gitignore::name_keys(place.dir(), keys).map_err(|e| certificate_error(&e))?;
+    place.chown_to_owner(&place.file(".gitignore"))?;
     place.write(
         CLUSTER_FILE,
         file::write_all(&cluster, &etcd.unwrap_or_default()).as_bytes(),
@@ -69,19 +70,19 @@ pub(super) fn furnish(
     )
 }
 
-/// The file is the person's by now: it is compared, not written again.
-fn same(place: &Place, asked: &Etcd) -> Result<(), Error> {
+/// Compares instead of overwriting, because the user may have edited the cluster file.
+fn ensure_same_version(place: &Place, asked: &Etcd) -> Result<(), Error> {
     let path = place.file(CLUSTER_FILE);
     let text = fs::read_to_string(&path).at(&path)?;
-    // What is wrong with it is told by `up`, with its line.
+    // `up` reports parse errors, with their line numbers.
     let Ok((_, there)) = file::read_all(&text, place.dir(), None) else { return Ok(()) };
-    let named = |etcd: &Etcd| {
+    let describe = |etcd: &Etcd| {
         etcd.version.map_or_else(|| "Debian's package".to_owned(), |version| version.to_string())
     };
     if there.version == asked.version {
         return Ok(());
     }
-    Err(Error::Different { what: "the etcd", there: named(&there), asked: named(asked) })
+    Err(Error::Different { what: "the etcd", there: describe(&there), asked: describe(asked) })
 }
 
 fn cluster(place: &Place, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {

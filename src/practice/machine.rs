@@ -1,6 +1,6 @@
-//! One machine: a folder with its disk, and a systemd-nspawn that boots it.
+//! A practice machine: a directory with its disk, booted by systemd-nspawn.
 //!
-//! The disk is what it wrote over the image (overlayfs); all else is made again at each start.
+//! The disk is an overlayfs layer on top of the image. Everything else is recreated on each start.
 
 mod cgroup;
 mod disk;
@@ -15,28 +15,27 @@ use std::{
     time::{Duration, Instant},
 };
 
-pub(super) use self::disk::Facts;
+pub(super) use self::disk::MachineConfig;
 use super::{
     command,
     error::{At, Error},
     mounts,
     place::remove,
-    process::{self, KEEPER, Process, Role},
+    process::{self, Process, Role, SUPERVISOR_NAME},
 };
 use crate::cluster::MemberName;
 
-/// How long a machine may take until its sshd answers. They take two seconds; a laptop that
-/// wakes up with five of them, more.
-const BOOT: Duration = Duration::from_mins(1);
-/// How long a machine may take to shut down in order.
-const SHUTDOWN: Duration = Duration::from_secs(20);
-/// How often sshd is tried while a machine boots.
-const TRY: Duration = Duration::from_millis(40);
+/// The time allowed for sshd to answer. A boot takes two seconds, but longer on a laptop that
+/// resumes with five machines.
+const BOOT_TIMEOUT: Duration = Duration::from_mins(1);
+/// The time allowed for a graceful shutdown.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20);
+const SSH_POLL_INTERVAL: Duration = Duration::from_millis(40);
 
-/// Boots the machine, and again when it asks for it: 133 is nspawn's word for a reboot
-/// (systemd-nspawn(1), EXIT STATUS). `$1` is the machine's folder, `$2` its control group's
-/// `cgroup.procs` files, the rest nspawn's command.
-const KEEP: &str = r#"
+/// Boots the machine, and restarts it on exit status 133, which means reboot (systemd-nspawn(1),
+/// EXIT STATUS). `$1` is the machine's directory, `$2` lists its `cgroup.procs` files, and the
+/// remaining arguments are the nspawn command.
+const SUPERVISOR_SCRIPT: &str = r#"
 log=$1/console.log; groups=$2; shift 2
 for group in $groups; do echo $$ >"$group"; done
 while "$@" >>"$log" 2>&1 </dev/null; [ $? -eq 133 ]; do :; done
@@ -49,60 +48,59 @@ pub(super) struct Machine {
     pub(super) address: Ipv4Addr,
     pub(super) dir: PathBuf,
     pub(super) image: PathBuf,
-    /// What nspawn calls it, unique on this computer; also makes the name of its link.
+    /// The nspawn machine name, unique on this computer. The interface name is derived from it.
     pub(super) handle: String,
     pub(super) bridge: String,
 }
 
 impl Machine {
-    /// Its interface on this computer, as nspawn names it (systemd-nspawn(1), --network-veth).
+    /// The name of the host-side interface (systemd-nspawn(1), --network-veth).
     pub(super) fn link(&self) -> String {
         format!("vb-{}", self.handle)
     }
 
-    /// Whether it has that interface: only while it runs, and not for a moment of its reboot.
+    /// The interface exists only while the machine runs, and disappears briefly during a reboot.
     pub(super) fn has_link(&self) -> bool {
         Path::new("/sys/class/net").join(self.link()).exists()
     }
 
-    /// The root of its file system while it is mounted.
+    /// The mount point of the machine's root file system.
     fn root(&self) -> PathBuf {
         self.dir.join("root")
     }
 
-    /// The public half of its host key, once it has a disk.
+    /// The path of the public host key, which exists once the disk is prepared.
     pub(super) fn host_key(&self) -> PathBuf {
         self.dir.join("host_key.pub")
     }
 
-    /// Its processes, by their roles.
     pub(super) fn processes(&self) -> Vec<Process> {
         process::all(&self.dir)
     }
 
-    /// Whether all that makes it run is there.
-    pub(super) fn is_whole(&self) -> bool {
-        let there = self.processes();
-        [Role::Keeper, Role::Nspawn, Role::Inside]
+    /// Whether the supervisor, nspawn and at least one guest process are all alive.
+    pub(super) fn is_running(&self) -> bool {
+        let processes = self.processes();
+        [Role::Supervisor, Role::Nspawn, Role::Guest]
             .iter()
-            .all(|r| there.iter().any(|p| p.role == *r))
+            .all(|r| processes.iter().any(|p| p.role == *r))
     }
 
-    /// Gives it a disk if it has none, mounts it, and boots it.
-    pub(super) fn start(&self, facts: &Facts) -> Result<(), Error> {
+    /// Creates the disk if needed, mounts it, and boots the machine.
+    pub(super) fn start(&self, config: &MachineConfig) -> Result<(), Error> {
         disk::mount(self)?;
-        disk::prepare(self, facts)?;
+        disk::prepare(self, config)?;
         let log = self.dir.join("console.log");
         File::create(&log).at(&log)?;
-        self.keep()
+        self.spawn_supervisor()
     }
 
-    /// Starts its keeper, which outlives us.
-    fn keep(&self) -> Result<(), Error> {
+    /// The supervisor is detached, so it outlives quorate.
+    fn spawn_supervisor(&self) -> Result<(), Error> {
         let mut command = cgroup::detached(&self.handle);
-        command.args(["sh", "-c", KEEP, KEEPER]).arg(&self.dir);
-        command.arg(cgroup::own(&self.handle)?);
-        // One hierarchy for all: machines of Debian 13 boot in no other, the older ones in any.
+        command.args(["sh", "-c", SUPERVISOR_SCRIPT, SUPERVISOR_NAME]).arg(&self.dir);
+        command.arg(cgroup::create(&self.handle)?);
+        // Debian 13 boots only with the unified cgroup hierarchy. Older releases accept any.
         command.args(["env", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1", "systemd-nspawn", "-q", "-D"]);
         command.arg(self.root());
         command.args(["-M", &self.handle, &format!("--hostname={}", self.name)]);
@@ -112,31 +110,30 @@ impl Machine {
         command.spawn().map(drop).map_err(|e| command::not_started("systemd-nspawn", &command, &e))
     }
 
-    /// Waits until its sshd answers.
-    pub(super) fn await_ssh(&self) -> Result<(), Error> {
-        let until = Instant::now() + BOOT;
-        let mut look = Instant::now() + Duration::from_secs(1);
-        while Instant::now() < until {
-            if banner(self.address) {
+    /// Waits until sshd answers. Fails early if the supervisor exits.
+    pub(super) fn wait_for_ssh(&self) -> Result<(), Error> {
+        let deadline = Instant::now() + BOOT_TIMEOUT;
+        let mut next_process_check = Instant::now() + Duration::from_secs(1);
+        while Instant::now() < deadline {
+            if has_ssh_banner(self.address) {
                 return Ok(());
             }
-            if Instant::now() > look {
-                look = Instant::now() + Duration::from_secs(1);
-                if !self.processes().iter().any(|p| p.role == Role::Keeper) {
-                    return Err(self.unbooted("stopped while booting"));
+            if Instant::now() > next_process_check {
+                next_process_check = Instant::now() + Duration::from_secs(1);
+                if !self.processes().iter().any(|p| p.role == Role::Supervisor) {
+                    return Err(self.boot_error("stopped while booting"));
                 }
             }
-            std::thread::sleep(TRY);
+            std::thread::sleep(SSH_POLL_INTERVAL);
         }
-        Err(self.unbooted("does not answer on port 22"))
+        Err(self.boot_error("does not answer on port 22"))
     }
 
-    fn unbooted(&self, what: &'static str) -> Error {
-        Error::Boot { machine: self.name.clone(), what, tail: self.console() }
+    fn boot_error(&self, what: &'static str) -> Error {
+        Error::Boot { machine: self.name.clone(), what, tail: self.console_tail() }
     }
 
-    /// The end of its console.
-    fn console(&self) -> String {
+    fn console_tail(&self) -> String {
         let mut text = Vec::new();
         if let Ok(mut log) = File::open(self.dir.join("console.log")) {
             let _ = log.seek(SeekFrom::End(-8192));
@@ -145,28 +142,28 @@ impl Machine {
         command::last_lines(&String::from_utf8_lossy(&text), 12)
     }
 
-    /// Shuts it down in order, and keeps its disk.
+    /// Shuts the machine down gracefully and keeps its disk.
     pub(super) fn stop(&self) -> Result<(), Error> {
-        let there = self.processes();
-        // Without its keeper a machine that is just rebooting is not booted again.
-        there.iter().filter(|p| p.role == Role::Keeper).for_each(Process::kill);
-        there.iter().filter(|p| p.role == Role::Nspawn).for_each(Process::ask);
-        // What has not ended by then is ended below.
-        let _ = there.iter().all(|p| p.ended(SHUTDOWN));
-        self.end()
+        let processes = self.processes();
+        // Kill the supervisor first, or it would restart a machine that is rebooting.
+        processes.iter().filter(|p| p.role == Role::Supervisor).for_each(Process::kill);
+        processes.iter().filter(|p| p.role == Role::Nspawn).for_each(Process::terminate);
+        // Processes that outlast the timeout are killed below.
+        let _ = processes.iter().all(|p| p.wait_for_exit(SHUTDOWN_TIMEOUT));
+        self.kill()
     }
 
-    /// Ends it at once, and removes what a killed nspawn leaves behind.
-    pub(super) fn end(&self) -> Result<(), Error> {
-        process::end_all(|| self.processes())?;
+    /// Kills the machine and cleans up after nspawn.
+    pub(super) fn kill(&self) -> Result<(), Error> {
+        process::kill_all(|| self.processes())?;
         super::network::remove_link(&self.link())?;
         cgroup::remove(&self.handle);
-        // Where nspawn lets a running machine's mounts through; its own clean-up when not killed.
+        // nspawn shares mounts through these directories, and removes them only on a clean exit.
         for kind in ["propagate", "unix-export"] {
             remove(&Path::new("/run/systemd/nspawn").join(kind).join(&self.handle))?;
         }
         for mount in mounts::under(&self.dir).iter().rev() {
-            // Its lock on the root, by device and inode; it is held by nobody now.
+            // Remove nspawn's stale lock on the root, which is named by device and inode.
             if let Ok(root) = mount.point.metadata() {
                 let lock = format!("/run/systemd/nspawn/locks/inode-{}:{}", root.dev(), root.ino());
                 remove(Path::new(&lock))?;
@@ -176,14 +173,14 @@ impl Machine {
         Ok(())
     }
 
-    /// Throws its disk away. Only when it has ended.
-    pub(super) fn forget(&self) -> Result<(), Error> {
+    /// The machine must be stopped first.
+    pub(super) fn delete_disk(&self) -> Result<(), Error> {
         remove(&self.dir)
     }
 }
 
-/// Whether an SSH server greets at that address (RFC 4253, 4.2).
-fn banner(address: Ipv4Addr) -> bool {
+/// Whether an SSH server at `address` sends its identification string (RFC 4253, 4.2).
+fn has_ssh_banner(address: Ipv4Addr) -> bool {
     let address = SocketAddr::from((address, 22));
     let Ok(mut stream) = TcpStream::connect_timeout(&address, Duration::from_secs(1)) else {
         return false;

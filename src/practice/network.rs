@@ -1,12 +1,12 @@
-//! The machines' network: one bridge of our own. No routing, no NAT, no firewall rule.
+//! The machines' network: a dedicated bridge without routing, NAT or firewall rules.
 
 use std::{net::Ipv4Addr, path::Path};
 
 use super::{command, error::Error};
 
-/// Makes the bridge with the first address of the subnet, if it is not there.
+/// Creates the bridge if needed, and gives it the first address of the subnet.
 pub(super) fn up(bridge: &str, subnet: Ipv4Addr) -> Result<(), Error> {
-    if let Some(by) = taken(subnet, bridge) {
+    if let Some(by) = conflicting_interface(subnet, bridge) {
         return Err(Error::SubnetTaken { subnet, by });
     }
     if !exists(bridge) {
@@ -15,10 +15,10 @@ pub(super) fn up(bridge: &str, subnet: Ipv4Addr) -> Result<(), Error> {
     let address = format!("{}/24", host(subnet, 1));
     ip(&["address", "replace", &address, "dev", bridge])?;
     ip(&["link", "set", bridge, "up"])?;
-    // A machine that is just booting is asked for its address ten times a second, not once
-    // (arp(7), retrans_time_ms); only here.
-    let quick = format!("/proc/sys/net/ipv4/neigh/{bridge}/retrans_time_ms");
-    let _ = std::fs::write(quick, "100");
+    // On this bridge only, retry ARP ten times a second instead of once, to reach a booting machine
+    // sooner (arp(7), retrans_time_ms).
+    let retransmit_path = format!("/proc/sys/net/ipv4/neigh/{bridge}/retrans_time_ms");
+    let _ = std::fs::write(retransmit_path, "100");
     Ok(())
 }
 
@@ -27,12 +27,12 @@ pub(super) fn down(bridge: &str) -> Result<(), Error> {
     remove_link(bridge)
 }
 
-/// Removes an interface. None of that name is as good.
+/// Removes an interface if it exists.
 pub(super) fn remove_link(name: &str) -> Result<(), Error> {
     if !exists(name) {
         return Ok(());
     }
-    // The kernel removes the link of an ended machine by itself, perhaps just now.
+    // This races with the kernel, which removes the link of a machine that has exited.
     ip(&["link", "delete", name]).or_else(|e| if exists(name) { Err(e) } else { Ok(()) })
 }
 
@@ -44,36 +44,36 @@ fn ip(args: &[&str]) -> Result<(), Error> {
     command::run("ip", args).map(drop)
 }
 
-/// The host of that number in the subnet.
+/// Returns the address of host `number` in the subnet.
 pub(super) fn host(subnet: Ipv4Addr, number: u8) -> Ipv4Addr {
     let [a, b, c, _] = subnet.octets();
     Ipv4Addr::new(a, b, c, number)
 }
 
-/// The interface that has a part of the subnet, other than our own.
-pub(super) fn taken(subnet: Ipv4Addr, bridge: &str) -> Option<String> {
+/// Returns an interface other than `bridge` with a route that overlaps the subnet.
+pub(super) fn conflicting_interface(subnet: Ipv4Addr, bridge: &str) -> Option<String> {
     let routes = command::run("ip", &["-4", "-o", "route", "show", "table", "all"]).ok()?;
-    user_of(&routes, subnet, bridge)
+    find_conflict(&routes, subnet, bridge)
 }
 
-fn user_of(routes: &str, subnet: Ipv4Addr, bridge: &str) -> Option<String> {
+fn find_conflict(routes: &str, subnet: Ipv4Addr, bridge: &str) -> Option<String> {
     let end = host(subnet, 255).to_bits();
     routes.lines().find_map(|line| {
-        let words: Vec<_> = line.split_whitespace().collect();
+        let fields: Vec<_> = line.split_whitespace().collect();
         let kinds = ["local", "broadcast", "unicast", "blackhole", "unreachable", "prohibit"];
-        let target = words.iter().find(|w| !kinds.contains(w))?;
+        let target = fields.iter().find(|w| !kinds.contains(w))?;
         let (net, length) = target.split_once('/').unwrap_or((target, "32"));
         let first = net.parse::<Ipv4Addr>().ok()?.to_bits();
         let length: u32 = length.parse().ok()?;
-        // A default route, or half of one as VPNs make it, is in nobody's way.
+        // Default routes do not conflict, and neither do the two halves that VPNs install.
         if length < 8 {
             return None;
         }
         let last = first | u32::MAX.checked_shr(length).unwrap_or(0);
-        let device = words.iter().skip_while(|w| **w != "dev").nth(1).copied();
+        let device = fields.iter().skip_while(|w| **w != "dev").nth(1).copied();
         let device = device.unwrap_or("a route without an interface");
-        let apart = last < subnet.to_bits() || first > end;
-        (!apart && device != bridge).then(|| device.to_owned())
+        let disjoint = last < subnet.to_bits() || first > end;
+        (!disjoint && device != bridge).then(|| device.to_owned())
     })
 }
 
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_subnet_is_taken_by_whatever_covers_a_part_of_it() {
+    fn any_overlapping_route_is_a_conflict() {
         let routes = "\
 default via 192.0.2.1 dev eth0 \n\
 0.0.0.0/1 dev tun0 \n\
@@ -99,7 +99,7 @@ broadcast 10.9.7.255 dev eth1 table local proto kernel scope link \n";
         ];
         for (subnet, want) in cases {
             let subnet = subnet.parse().unwrap();
-            assert_eq!(user_of(routes, subnet, "qrt-1").as_deref(), want, "{subnet}");
+            assert_eq!(find_conflict(routes, subnet, "qrt-1").as_deref(), want, "{subnet}");
         }
     }
 }

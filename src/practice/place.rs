@@ -1,5 +1,4 @@
-//! The folder that holds everything of the practice machines: what is where in it, whose it is,
-//! and that one call at a time works on it.
+//! The directory of the practice machines: its layout, ownership and locking.
 
 use std::{
     fs::{self, File},
@@ -15,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use super::error::{At, Error};
 use crate::cluster::{Digest, MemberName, Release, Token};
 
-/// The file that makes a folder ours.
+/// Marks a directory as managed by quorate, and stores the owner's user ID.
 const MARKER: &str = ".quorate-practice";
 
-/// What was chosen when the machines were made.
+/// The settings that the machines were created with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Settings {
     pub(super) release: Release,
@@ -27,7 +26,7 @@ pub(super) struct Settings {
     pub(super) token: Token,
 }
 
-/// The folder, locked for as long as this lives.
+/// The practice directory. A value from [`Place::acquire`] keeps it locked until dropped.
 #[derive(Debug)]
 pub(super) struct Place {
     dir: PathBuf,
@@ -36,94 +35,91 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// Takes the folder for this call alone; made if `make`. `None`: there is none.
-    pub(super) fn take(dir: &Path, make: bool) -> Result<Option<Self>, Error> {
-        check_name(dir)?;
-        if make {
+    /// Locks the directory exclusively. Returns `None` if it is missing and `create` is false.
+    pub(super) fn acquire(dir: &Path, create: bool) -> Result<Option<Self>, Error> {
+        validate_path(dir)?;
+        if create {
             fs::create_dir_all(dir).at(dir)?;
         } else if !dir.exists() {
             return Ok(None);
         }
-        // Mounts and processes are found by this name: it must be the kernel's.
+        // Mounts and processes are matched by this path, so it must be the one the kernel reports.
         let dir = dir.canonicalize().at(dir)?;
-        check_name(&dir)?;
+        validate_path(&dir)?;
         let lock = lock(&dir)?;
         let owner = claim(&dir)?;
         Ok(Some(Self { dir, owner, _lock: Some(lock) }))
     }
 
-    /// The folder as it is, to look at and not to change. `None`: there is none of ours.
-    pub(super) fn look(dir: &Path) -> Option<Self> {
+    /// Opens the directory for reading, without a lock. Returns `None` if quorate does not manage
+    /// it.
+    pub(super) fn open(dir: &Path) -> Option<Self> {
         let dir = dir.canonicalize().ok()?;
         let owner = fs::read_to_string(dir.join(MARKER)).ok()?.trim().parse().ok()?;
         Some(Self { dir, owner, _lock: None })
     }
 
-    /// The folder itself, as the kernel calls it.
+    /// The canonical path.
     pub(super) fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// Where images are.
     pub(super) fn images(&self) -> PathBuf {
         self.dir.join("image")
     }
 
-    /// The finished image of a release.
+    /// The directory of a release's finished image.
     pub(super) fn image(&self, release: Release) -> PathBuf {
         self.images().join(release.code_name())
     }
 
-    /// Where machines are.
     pub(super) fn machines(&self) -> PathBuf {
         self.dir.join("machines")
     }
 
-    /// The folder of one machine.
     pub(super) fn machine(&self, name: &MemberName) -> PathBuf {
         self.machines().join(name.as_str())
     }
 
-    /// A file the person needs: `cluster.toml`, keys, certificates.
+    /// The path of a user-facing file, such as `cluster.toml`, a key or a certificate.
     pub(super) fn file(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
 
-    /// Six hexadecimal digits of its own: interfaces, machines and control groups of two folders
-    /// must not meet, and the kernel allows an interface 15 characters (IFNAMSIZ).
+    /// Six hexadecimal digits that keep the interface, machine and cgroup names of two directories
+    /// distinct. Short because an interface name is limited to 15 characters (IFNAMSIZ).
     pub(super) fn tag(&self) -> String {
         Digest::of(self.dir.as_os_str().as_encoded_bytes()).as_str().chars().take(6).collect()
     }
 
-    /// What was chosen, if machines have been made here.
+    /// Loads the saved settings, if machines have been created here.
     pub(super) fn settings(&self) -> Option<Settings> {
         let text = fs::read_to_string(self.file("machines.json")).ok()?;
         serde_json::from_str(&text).ok()
     }
 
-    /// Keeps what was chosen.
-    pub(super) fn keep(&self, settings: &Settings) -> Result<(), Error> {
+    pub(super) fn save_settings(&self, settings: &Settings) -> Result<(), Error> {
         let path = self.file("machines.json");
         let text = serde_json::to_string_pretty(settings)
             .map_err(|e| Error::File { path: path.clone(), source: e.into() })?;
         self.write("machines.json", text.as_bytes(), 0o644)
     }
 
-    /// Writes a file that appears whole, with its mode and owner from the first moment.
+    /// Writes a file atomically with the given mode, and gives it to the directory's owner.
     pub(super) fn write(&self, name: &str, content: &[u8], mode: u32) -> Result<(), Error> {
         let path = self.file(name);
         write_whole(&path, content, mode)?;
-        self.hand_over(&path)
+        self.chown_to_owner(&path)
     }
 
-    /// Gives a file to the person who called sudo.
-    pub(super) fn hand_over(&self, path: &Path) -> Result<(), Error> {
+    /// Gives a file to the user who ran sudo.
+    pub(super) fn chown_to_owner(&self, path: &Path) -> Result<(), Error> {
         chown(path, Some(self.owner), None).at(path)
     }
 
-    /// Removes the folder with all in it. Only when no process and no mount is left.
+    /// Removes the directory recursively. All processes and mounts must be gone first.
     pub(super) fn remove(self) -> Result<(), Error> {
-        // The marker last: what an interrupted delete leaves can be deleted again.
+        // Remove the marker last, so that an interrupted delete can be retried.
         for entry in fs::read_dir(&self.dir).at(&self.dir)?.flatten() {
             if entry.file_name() != MARKER {
                 remove(&entry.path())?;
@@ -133,7 +129,7 @@ impl Place {
     }
 }
 
-/// Removes a file or a folder with all in it; nothing there is as good.
+/// Removes a file or directory tree if it exists.
 pub(super) fn remove(path: &Path) -> Result<(), Error> {
     let is_dir = path.symlink_metadata().is_ok_and(|m| m.is_dir());
     let removed = if is_dir { fs::remove_dir_all(path) } else { fs::remove_file(path) };
@@ -143,72 +139,77 @@ pub(super) fn remove(path: &Path) -> Result<(), Error> {
     }
 }
 
-/// Writes a file beside its place, then renames it.
+/// Writes a file atomically, by renaming a temporary file.
 pub(super) fn write_whole(path: &Path, content: &[u8], mode: u32) -> Result<(), Error> {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(".new");
-    let beside = path.with_file_name(name);
-    remove(&beside)?;
-    let mut file =
-        fs::OpenOptions::new().write(true).create_new(true).mode(mode).open(&beside).at(&beside)?;
-    // The umask may have taken from the mode.
-    file.set_permissions(fs::Permissions::from_mode(mode)).at(&beside)?;
-    file.write_all(content).at(&beside)?;
-    fs::rename(&beside, path).at(path)
+    let temp_path = path.with_file_name(name);
+    remove(&temp_path)?;
+    let mut file = fs::OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(mode)
+        .open(&temp_path)
+        .at(&temp_path)?;
+    // The umask may have cleared some bits.
+    file.set_permissions(fs::Permissions::from_mode(mode)).at(&temp_path)?;
+    file.write_all(content).at(&temp_path)?;
+    fs::rename(&temp_path, path).at(path)
 }
 
-/// Overlay options and unit files would need quoting for anything else.
-fn check_name(dir: &Path) -> Result<(), Error> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-' | '/');
-    let good = dir.is_absolute()
+/// Rejects relative and top-level paths, and any that need quoting in overlay options or unit
+/// files.
+fn validate_path(dir: &Path) -> Result<(), Error> {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-' | '/');
+    let valid = dir.is_absolute()
         && dir.components().count() > 2
-        && dir.to_str().is_some_and(|t| t.chars().all(fits));
-    if good { Ok(()) } else { Err(Error::BadDir(dir.to_owned())) }
+        && dir.to_str().is_some_and(|t| t.chars().all(is_safe));
+    if valid { Ok(()) } else { Err(Error::BadDir(dir.to_owned())) }
 }
 
-/// Locks the folder itself: no lock file, so that a delete leaves none and a kill -9 frees it.
+/// Locks the directory itself, so neither a delete nor `kill -9` leaves a stale lock file.
 fn lock(dir: &Path) -> Result<File, Error> {
     let file = File::open(dir).at(dir)?;
     let inode = file.metadata().at(dir)?.ino();
-    let busy = || Error::Busy { dir: dir.to_owned(), pid: holder(inode) };
+    let busy = || Error::Busy { dir: dir.to_owned(), pid: lock_holder(inode) };
     flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| busy())?;
-    // Deleted and made anew by another call in between: that call has the new one.
+    // Another process may have deleted and recreated the directory. If so, it has the lock.
     let same = dir.metadata().is_ok_and(|m| m.ino() == inode);
     if same { Ok(file) } else { Err(busy()) }
 }
 
-/// Who has a lock on that inode, from /proc/locks (proc(5)).
-fn holder(inode: u64) -> Option<i32> {
+/// Returns the PID that has a lock on `inode`, from /proc/locks (proc(5)).
+fn lock_holder(inode: u64) -> Option<i32> {
     let locks = fs::read_to_string("/proc/locks").ok()?;
-    let of = |line: &str| {
-        let mut words = line.split_whitespace().skip_while(|w| *w != "FLOCK").skip(3);
-        let pid = words.next()?.parse().ok()?;
-        let on = words.next()?.rsplit(':').next()?.parse::<u64>().ok()?;
-        (on == inode).then_some(pid)
+    let parse_holder = |line: &str| {
+        let mut fields = line.split_whitespace().skip_while(|w| *w != "FLOCK").skip(3);
+        let pid = fields.next()?.parse().ok()?;
+        let locked_inode = fields.next()?.rsplit(':').next()?.parse::<u64>().ok()?;
+        (locked_inode == inode).then_some(pid)
     };
-    locks.lines().find_map(of)
+    locks.lines().find_map(parse_holder)
 }
 
-/// Whose folder it is: made ours if it is empty, refused if it is somebody else's.
+/// Returns the owner's user ID. Claims an empty directory, and rejects another user's.
 fn claim(dir: &Path) -> Result<u32, Error> {
     let marker = dir.join(MARKER);
-    let me = caller();
+    let me = caller_uid();
     if let Some(owner) = fs::read_to_string(&marker).ok().and_then(|t| t.trim().parse().ok()) {
-        // Root itself may help anybody.
-        let mine = owner == me || me == 0;
+        // Root can manage any user's machines.
+        let allowed = owner == me || me == 0;
         let dir = dir.to_owned();
-        return if mine { Ok(owner) } else { Err(Error::OthersRun { dir, uid: owner }) };
+        return if allowed { Ok(owner) } else { Err(Error::OwnedByOtherUser { dir, uid: owner }) };
     }
     let foreign = |e: fs::DirEntry| !e.file_name().to_string_lossy().starts_with(MARKER);
     if fs::read_dir(dir).at(dir)?.flatten().any(foreign) {
-        return Err(Error::NotOurs(dir.to_owned()));
+        return Err(Error::DirNotEmpty(dir.to_owned()));
     }
     write_whole(&marker, format!("{me}\n").as_bytes(), 0o644)?;
     Ok(me)
 }
 
-/// The person's user ID: the one who called sudo (sudo(8), ENVIRONMENT), else our own.
-fn caller() -> u32 {
+/// Returns the ID of the user who ran sudo (sudo(8), ENVIRONMENT), or else the real user ID.
+fn caller_uid() -> u32 {
     let sudo = std::env::var("SUDO_UID").ok().and_then(|uid| uid.parse().ok());
     sudo.unwrap_or_else(|| rustix::process::getuid().as_raw())
 }
@@ -218,41 +219,41 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_that_would_need_quoting_or_holds_a_system_is_refused() {
+    fn unsafe_and_top_level_paths_are_rejected() {
         for dir in ["/", "/var", "relative/dir", "/srv/my machines", "/srv/a,b", "/srv/a:b"] {
-            assert!(check_name(Path::new(dir)).is_err(), "{dir}");
+            assert!(validate_path(Path::new(dir)).is_err(), "{dir}");
         }
-        assert!(check_name(Path::new("/var/lib/quorate")).is_ok());
+        assert!(validate_path(Path::new("/var/lib/quorate")).is_ok());
     }
 
     #[test]
-    fn somebody_elses_folder_is_refused_and_left_alone() {
+    fn a_directory_with_other_files_is_left_untouched() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join("thesis.tex"), "").unwrap();
-        let error = Place::take(dir.path(), true).unwrap_err();
-        assert!(matches!(error, Error::NotOurs(_)), "{error}");
+        let error = Place::acquire(dir.path(), true).unwrap_err();
+        assert!(matches!(error, Error::DirNotEmpty(_)), "{error}");
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     }
 
     #[test]
-    fn a_second_call_is_refused_by_process_and_the_first_ones_end_frees_the_folder() {
+    fn the_lock_reports_its_holder_and_is_released_on_drop() {
         let dir = tempfile::tempdir().unwrap();
-        let first = Place::take(dir.path(), true).unwrap();
-        let error = Place::take(dir.path(), true).unwrap_err().to_string();
+        let first = Place::acquire(dir.path(), true).unwrap();
+        let error = Place::acquire(dir.path(), true).unwrap_err().to_string();
         assert!(error.contains(&format!("(process {})", std::process::id())), "{error}");
         drop(first);
-        assert!(Place::take(dir.path(), true).is_ok());
+        assert!(Place::acquire(dir.path(), true).is_ok());
     }
 
     #[test]
     fn another_users_machines_are_refused() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(MARKER), "4711\n").unwrap();
-        let taken = Place::take(dir.path(), true);
-        if caller() != 0 {
-            assert!(taken.unwrap_err().to_string().contains("4711"));
+        let result = Place::acquire(dir.path(), true);
+        if caller_uid() != 0 {
+            assert!(result.unwrap_err().to_string().contains("4711"));
         } else {
-            assert_eq!(taken.unwrap().unwrap().owner, 4711);
+            assert_eq!(result.unwrap().unwrap().owner, 4711);
         }
     }
 }

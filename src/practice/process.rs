@@ -1,5 +1,7 @@
-//! The processes of practice machines: found by what the kernel says of them, not by pid files
-//! that go stale, and ended by process descriptors, which cannot hit another one's process.
+//! Finds and kills the processes of practice machines.
+//!
+//! Processes are found through /proc, because PID files go stale. They are signaled through pidfds,
+//! so a reused PID is never hit.
 
 use std::{
     fs,
@@ -15,75 +17,74 @@ use rustix::{
 
 use super::{error::Error, mounts};
 
-/// The name the keeper's shell is given, to know it by.
-pub(super) const KEEPER: &str = "quorate-practice-keeper";
+/// The `$0` that identifies a supervisor shell.
+pub(super) const SUPERVISOR_NAME: &str = "quorate-practice-keeper";
 
-/// What a process is to a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// The shell that boots it again when it reboots.
-    Keeper,
-    /// Its systemd-nspawn.
+    /// The shell that restarts nspawn when the machine reboots.
+    Supervisor,
     Nspawn,
-    /// One inside it: its init or what that started.
-    Inside,
+    /// The machine's init, or one of its descendants.
+    Guest,
     /// Builds an image.
     Builder,
 }
 
-/// A process of ours.
+/// A process that belongs to a machine or an image build.
 #[derive(Debug)]
 pub(super) struct Process {
-    /// Its number, for people.
+    /// For error messages only.
     pub(super) pid: i32,
-    /// What it is.
     pub(super) role: Role,
-    handle: OwnedFd,
+    pidfd: OwnedFd,
 }
 
 /// All processes of the machines and images in `dir`.
 pub(super) fn all(dir: &Path) -> Vec<Process> {
-    let own = fs::read_link("/proc/self/ns/mnt").ok();
+    let own_namespace = fs::read_link("/proc/self/ns/mnt").ok();
     let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
     let pids = entries.flatten().filter_map(|e| e.file_name().to_str()?.parse::<i32>().ok());
-    pids.filter(|pid| *pid > 1).filter_map(|pid| look(pid, dir, own.as_deref())).collect()
+    pids.filter(|pid| *pid > 1).filter_map(|pid| open(pid, dir, own_namespace.as_deref())).collect()
 }
 
-fn look(pid: i32, dir: &Path, own: Option<&Path>) -> Option<Process> {
-    judge(pid, dir, own)?;
-    let handle = pidfd_open(Pid::from_raw(pid)?, PidfdFlags::empty()).ok()?;
-    // Judged again now that the number cannot pass to another process unseen.
-    let role = judge(pid, dir, own)?;
-    Some(Process { pid, role, handle })
+fn open(pid: i32, dir: &Path, own_namespace: Option<&Path>) -> Option<Process> {
+    classify(pid, dir, own_namespace)?;
+    let pidfd = pidfd_open(Pid::from_raw(pid)?, PidfdFlags::empty()).ok()?;
+    // Check again: the PID could have been reused before the pidfd was opened.
+    let role = classify(pid, dir, own_namespace)?;
+    Some(Process { pid, role, pidfd })
 }
 
-fn judge(pid: i32, dir: &Path, own: Option<&Path>) -> Option<Role> {
-    let elsewhere = fs::read_link(format!("/proc/{pid}/ns/mnt")).ok().as_deref() != own;
-    if elsewhere && is_inside(pid, dir) {
-        return Some(Role::Inside);
+fn classify(pid: i32, dir: &Path, own_namespace: Option<&Path>) -> Option<Role> {
+    let in_other_namespace =
+        fs::read_link(format!("/proc/{pid}/ns/mnt")).ok().as_deref() != own_namespace;
+    if in_other_namespace && is_guest(pid, dir) {
+        return Some(Role::Guest);
     }
     let command = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
-    let words: Vec<_> = command.split(|b| *b == 0).map(String::from_utf8_lossy).collect();
-    let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
-    role(&words, dir)
+    let args: Vec<_> = command.split(|b| *b == 0).map(String::from_utf8_lossy).collect();
+    let args: Vec<&str> = args.iter().map(AsRef::as_ref).collect();
+    role_from_args(&args, dir)
 }
 
-/// Whether this process has a machine's disk for its root.
-fn is_inside(pid: i32, dir: &Path) -> bool {
-    let mounts = mounts::of(&pid.to_string());
+/// Whether the process's root file system is a machine's disk.
+fn is_guest(pid: i32, dir: &Path) -> bool {
+    let mounts = mounts::of_process(&pid.to_string());
     let root = mounts.into_iter().find(|m| m.point == Path::new("/"));
     root.and_then(|r| r.upper).is_some_and(|upper| upper.starts_with(dir))
 }
 
-/// What a command line is to the machines in `dir`. Strict: an editor with a console log open is
-/// none of ours.
-fn role(words: &[&str], dir: &Path) -> Option<Role> {
-    let (program, rest) = words.split_first()?;
-    let ours = |word: &&str| Path::new(word).starts_with(dir);
-    let after = |word: &str| rest.iter().skip_while(|w| **w != word).nth(1).filter(|w| ours(w));
+/// Classifies a command line. Matching is strict, so that an editor with a console log open is not
+/// mistaken for part of a machine.
+fn role_from_args(args: &[&str], dir: &Path) -> Option<Role> {
+    let (program, rest) = args.split_first()?;
+    let in_dir = |arg: &&str| Path::new(arg).starts_with(dir);
+    let path_after =
+        |arg: &str| rest.iter().skip_while(|w| **w != arg).nth(1).filter(|w| in_dir(w));
     match program.rsplit('/').next()? {
-        "sh" | "setsid" => after(KEEPER).map(|_| Role::Keeper),
-        "systemd-nspawn" => after("-D").map(|_| Role::Nspawn),
+        "sh" | "setsid" => path_after(SUPERVISOR_NAME).map(|_| Role::Supervisor),
+        "systemd-nspawn" => path_after("-D").map(|_| Role::Nspawn),
         "setpriv" | "unshare" | "perl" | "mmdebstrap" => {
             rest.iter().find(|w| Path::new(w).starts_with(dir.join("image"))).map(|_| Role::Builder)
         }
@@ -92,25 +93,25 @@ fn role(words: &[&str], dir: &Path) -> Option<Role> {
 }
 
 impl Process {
-    /// Asks it to end: nspawn passes that on as an orderly shutdown (systemd-nspawn(1),
+    /// Sends SIGTERM, which nspawn turns into a graceful shutdown (systemd-nspawn(1),
     /// `--kill-signal=`).
-    pub(super) fn ask(&self) {
-        // Gone already is as good.
-        let _ = pidfd_send_signal(&self.handle, Signal::TERM);
+    pub(super) fn terminate(&self) {
+        // The process may have exited already.
+        let _ = pidfd_send_signal(&self.pidfd, Signal::TERM);
     }
 
-    /// Ends it at once.
+    /// Sends SIGKILL.
     pub(super) fn kill(&self) {
-        let _ = pidfd_send_signal(&self.handle, Signal::KILL);
+        let _ = pidfd_send_signal(&self.pidfd, Signal::KILL);
     }
 
-    /// Waits until it has ended, at most so long. True if it has.
-    pub(super) fn ended(&self, within: Duration) -> bool {
-        let until = Instant::now() + within;
+    /// Returns whether the process exited within `timeout`.
+    pub(super) fn wait_for_exit(&self, timeout: Duration) -> bool {
+        let deadline = Instant::now() + timeout;
         loop {
-            let left = until.saturating_duration_since(Instant::now());
-            let Ok(left) = Timespec::try_from(left) else { return false };
-            match poll(&mut [PollFd::new(&self.handle, PollFlags::IN)], Some(&left)) {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            let Ok(remaining) = Timespec::try_from(remaining) else { return false };
+            match poll(&mut [PollFd::new(&self.pidfd, PollFlags::IN)], Some(&remaining)) {
                 Ok(ready) => return ready > 0,
                 Err(rustix::io::Errno::INTR) => {}
                 Err(_) => return false,
@@ -119,23 +120,23 @@ impl Process {
     }
 }
 
-/// Ends all of these at once and waits for it; keepers first, so that nothing is booted again.
-pub(super) fn end(processes: &[Process]) -> Result<(), Error> {
-    for role in [Role::Keeper, Role::Builder, Role::Nspawn, Role::Inside] {
+/// Kills supervisors first, so that they cannot restart a machine.
+pub(super) fn kill_and_wait(processes: &[Process]) -> Result<(), Error> {
+    for role in [Role::Supervisor, Role::Builder, Role::Nspawn, Role::Guest] {
         processes.iter().filter(|p| p.role == role).for_each(Process::kill);
     }
-    let stuck = processes.iter().find(|p| !p.ended(Duration::from_secs(10)));
+    let stuck = processes.iter().find(|p| !p.wait_for_exit(Duration::from_secs(10)));
     stuck.map_or(Ok(()), |p| Err(Error::Unkillable(p.pid)))
 }
 
-/// Ends whatever `find` finds until it finds nothing: a process may start another while dying.
-pub(super) fn end_all(find: impl Fn() -> Vec<Process>) -> Result<(), Error> {
+/// Kills processes until `find` returns none, because a dying process can spawn another.
+pub(super) fn kill_all(find: impl Fn() -> Vec<Process>) -> Result<(), Error> {
     for _ in 0..5 {
         let found = find();
         if found.is_empty() {
             return Ok(());
         }
-        end(&found)?;
+        kill_and_wait(&found)?;
     }
     find().first().map_or(Ok(()), |p| Err(Error::Unkillable(p.pid)))
 }
@@ -145,14 +146,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_our_own_commands_are_ours() {
+    fn unrelated_commands_have_no_role() {
         let dir = Path::new("/q");
-        let keeper = ["sh", "-c", "text", KEEPER, "/q/machines/n1", "-M", "x"];
+        let keeper = ["sh", "-c", "text", SUPERVISOR_NAME, "/q/machines/n1", "-M", "x"];
         let nspawn = ["systemd-nspawn", "-q", "-D", "/q/machines/n1/root", "-b"];
         let builder = ["unshare", "--pid", "mmdebstrap", "bookworm", "/q/image/bookworm.new"];
-        assert_eq!(role(&keeper, dir), Some(Role::Keeper));
-        assert_eq!(role(&nspawn, dir), Some(Role::Nspawn));
-        assert_eq!(role(&builder, dir), Some(Role::Builder));
+        assert_eq!(role_from_args(&keeper, dir), Some(Role::Supervisor));
+        assert_eq!(role_from_args(&nspawn, dir), Some(Role::Nspawn));
+        assert_eq!(role_from_args(&builder, dir), Some(Role::Builder));
         let others: [&[&str]; 4] = [
             &["tail", "-f", "/q/machines/n1/console.log"],
             &["systemd-nspawn", "-D", "/qq/machines/n1/root"],
@@ -160,22 +161,22 @@ mod tests {
             &[],
         ];
         for words in others {
-            assert_eq!(role(words, dir), None, "{words:?}");
+            assert_eq!(role_from_args(words, dir), None, "{words:?}");
         }
     }
 
     #[test]
-    fn a_process_is_ended_and_seen_to_have_ended() {
+    fn a_killed_process_is_no_longer_found() {
         let dir = tempfile::tempdir().unwrap();
-        let words = ["-c", "read x", KEEPER, dir.path().to_str().unwrap()];
+        let words = ["-c", "read x", SUPERVISOR_NAME, dir.path().to_str().unwrap()];
         let mut child = std::process::Command::new("sh")
             .args(words)
             .stdin(std::process::Stdio::piped())
             .spawn()
             .unwrap();
         let find = || all(dir.path());
-        assert_eq!(find().first().map(|p| p.role), Some(Role::Keeper));
-        end(&find()).unwrap();
+        assert_eq!(find().first().map(|p| p.role), Some(Role::Supervisor));
+        kill_and_wait(&find()).unwrap();
         child.wait().unwrap();
         assert!(find().is_empty());
     }

@@ -1,5 +1,5 @@
-//! An upstream release of etcd. The machines have no way to the internet, so this computer downloads
-//! it, as it does their packages.
+//! Downloads an upstream etcd release. The machines have no internet access, so the host fetches
+//! releases for them, as it does packages.
 
 use std::{env, fs, path::PathBuf};
 
@@ -12,7 +12,7 @@ use crate::cluster::EtcdVersion;
 
 const UPSTREAM: &str = "https://github.com/etcd-io/etcd/releases/download";
 
-/// The folder with the archive and its checksums, which `up` verifies.
+/// Downloads the archive and its checksums, and returns their directory. `up` verifies them.
 pub(super) fn fetch(place: &Place, version: EtcdVersion) -> Result<PathBuf, Error> {
     fetch_from(UPSTREAM, place, version)
 }
@@ -26,13 +26,13 @@ fn fetch_from(page: &str, place: &Place, version: EtcdVersion) -> Result<PathBuf
         other => other,
     };
     for name in ["SHA256SUMS", &format!("etcd-v{version}-linux-{arch}.tar.gz")] {
-        let (url, to) = (format!("{page}/v{version}/{name}"), folder.join(name));
-        remove(&to)?;
-        let to = to.to_string_lossy();
-        // apt has the proxy settings of this computer.
-        let args = ["-o", "APT::Sandbox::User=root", "download-file", &url, &*to];
+        let (url, destination) = (format!("{page}/v{version}/{name}"), folder.join(name));
+        remove(&destination)?;
+        let destination = destination.to_string_lossy();
+        // apt-helper honors this computer's proxy settings.
+        let args = ["-o", "APT::Sandbox::User=root", "download-file", &url, &*destination];
         command::run("/usr/lib/apt/apt-helper", &args).map_err(|error| match error {
-            Error::Command { says, .. } => Error::NoRelease { version, says },
+            Error::Command { says, .. } => Error::Download { version, says },
             other => other,
         })?;
     }
@@ -49,8 +49,8 @@ mod tests {
 
     use super::*;
 
-    /// A page with release 3.6.17 and no other: each file contains its own address.
-    fn page() -> String {
+    /// Serves only release 3.6.17, and returns the base URL. Each file contains its own path.
+    fn serve_releases() -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         thread::spawn(move || {
@@ -72,10 +72,10 @@ mod tests {
     }
 
     #[test]
-    fn this_computer_downloads_the_release_or_says_what_else_would_do() {
+    fn downloads_a_release_or_suggests_etcd_source() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::take(dir.path(), true).unwrap().unwrap();
-        let page = page();
+        let place = Place::acquire(dir.path(), true).unwrap().unwrap();
+        let page = serve_releases();
         let folder = fetch_from(&page, &place, EtcdVersion::new(3, 6, 17)).unwrap();
         let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap();
         assert_eq!(sums, "/v3.6.17/SHA256SUMS");

@@ -1,50 +1,49 @@
-//! The programs of this computer that practice machines need, and the packages that have them.
+//! The host programs that practice machines need, and the packages that provide them.
 
 use std::path::Path;
 
 use super::{command, error::Error};
 
-/// A Debian or Ubuntu package, and what it is needed for.
+/// A required Debian or Ubuntu package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Package {
-    /// Its name.
     pub name: &'static str,
-    /// What it does here.
+    /// The package's purpose, as shown to the user.
     pub what_for: &'static str,
-    /// A file that is there once it is installed: a program's name, or an absolute path.
-    proof: &'static str,
+    /// A program name or absolute path that exists once the package is installed.
+    provides: &'static str,
 }
 
 const PACKAGES: [Package; 6] = [
-    Package { name: "mmdebstrap", what_for: "builds the machines' image", proof: "mmdebstrap" },
+    Package { name: "mmdebstrap", what_for: "builds the machines' image", provides: "mmdebstrap" },
     Package {
         name: "debian-archive-keyring",
         what_for: "checks that the packages come from Debian",
-        proof: "/usr/share/keyrings/debian-archive-keyring.gpg",
+        provides: "/usr/share/keyrings/debian-archive-keyring.gpg",
     },
     Package {
         name: "systemd-container",
         what_for: "boots the machines (systemd-nspawn)",
-        proof: "systemd-nspawn",
+        provides: "systemd-nspawn",
     },
-    Package { name: "iproute2", what_for: "connects them", proof: "ip" },
-    Package { name: "util-linux", what_for: "starts and stops the build", proof: "unshare" },
-    Package { name: "mount", what_for: "mounts their disks", proof: "mount" },
+    Package { name: "iproute2", what_for: "connects them", provides: "ip" },
+    Package { name: "util-linux", what_for: "starts and stops the build", provides: "unshare" },
+    Package { name: "mount", what_for: "mounts their disks", provides: "mount" },
 ];
 
-/// Where programs for root are, whatever PATH the caller has.
-const BIN: [&str; 4] = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+/// Searched instead of PATH, which may lack root's directories.
+const BIN_DIRS: [&str; 4] = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-/// The packages that are missing here.
+/// Returns the required packages that are not installed.
 #[must_use]
 pub fn missing_tools() -> Vec<Package> {
-    PACKAGES.into_iter().filter(|p| !is_there(p.proof)).collect()
+    PACKAGES.into_iter().filter(|p| !is_installed(p.provides)).collect()
 }
 
-/// Installs them with apt-get, as root. Its own output is shown only if it fails.
+/// Installs `tools` with apt-get, whose output is shown only on failure.
 ///
 /// # Errors
-/// Without root, or when apt-get fails, in its words.
+/// If the caller is not root, or apt-get fails.
 pub fn install(tools: &[Package]) -> Result<(), Error> {
     if super::needs_root() {
         return Err(Error::NeedsRoot);
@@ -53,23 +52,23 @@ pub fn install(tools: &[Package]) -> Result<(), Error> {
     let apt = ["DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y"];
     let args: Vec<_> =
         apt.into_iter().chain(["install", "--no-install-recommends"]).chain(names).collect();
-    // Lists that are missing or stale are the usual reason for a failure: fetch them, once.
+    // Missing or stale package lists cause most failures, so update them and retry once.
     command::run("env", &args).map(drop).or_else(|_| {
         command::run("env", &[&apt[..], &["update"]].concat())?;
         command::run("env", &args).map(drop)
     })
 }
 
-/// The package that has this program, if it is one of ours.
+/// Returns the required package that provides `program`, if any.
 pub(super) fn package_of(program: &str) -> Option<&'static str> {
-    PACKAGES.iter().find(|p| p.proof == program).map(|p| p.name)
+    PACKAGES.iter().find(|p| p.provides == program).map(|p| p.name)
 }
 
-fn is_there(proof: &str) -> bool {
-    if proof.starts_with('/') {
-        return Path::new(proof).exists();
+fn is_installed(provides: &str) -> bool {
+    if provides.starts_with('/') {
+        return Path::new(provides).exists();
     }
-    BIN.iter().any(|dir| Path::new(dir).join(proof).exists())
+    BIN_DIRS.iter().any(|dir| Path::new(dir).join(provides).exists())
 }
 
 #[cfg(test)]
@@ -78,8 +77,8 @@ mod tests {
 
     #[test]
     fn a_program_is_found_without_the_callers_path() {
-        assert!(is_there("sh"));
-        assert!(!is_there("no-such-program-of-quorate"));
-        assert!(!is_there("/no/such/keyring.gpg"));
+        assert!(is_installed("sh"));
+        assert!(!is_installed("no-such-program-of-quorate"));
+        assert!(!is_installed("/no/such/keyring.gpg"));
     }
 }

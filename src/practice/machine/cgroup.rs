@@ -1,5 +1,5 @@
-//! A control group of its own for each machine: nspawn makes `payload` and `supervisor` in the
-//! one it is started in, and two machines in one would meet there.
+//! Gives each machine its own cgroup. nspawn creates `payload` and `supervisor` in the cgroup it
+//! starts in, so two machines cannot share one.
 
 use std::{
     fs,
@@ -12,70 +12,71 @@ use super::super::{
     error::{At, Error},
 };
 
-/// Whether systemd runs this computer (`sd_booted(3)`): then it is asked for the group.
-fn systemd_is_here() -> bool {
+/// The same test as `sd_booted(3)`. On such a host, systemd creates the cgroup.
+fn host_runs_systemd() -> bool {
     Path::new("/run/systemd/system").is_dir()
 }
 
-/// How a command begins that shall outlive us and the person's login.
+/// Returns a wrapper for a command that must outlive quorate and the user's login session.
 pub(super) fn detached(handle: &str) -> Command {
-    if !systemd_is_here() {
+    if !host_runs_systemd() {
         return command::command("setsid");
     }
     let mut command = command::command("systemd-run");
-    // As systemd-nspawn@.service has it; `process`, for a shutdown in order is nspawn's to do.
+    // Modeled on systemd-nspawn@.service. `KillMode=process` leaves graceful shutdown to nspawn.
     command.args([
         "--quiet",
         "--collect",
         "--property=Delegate=yes",
         "--property=KillMode=process",
     ]);
-    command.arg(format!("--unit={}", unit(handle)));
+    command.arg(format!("--unit={}", unit_name(handle)));
     command
 }
 
-/// The `cgroup.procs` files the keeper joins itself by, with spaces between; none under systemd.
-pub(super) fn own(handle: &str) -> Result<String, Error> {
-    if systemd_is_here() {
+/// Creates the cgroups, and returns the space-separated `cgroup.procs` paths for the supervisor to
+/// join. Returns an empty string under systemd.
+pub(super) fn create(handle: &str) -> Result<String, Error> {
+    if host_runs_systemd() {
         return Ok(String::new());
     }
     let mut files = Vec::new();
-    for group in groups(handle) {
+    for group in cgroup_dirs(handle) {
         fs::create_dir_all(&group).at(&group)?;
         files.push(group.join("cgroup.procs").to_string_lossy().into_owned());
     }
     Ok(files.join(" "))
 }
 
-/// Removes the group, once nobody is in it. What stays is empty, and taken again by the next start.
+/// Removes the cgroup after its processes have exited. The next start reuses any empty leftover.
 pub(super) fn remove(handle: &str) {
-    if systemd_is_here() {
-        let _ = command::run("systemctl", &["stop", &unit(handle)]);
+    if host_runs_systemd() {
+        let _ = command::run("systemctl", &["stop", &unit_name(handle)]);
         return;
     }
-    for group in groups(handle) {
+    for group in cgroup_dirs(handle) {
         remove_tree(&group);
     }
 }
 
-fn unit(handle: &str) -> String {
+fn unit_name(handle: &str) -> String {
     format!("quorate-{handle}.service")
 }
 
-/// One in each hierarchy that systemd inside will use (cgroups(7)): the unified one, and on a
-/// hybrid computer the named one beside it.
-fn groups(handle: &str) -> impl Iterator<Item = PathBuf> {
+/// Returns one cgroup for each hierarchy that the guest's systemd uses (cgroups(7)): the unified
+/// one, plus the named one on a hybrid host.
+fn cgroup_dirs(handle: &str) -> impl Iterator<Item = PathBuf> {
     let root = Path::new("/sys/fs/cgroup");
     let hierarchies = [root.to_owned(), root.join("unified"), root.join("systemd")];
-    let real = hierarchies.into_iter().filter(|h| h.join("cgroup.procs").exists());
-    real.map(move |h| h.join(format!("quorate-{handle}")))
+    let mounted = hierarchies.into_iter().filter(|h| h.join("cgroup.procs").exists());
+    mounted.map(move |h| h.join(format!("quorate-{handle}")))
 }
 
-/// Control groups are removed as folders, the innermost first; their files go with them.
+/// Removes cgroup directories depth-first. The kernel removes their files.
 fn remove_tree(group: &Path) {
-    for inner in fs::read_dir(group).into_iter().flatten().flatten() {
-        if inner.file_type().is_ok_and(|t| t.is_dir()) {
-            remove_tree(&inner.path());
+    for child in fs::read_dir(group).into_iter().flatten().flatten() {
+        if child.file_type().is_ok_and(|t| t.is_dir()) {
+            remove_tree(&child.path());
         }
     }
     let _ = fs::remove_dir(group);

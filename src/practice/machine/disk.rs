@@ -1,4 +1,4 @@
-//! A machine's disk: the image below, what it wrote above, and what makes it itself.
+//! A machine's disk: a writable overlay on the shared image, with the machine's identity files.
 
 use std::{fs, net::Ipv4Addr, os::unix::fs::DirBuilderExt, path::Path};
 
@@ -14,28 +14,28 @@ use super::{
 };
 use crate::cluster::{MemberName, Secret};
 
-/// What a machine must know of the others and of the person.
+/// The hosts and credentials that are written to every new disk.
 #[derive(Clone)]
-pub(in super::super) struct Facts {
+pub(in super::super) struct MachineConfig {
     /// All machines, for /etc/hosts.
     pub(in super::super) hosts: Vec<(MemberName, Ipv4Addr)>,
-    /// The line of the person's key.
-    pub(in super::super) authorised: String,
-    /// The TLS files, as the lab's chapter before this one leaves them in root's home: whoever does
-    /// it by hand copies them from there.
+    /// The user's public key, as an `authorized_keys` line.
+    pub(in super::super) authorized_key: String,
+    /// The TLS files for root's home directory, where the lab's previous chapter leaves them. A
+    /// user who does the step by hand copies them from there.
     pub(in super::super) tls: Vec<(&'static str, Secret)>,
 }
 
-/// Mounts the disk, unless it is. A disk that was never finished is thrown away first.
+/// Mounts the disk unless it is mounted. Deletes a partly prepared disk first.
 pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
     let root = machine.root();
     if mounts::under(&root).iter().any(|m| m.point == root) {
         return Ok(());
     }
     if !is_prepared(machine) {
-        machine.forget()?;
+        machine.delete_disk()?;
     }
-    // The upper folder is the machine's own /, and has its mode.
+    // The mode of the upper directory becomes the mode of the machine's `/`.
     let [upper, work] = ["upper", "work"].map(|name| machine.dir.join(name));
     fs::create_dir_all(&machine.dir).at(&machine.dir)?;
     for dir in [&upper, &work, &root] {
@@ -53,13 +53,13 @@ pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
     command::run("mount", &[&args.map(AsRef::as_ref), &[root.as_os_str()][..]].concat()).map(drop)
 }
 
-/// Unmounts a machine's disk, and nothing else.
+/// Unmounts the machine's disk. Refuses any other mount.
 pub(super) fn unmount(mount: &Mount, machine: &Path) -> Result<(), Error> {
     if !mount.upper.as_ref().is_some_and(|upper| upper.starts_with(machine)) {
         return Err(Error::Mounted(mount.point.clone()));
     }
     let point = mount.point.as_os_str();
-    // Lazily if somebody looks into it: it is gone from the tree, and gone when they leave.
+    // If the mount is busy, detach it lazily. The kernel frees it once it is no longer in use.
     command::run("umount", &[point])
         .or_else(|_| command::run("umount", &["-l".as_ref(), point]))
         .map(drop)
@@ -69,8 +69,8 @@ fn is_prepared(machine: &Machine) -> bool {
     machine.host_key().exists()
 }
 
-/// Writes what makes it this machine, once: later its files are the person's to change.
-pub(super) fn prepare(machine: &Machine, facts: &Facts) -> Result<(), Error> {
+/// Writes the machine's identity files. Runs only once, because the user may edit them later.
+pub(super) fn prepare(machine: &Machine, config: &MachineConfig) -> Result<(), Error> {
     if is_prepared(machine) {
         return Ok(());
     }
@@ -83,37 +83,37 @@ pub(super) fn prepare(machine: &Machine, facts: &Facts) -> Result<(), Error> {
         write_whole(&path, content.as_bytes(), mode)
     };
     write("etc/hostname", &format!("{}\n", machine.name), 0o644)?;
-    write("etc/hosts", &hosts(facts), 0o644)?;
+    write("etc/hosts", &hosts_file(config), 0o644)?;
     write("etc/machine-id", &format!("{}\n", keys::machine_id()?), 0o444)?;
     let ssh = root.join("root/.ssh");
     if !ssh.exists() {
         fs::DirBuilder::new().mode(0o700).create(&ssh).at(&ssh)?;
     }
-    write("root/.ssh/authorized_keys", &facts.authorised, 0o600)?;
-    for (name, content) in &facts.tls {
+    write("root/.ssh/authorized_keys", &config.authorized_key, 0o600)?;
+    for (name, content) in &config.tls {
         let mode = if name.ends_with("-key.pem") { 0o600 } else { 0o644 };
         write_whole(&root.join("root").join(name), content.reveal(), mode)?;
     }
     write("etc/systemd/system/practice-address.service", &address_unit(machine.address), 0o644)?;
     let wants = root.join("etc/systemd/system/multi-user.target.wants");
     fs::create_dir_all(&wants).at(&wants)?;
-    let want = wants.join("practice-address.service");
-    remove(&want)?;
-    std::os::unix::fs::symlink("../practice-address.service", &want).at(&want)?;
-    let key = keys::host_key(machine.name.as_str())?;
+    let link = wants.join("practice-address.service");
+    remove(&link)?;
+    std::os::unix::fs::symlink("../practice-address.service", &link).at(&link)?;
+    let key = keys::generate_key_pair(machine.name.as_str())?;
     write_whole(&root.join("etc/ssh/ssh_host_ed25519_key"), key.private.reveal(), 0o600)?;
     write("etc/ssh/ssh_host_ed25519_key.pub", &key.public, 0o644)?;
-    // Last: it says that all the rest is there.
+    // Written last: this file marks the disk as prepared.
     write_whole(&machine.host_key(), key.public.as_bytes(), 0o644)
 }
 
-fn hosts(facts: &Facts) -> String {
-    let members = facts.hosts.iter().map(|(name, address)| format!("{address} {name}\n"));
+fn hosts_file(config: &MachineConfig) -> String {
+    let members = config.hosts.iter().map(|(name, address)| format!("{address} {name}\n"));
     let local = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n";
     std::iter::once(local.to_owned()).chain(members).collect()
 }
 
-/// The address by `ip` alone: networkd would wait for a router that is not there.
+/// Returns a unit that sets the address with `ip`. networkd would wait for a nonexistent router.
 fn address_unit(address: Ipv4Addr) -> String {
     format!(
         "[Unit]\n\
