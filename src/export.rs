@@ -1,6 +1,6 @@
-//! A run as a file: a recording, page, picture, transcript or report.
+//! Exports a run as a recording, web page, image, transcript or report.
 //!
-//! Pure: the same events always give the same bytes. [`crate::screen`] draws the pictures, so a
+//! Pure: the same events always produce the same bytes. [`crate::screen`] draws the frames, so a
 //! recording shows exactly what was on the screen.
 
 pub mod anonymous;
@@ -16,14 +16,14 @@ pub mod transcript;
 
 use crate::event::{RunEvent, RunStarted, Stamped};
 
-/// The title of an exported file: cluster, size and day.
+/// Returns the title of an exported file: the cluster's name and size, and the date.
 #[must_use]
 pub fn title(started: &RunStarted) -> String {
     let day = started.at.get(..10).unwrap_or_default();
     format!("quorate: {}, {} members, {day}", started.cluster, started.members.len())
 }
 
-/// What that run is about, if its log says so.
+/// Returns the run's start event, if the log has one.
 #[must_use]
 pub fn started(events: &[Stamped]) -> Option<&RunStarted> {
     events.iter().find_map(|stamped| match &stamped.event {

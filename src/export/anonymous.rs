@@ -1,9 +1,8 @@
-//! A run without the names of its machines and people: who reads it learns what was done, not
-//! where.
+//! Anonymizes a run, so that it shows what was done but not where or by whom.
 //!
-//! Names, addresses, users, the cluster's name and its token become others, the same everywhere,
-//! also inside of texts and of what machines said; the IDs become those that follow from them.
-//! Times, versions, paths of programs and checksums stay.
+//! Names, addresses, users, the cluster name and the token are replaced consistently, including in
+//! scripts and node output. IDs are recomputed from the replacements. Times, versions, program
+//! paths and checksums are kept.
 
 mod words;
 
@@ -11,14 +10,14 @@ use std::{collections::BTreeMap, net::IpAddr};
 
 use serde_json::Value;
 
-use self::words::Words;
+use self::words::Replacer;
 use crate::{
     cluster::{Address, Identity, MemberName, Token},
     event::{RunEvent, RunStarted, Stamped, observation::Observation},
 };
 
-/// What every machine has, and so tells nothing of this one.
-const EVERYBODYS: [&str; 10] = [
+/// Names too common to identify a machine.
+const GENERIC_NAMES: [&str; 10] = [
     "root",
     "etcd",
     "practice",
@@ -30,76 +29,76 @@ const EVERYBODYS: [&str; 10] = [
     "user",
     "node",
 ];
-/// What stands for the token.
-const TOKEN: &str = "token";
+const PLACEHOLDER_TOKEN: &str = "token";
 
-/// Why a log cannot be told without names. Reads on from "failed to leave out the names: ".
+/// A log cannot be anonymized. Messages follow "failed to leave out the names: ".
 #[derive(Debug, thiserror::Error)]
 pub enum AnonymousError {
-    /// It does not say what the run is about.
+    /// The log has no start event.
     #[error("the log does not say which run it is about")]
     NoRun,
-    /// What came out is no event.
+    /// An event is no longer valid after replacement.
     #[error("{0}")]
     Json(#[from] serde_json::Error),
 }
 
-/// The same run, of machines that nobody knows.
+/// Returns an anonymized copy of the events.
 ///
 /// # Errors
-/// If it is no whole run log.
+/// If the start event is missing, or a replacement makes an event invalid.
 pub fn anonymous(events: &[Stamped]) -> Result<Vec<Stamped>, AnonymousError> {
     let started = super::started(events).ok_or(AnonymousError::NoRun)?;
-    let mut words = Words::default();
-    learn(&mut words, started, events);
-    // Domains are only known after the names in front of them were seen.
+    let mut replacer = Replacer::default();
+    collect_names(&mut replacer, started, events);
+    // Domains are recognized by the host names before them, so names must be collected first.
     let values = events.iter().map(serde_json::to_value).collect::<Result<Vec<_>, _>>()?;
     for value in &values {
-        each(value, &mut |text| words.learn_domains(text));
+        visit_strings(value, &mut |text| replacer.learn_domains(text));
     }
     values
         .into_iter()
-        .map(|value| Ok(serde_json::from_value(replaced(value, &mut words))?))
+        .map(|value| Ok(serde_json::from_value(replace_strings(value, &mut replacer))?))
         .collect()
 }
 
-fn learn(words: &mut Words, started: &RunStarted, events: &[Stamped]) {
+fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Stamped]) {
     let mut members = BTreeMap::new();
     for (nth, member) in (1_u8..).zip(&started.members) {
         let name = format!("node-{nth}");
         let address = format!("192.0.2.{nth}");
-        words.name(member.name.as_str(), &name);
-        words.address(member.address.ip(), &address);
+        replacer.add_name(member.name.as_str(), &name);
+        replacer.add_address(member.address.ip(), &address);
         if let (Ok(name), Ok(address)) = (name.parse::<MemberName>(), address.parse::<Address>()) {
             members.insert(name, (address, member.id));
         }
     }
-    if let Ok(token) = TOKEN.parse::<Token>() {
-        let of = members.iter().map(|(name, (address, _))| (name.clone(), *address));
-        let identity = Identity::of(&token, of);
+    if let Ok(token) = PLACEHOLDER_TOKEN.parse::<Token>() {
+        let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
+        let identity = Identity::of(&token, addresses);
         for (name, (_, id)) in &members {
             let new = identity.members.get(name).map(ToString::to_string).unwrap_or_default();
-            words.name(&id.to_string(), &new);
+            replacer.add_name(&id.to_string(), &new);
         }
-        words.name(&started.cluster_id.to_string(), &identity.cluster.to_string());
+        replacer.add_name(&started.cluster_id.to_string(), &identity.cluster.to_string());
     }
     if let Some(token) = &started.token {
-        words.name(token.as_str(), TOKEN);
+        replacer.add_name(token.as_str(), PLACEHOLDER_TOKEN);
     }
-    words.name_unless(started.cluster.as_str(), "cluster", &EVERYBODYS);
+    replacer.add_name_unless(started.cluster.as_str(), "cluster", &GENERIC_NAMES);
     for stamped in events {
         match &stamped.event {
             RunEvent::Connected { node, user, host, .. } => {
-                words.name_unless(user, "user", &EVERYBODYS);
-                if let Some(new) =
-                    words.known(node.as_str()).filter(|_| host.parse::<IpAddr>().is_err())
+                replacer.add_name_unless(user, "user", &GENERIC_NAMES);
+                if let Some(new) = replacer
+                    .replacement_for(node.as_str())
+                    .filter(|_| host.parse::<IpAddr>().is_err())
                 {
-                    words.host(host, &new);
+                    replacer.add_host(host, &new);
                 }
             }
             RunEvent::Seen { what: Observation::Node(seen) } => {
-                if let Some(new) = words.known(seen.node.as_str()) {
-                    words.host(&seen.hostname, &new);
+                if let Some(new) = replacer.replacement_for(seen.node.as_str()) {
+                    replacer.add_host(&seen.hostname, &new);
                 }
             }
             _ => {}
@@ -107,32 +106,32 @@ fn learn(words: &mut Words, started: &RunStarted, events: &[Stamped]) {
     }
 }
 
-fn each(value: &Value, see: &mut impl FnMut(&str)) {
+fn visit_strings(value: &Value, visit: &mut impl FnMut(&str)) {
     match value {
-        Value::String(text) => see(text),
-        Value::Array(values) => values.iter().for_each(|value| each(value, see)),
-        Value::Object(fields) => fields.values().for_each(|value| each(value, see)),
+        Value::String(text) => visit(text),
+        Value::Array(values) => values.iter().for_each(|value| visit_strings(value, visit)),
+        Value::Object(fields) => fields.values().for_each(|value| visit_strings(value, visit)),
         _ => {}
     }
 }
 
-fn replaced(value: Value, words: &mut Words) -> Value {
+fn replace_strings(value: Value, replacer: &mut Replacer) -> Value {
     match value {
-        Value::String(text) => words.replace(&text).into(),
-        Value::Array(values) => values.into_iter().map(|value| replaced(value, words)).collect(),
+        Value::String(text) => replacer.replace(&text).into(),
+        Value::Array(values) => values.into_iter().map(|value| replace_strings(value, replacer)).collect(),
         Value::Object(fields) => fields
             .into_iter()
             .map(|(name, value)| {
-                // These are words of the format.
-                let ours = matches!(name.as_str(), "is" | "kind" | "step" | "steps" | "task" | "id" if !has_id(&value));
-                (name, if ours { value } else { replaced(value, words) })
+                // These values are identifiers of the log format, and must not change.
+                let is_schema_field = matches!(name.as_str(), "is" | "kind" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
+                (name, if is_schema_field { value } else { replace_strings(value, replacer) })
             })
             .collect(),
         other => other,
     }
 }
 
-/// Whether it may be the ID of a member or a cluster, rather than that of a task or a finding.
-fn has_id(value: &Value) -> bool {
+/// Distinguishes member and cluster IDs from task and finding IDs.
+fn is_hex_id(value: &Value) -> bool {
     value.as_str().is_some_and(|text| text.bytes().all(|b| b.is_ascii_hexdigit()))
 }

@@ -1,7 +1,8 @@
-//! A film as an asciicast, version 2 (docs.asciinema.org/manual/asciicast/v2): a header, then one
-//! JSON array a line: seconds, `o` for what is written, `m` for a chapter.
+//! Exports a run as asciicast version 2 (docs.asciinema.org/manual/asciicast/v2). After the header,
+//! each line is a JSON array: the time in seconds, `o` for output or `m` for a chapter, and the
+//! data.
 //!
-//! What is written are the cells that changed, as on a real terminal.
+//! As on a real terminal, only changed cells are written.
 
 use std::io::{self, Write};
 
@@ -17,10 +18,10 @@ use super::{
 };
 use crate::{event::Stamped, history::run_log_reader::Chapter};
 
-/// Writes the run as a cast.
+/// Writes the run as an asciicast.
 ///
 /// # Errors
-/// Those of `out`.
+/// If writing to `out` fails.
 pub fn write(
     events: &[Stamped],
     chapters: &[Chapter],
@@ -28,26 +29,26 @@ pub fn write(
     out: &mut impl Write,
 ) -> io::Result<()> {
     writeln!(out, "{}", header(events, options))?;
-    // With NO_COLOR set crossterm would write broken colours; the theme decides.
+    // With NO_COLOR set, crossterm would emit broken color codes. The theme controls color.
     crossterm::style::force_color_output(true);
-    let mut last: Option<Buffer> = None;
-    film(events, chapters, options, |shot| {
-        let text = difference(last.as_ref(), shot.picture)?;
-        let seconds = Seconds(shot.at_ms);
+    let mut previous: Option<Buffer> = None;
+    film(events, chapters, options, |frame| {
+        let text = encode_diff(previous.as_ref(), frame.picture)?;
+        let seconds = Seconds(frame.at_ms);
         if !text.is_empty() {
             writeln!(out, "[{seconds},\"o\",{}]", serde_json::Value::from(text))?;
         }
-        // After its picture, so that a player which stops there shows it.
-        for chapter in &shot.chapters {
+        // Markers follow their frame, so a player that pauses on one shows that frame.
+        for chapter in &frame.chapters {
             let title = serde_json::Value::from(chapter.title.as_str());
             writeln!(out, "[{seconds},\"m\",{title}]")?;
         }
-        last = Some(shot.picture.clone());
+        previous = Some(frame.picture.clone());
         Ok(())
     })
 }
 
-/// Milliseconds as seconds, to the millisecond.
+/// Displays milliseconds as seconds with three decimals.
 pub(crate) struct Seconds(pub(crate) u64);
 
 impl std::fmt::Display for Seconds {
@@ -58,17 +59,17 @@ impl std::fmt::Display for Seconds {
 
 fn header(events: &[Stamped], options: &RenderOptions) -> serde_json::Value {
     let started = super::started(events);
-    let at = started.and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
+    let started_at = started.and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
     let mut header = serde_json::json!({
         "version": 2,
         "width": options.columns,
         "height": options.rows,
-        "timestamp": at.map_or(0, jiff::Timestamp::as_second),
+        "timestamp": started_at.map_or(0, jiff::Timestamp::as_second),
         "env": { "TERM": "xterm-256color" },
         "theme": {
-            "fg": palette::TEXT,
-            "bg": palette::GROUND,
-            "palette": palette::SIXTEEN.join(":"),
+            "fg": palette::FOREGROUND,
+            "bg": palette::BACKGROUND,
+            "palette": palette::ANSI_COLORS.join(":"),
         },
     });
     if let (Some(started), Some(header)) = (started, header.as_object_mut()) {
@@ -77,21 +78,21 @@ fn header(events: &[Stamped], options: &RenderOptions) -> serde_json::Value {
     header
 }
 
-/// What a terminal is sent to show the next picture instead of the last.
-fn difference(last: Option<&Buffer>, next: &Buffer) -> io::Result<String> {
-    let mut written = Vec::new();
+/// Returns the terminal output that turns `previous` into `next`.
+fn encode_diff(previous: Option<&Buffer>, next: &Buffer) -> io::Result<String> {
+    let mut bytes = Vec::new();
     let empty;
-    let last = if let Some(last) = last {
-        last
+    let previous = if let Some(previous) = previous {
+        previous
     } else {
-        // The cursor never shows: nobody types into a film.
-        written.extend_from_slice(b"\x1b[0m\x1b[?25l\x1b[2J");
+        // Hide the cursor, since a recording takes no input.
+        bytes.extend_from_slice(b"\x1b[0m\x1b[?25l\x1b[2J");
         empty = Buffer::empty(Rect { x: 0, y: 0, ..next.area });
         &empty
     };
-    let changed = last.diff(next);
+    let changed = previous.diff(next);
     if !changed.is_empty() {
-        CrosstermBackend::new(&mut written).draw(changed.into_iter())?;
+        CrosstermBackend::new(&mut bytes).draw(changed.into_iter())?;
     }
-    String::from_utf8(written).map_err(io::Error::other)
+    String::from_utf8(bytes).map_err(io::Error::other)
 }

@@ -1,7 +1,7 @@
-//! Events in, pictures out: each picture that differs from the one before, and when it is due.
+//! Renders events into timed frames, skipping frames that do not change.
 //!
-//! Time in a film is the run's, but for silences: where nothing but the clock moves for longer
-//! than [`RenderOptions::idle_ms`], the film goes on.
+//! Playback follows the run's timing, except that a period in which only the clock changes is cut
+//! to [`RenderOptions::idle_ms`].
 
 use std::{mem, time::Duration};
 
@@ -14,88 +14,84 @@ use crate::{
     screen::{Capabilities, Context, Model, Msg, RunMode, replay, update, view},
 };
 
-/// The shortest time between two pictures, in milliseconds: as the screen itself draws.
-const SHORTEST_MS: u64 = 33;
-/// No silence is longer, whatever is asked for, in milliseconds.
-const LONGEST_IDLE_MS: u64 = 60_000;
+/// Matches the frame rate of the live screen.
+const MIN_FRAME_INTERVAL_MS: u64 = 33;
+/// The upper bound on [`RenderOptions::idle_ms`].
+const MAX_IDLE_MS: u64 = 60_000;
 
-/// How a run is filmed.
+/// The terminal size and timing of a recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RenderOptions {
-    /// Columns of the window.
     pub columns: u16,
-    /// Rows of the window.
     pub rows: u16,
-    /// How long a silence may be, in milliseconds.
+    /// Longer pauses are cut to this length.
     pub idle_ms: u64,
-    /// The shortest time between two pictures, in milliseconds; less than the screen's own is not
-    /// possible.
+    /// The minimum time between frames. Values below the live screen's interval have no effect.
     pub every_ms: u64,
-    /// The clock that the run's times of day are told by.
+    /// The UTC offset for displaying times of day.
     pub offset: Option<Offset>,
 }
 
 impl Default for RenderOptions {
     fn default() -> Self {
-        Self { columns: 80, rows: 24, idle_ms: 2000, every_ms: SHORTEST_MS, offset: None }
+        Self { columns: 80, rows: 24, idle_ms: 2000, every_ms: MIN_FRAME_INTERVAL_MS, offset: None }
     }
 }
 
-/// A picture of a film.
-pub struct Shot<'a> {
-    /// When it is due, in milliseconds since the film began.
+/// One frame of a recording.
+pub struct Frame<'a> {
+    /// The time since the start of the recording.
     pub at_ms: u64,
-    /// When it was, in milliseconds since the run began.
+    /// The time since the start of the run.
     pub run_ms: u64,
-    /// The chapters that begin with it.
+    /// The chapters that start at this frame.
     pub chapters: Vec<Chapter>,
-    /// What is seen.
     pub picture: &'a Buffer,
 }
 
-/// Films a run: `see` gets each picture, in order.
+/// Renders a run, and calls `on_frame` for each frame in order.
 ///
 /// # Errors
-/// Those of `see`.
+/// Returns the first error from `on_frame`.
 pub fn film<E>(
     events: &[Stamped],
     chapters: &[Chapter],
     options: &RenderOptions,
-    see: impl FnMut(&Shot<'_>) -> Result<(), E>,
+    on_frame: impl FnMut(&Frame<'_>) -> Result<(), E>,
 ) -> Result<(), E> {
-    let mut camera = Camera::new(options, chapters, see);
-    let mut left = events;
-    let every = options.every_ms.max(SHORTEST_MS);
-    while let Some(first) = left.first() {
-        // What happens within a picture's time is one picture, as on the screen.
-        let until = first.ms.max(camera.run_ms).saturating_add(every);
-        let many = left.iter().position(|s| s.ms >= until).unwrap_or(left.len());
-        let (now, later) = left.split_at(many);
-        let ms = now.iter().map(|s| s.ms).max().unwrap_or(first.ms).max(camera.run_ms);
-        camera.wait(first.ms)?;
-        for stamped in now {
-            happens(&mut camera.model, stamped);
+    let mut recorder = Recorder::new(options, chapters, on_frame);
+    let mut remaining = events;
+    let interval = options.every_ms.max(MIN_FRAME_INTERVAL_MS);
+    while let Some(first) = remaining.first() {
+        // Events within one interval share a frame, as on the live screen.
+        let until = first.ms.max(recorder.run_ms).saturating_add(interval);
+        let count = remaining.iter().position(|s| s.ms >= until).unwrap_or(remaining.len());
+        let (batch, later) = remaining.split_at(count);
+        let ms = batch.iter().map(|s| s.ms).max().unwrap_or(first.ms).max(recorder.run_ms);
+        recorder.tick_until(first.ms)?;
+        for stamped in batch {
+            apply_event(&mut recorder.model, stamped);
         }
-        camera.look(ms, later.is_empty())?;
-        left = later;
+        recorder.capture(ms, later.is_empty())?;
+        remaining = later;
     }
     Ok(())
 }
 
-/// The screen as it was at that moment of the run, with what had happened by then.
+/// Renders the screen as it was `ms` milliseconds into the run.
 #[must_use]
 pub fn still(events: &[Stamped], ms: u64, options: &RenderOptions) -> Buffer {
-    let mut model = model(options);
+    let mut model = new_model(options);
     for stamped in events.iter().take_while(|s| s.ms <= ms) {
-        happens(&mut model, stamped);
+        apply_event(&mut model, stamped);
     }
     let end = events.last().map_or(0, |s| s.ms);
-    look(&mut model, ms.min(end), options)
+    render_at(&mut model, ms.min(end), options)
 }
 
-fn model(options: &RenderOptions) -> Model {
+fn new_model(options: &RenderOptions) -> Model {
     let (columns, rows) = (options.columns, options.rows);
-    // The clock of a film is the run's.
+    // A recording's clock starts with the run.
     let run_began = Some(Duration::ZERO);
     let mut model =
         Model::from(Context { offset: options.offset, run_began, ..Context::default() });
@@ -103,8 +99,8 @@ fn model(options: &RenderOptions) -> Model {
     model
 }
 
-/// Takes an event in, as a run that is shown again does; the pages follow when somebody looks.
-fn happens(model: &mut Model, stamped: &Stamped) {
+/// Applies an event as replay does. Pages catch up in [`render_at`].
+fn apply_event(model: &mut Model, stamped: &Stamped) {
     if let RunEvent::RunStarted(started) = &stamped.event {
         model.can = Capabilities::of(started.intent);
         model.setting = if started.practice { RunMode::Practice } else { RunMode::Live };
@@ -112,8 +108,8 @@ fn happens(model: &mut Model, stamped: &Stamped) {
     model.run.apply(stamped.ms, &stamped.event);
 }
 
-/// The page as it was then.
-fn look(model: &mut Model, ms: u64, options: &RenderOptions) -> Buffer {
+/// Advances the clock and the current page to `ms`, and draws the screen.
+fn render_at(model: &mut Model, ms: u64, options: &RenderOptions) -> Buffer {
     update(model, Msg::Tick(Duration::from_millis(ms)));
     replay::follow(model);
     draw(model, options)
@@ -125,82 +121,85 @@ fn draw(model: &Model, options: &RenderOptions) -> Buffer {
     drawn.buffer.clone()
 }
 
-struct Camera<'a, S> {
+struct Recorder<'a, S> {
     options: &'a RenderOptions,
-    see: S,
+    on_frame: S,
     model: Model,
     chapters: &'a [Chapter],
-    /// Chapters that begin with the next picture.
-    begun: Vec<Chapter>,
+    /// Chapters that start at the next frame.
+    pending_chapters: Vec<Chapter>,
     last: Option<Buffer>,
-    /// The run's time up to which was filmed.
+    /// The run time recorded so far.
     run_ms: u64,
-    /// The run's and the film's time of the last picture that was more than a tick of the clock.
-    moved: (u64, u64),
+    /// The run time and playback time of the last frame that changed more than the clock.
+    last_activity: (u64, u64),
 }
 
-impl<'a, S> Camera<'a, S> {
-    fn new(options: &'a RenderOptions, chapters: &'a [Chapter], see: S) -> Self {
-        let (begun, last) = (Vec::new(), None);
+impl<'a, S> Recorder<'a, S> {
+    fn new(options: &'a RenderOptions, chapters: &'a [Chapter], on_frame: S) -> Self {
+        let (pending_chapters, last) = (Vec::new(), None);
         Self {
             options,
-            see,
-            model: model(options),
+            on_frame,
+            model: new_model(options),
             chapters,
-            begun,
+            pending_chapters,
             last,
             run_ms: 0,
-            moved: (0, 0),
+            last_activity: (0, 0),
         }
     }
 
-    fn idle(&self) -> u64 {
-        self.options.idle_ms.min(LONGEST_IDLE_MS)
+    fn idle_limit(&self) -> u64 {
+        self.options.idle_ms.min(MAX_IDLE_MS)
     }
 
-    /// The clock's seconds until then, as long as a silence may be.
-    fn wait<E>(&mut self, until: u64) -> Result<(), E>
+    /// Captures one frame per second, up to `until` or the idle limit.
+    fn tick_until<E>(&mut self, until: u64) -> Result<(), E>
     where
-        S: FnMut(&Shot<'_>) -> Result<(), E>,
+        S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
         if self.last.is_none() {
             return Ok(());
         }
-        let end = until.min(self.moved.0.saturating_add(self.idle()));
+        let end = until.min(self.last_activity.0.saturating_add(self.idle_limit()));
         let mut second = (self.run_ms / 1000 + 1) * 1000;
         while second < end {
-            self.look(second, false)?;
+            self.capture(second, false)?;
             second += 1000;
         }
         Ok(())
     }
 
-    fn look<E>(&mut self, ms: u64, always: bool) -> Result<(), E>
+    fn capture<E>(&mut self, ms: u64, force: bool) -> Result<(), E>
     where
-        S: FnMut(&Shot<'_>) -> Result<(), E>,
+        S: FnMut(&Frame<'_>) -> Result<(), E>,
     {
         self.run_ms = ms;
         let due = self.chapters.iter().take_while(|c| c.ms <= ms).count();
-        let (begun, ahead) = self.chapters.split_at(due);
-        self.begun.extend_from_slice(begun);
+        let (pending_chapters, ahead) = self.chapters.split_at(due);
+        self.pending_chapters.extend_from_slice(pending_chapters);
         self.chapters = ahead;
-        let picture = look(&mut self.model, ms, self.options);
+        let picture = render_at(&mut self.model, ms, self.options);
         let row = usize::from(self.options.columns);
-        let below = |picture: &Buffer| picture.content.get(row..).map(<[_]>::to_vec);
-        let moves = self.last.as_ref().is_none_or(|last| below(last) != below(&picture));
+        let body = |picture: &Buffer| picture.content.get(row..).map(<[_]>::to_vec);
+        let body_changed = self.last.as_ref().is_none_or(|last| body(last) != body(&picture));
         let changed = self.last.as_ref() != Some(&picture);
-        let silence = ms.saturating_sub(self.moved.0);
-        let wanted = moves || always || !self.begun.is_empty() || silence <= self.idle();
-        if !changed && self.begun.is_empty() || !wanted {
+        let idle_ms = ms.saturating_sub(self.last_activity.0);
+        let wanted = body_changed
+            || force
+            || !self.pending_chapters.is_empty()
+            || idle_ms <= self.idle_limit();
+        if !changed && self.pending_chapters.is_empty() || !wanted {
             return Ok(());
         }
-        let at_ms = self.moved.1.saturating_add(silence.min(self.idle()));
-        if moves {
-            self.moved = (ms, at_ms);
+        let at_ms = self.last_activity.1.saturating_add(idle_ms.min(self.idle_limit()));
+        if body_changed {
+            self.last_activity = (ms, at_ms);
         }
-        let chapters = mem::take(&mut self.begun);
-        let shot = Shot { at_ms, run_ms: ms, chapters, picture: &picture };
-        (self.see)(&shot)?;
+        let chapters = mem::take(&mut self.pending_chapters);
+        let frame = Frame { at_ms, run_ms: ms, chapters, picture: &picture };
+        (self.on_frame)(&frame)?;
         self.last = Some(picture);
         Ok(())
     }
@@ -220,15 +219,15 @@ mod tests {
 
     fn times(events: &[Stamped], options: &RenderOptions) -> Vec<(u64, u64)> {
         let mut times = Vec::new();
-        let Ok(()) = film(events, &[], options, |shot| {
-            times.push((shot.at_ms, shot.run_ms));
+        let Ok(()) = film(events, &[], options, |frame| {
+            times.push((frame.at_ms, frame.run_ms));
             Ok::<(), Infallible>(())
         });
         times
     }
 
     #[test]
-    fn a_film_has_the_runs_own_times() {
+    fn frames_keep_the_runs_timing() {
         let events = events(HEALTHY);
         let times = times(&events, &RenderOptions::default());
         assert!(times.len() > 60, "{times:?}");
@@ -237,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silence_is_cut_and_its_clock_with_it() {
+    fn idle_time_is_capped() {
         let mut events = events(HEALTHY);
         let middle = events.len() / 2;
         let hour = 3_600_000;
@@ -251,12 +250,12 @@ mod tests {
     }
 
     #[test]
-    fn the_last_picture_is_the_still_of_the_end() {
+    fn the_last_frame_matches_the_final_still() {
         let events = events(HEALTHY);
         let options = RenderOptions::default();
         let mut last = None;
-        let Ok(()) = film(&events, &[], &options, |shot| {
-            last = Some(shot.picture.clone());
+        let Ok(()) = film(&events, &[], &options, |frame| {
+            last = Some(frame.picture.clone());
             Ok::<(), Infallible>(())
         });
         assert_eq!(last, Some(still(&events, u64::MAX, &options)));

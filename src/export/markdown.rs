@@ -1,33 +1,33 @@
-//! Markdown that says what was meant, whatever the text is.
+//! Builds Markdown safely from untrusted text.
 
 use std::fmt::Write;
 
 use pulldown_cmark::{Event, Options, Parser};
 
-/// Text with nothing in it that Markdown or HTML would take for more than text.
+/// Escapes Markdown and HTML syntax.
 pub(crate) fn text(text: &str) -> String {
-    let mut safe = String::with_capacity(text.len());
+    let mut escaped = String::with_capacity(text.len());
     for ch in text.chars() {
         match ch {
             '\\' | '`' | '*' | '_' | '<' | '>' | '[' | ']' | '|' | '#' | '&' | '~' => {
-                safe.push('\\');
-                safe.push(ch);
+                escaped.push('\\');
+                escaped.push(ch);
             }
-            ch if ch.is_control() => safe.push(' '),
-            ch => safe.push(ch),
+            ch if ch.is_control() => escaped.push(' '),
+            ch => escaped.push(ch),
         }
     }
-    safe
+    escaped
 }
 
-/// A block of lines as they are, behind a fence that none of them can end.
+/// Wraps `lines` in a code fence longer than any run of backticks in them.
 pub(crate) fn fenced(language: &str, lines: &str) -> String {
     let longest = lines.split(|c| c != '`').map(str::len).max().unwrap_or(0);
     let fence = "`".repeat(longest.max(2) + 1);
     format!("{fence}{language}\n{}\n{fence}\n", lines.trim_end_matches('\n'))
 }
 
-/// A row of a table; its cells are Markdown already.
+/// Renders a table row. The cells must already be escaped.
 pub(crate) fn row<I: IntoIterator<Item = S>, S: AsRef<str>>(cells: I) -> String {
     let mut row = "|".to_owned();
     for cell in cells {
@@ -36,12 +36,12 @@ pub(crate) fn row<I: IntoIterator<Item = S>, S: AsRef<str>>(cells: I) -> String 
     row + "\n"
 }
 
-/// The first two rows of a table.
-pub(crate) fn table_head(names: &[&str]) -> String {
+/// Renders the header row and the delimiter row.
+pub(crate) fn table_header(names: &[&str]) -> String {
     row(names) + &row(names.iter().map(|_| "---"))
 }
 
-/// As HTML. Markup in it stays text.
+/// Converts Markdown to HTML. Raw HTML in the input is escaped.
 pub(crate) fn html(markdown: &str) -> String {
     let parser = Parser::new_ext(markdown, Options::ENABLE_TABLES).map(|event| match event {
         Event::Html(text) | Event::InlineHtml(text) => Event::Text(text),
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_comes_back_as_it_was() {
+    fn escaped_text_round_trips() {
         for hostile in ["*a* _b_ `c` <d> [e](f) | # g & \\ ~~h~~", "<script>alert(1)</script>"] {
             let html = html(&text(hostile));
             assert!(!html.contains("<s") && !html.contains("<em"), "{html}");
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn no_line_ends_a_fence() {
+    fn content_cannot_close_a_fence() {
         let lines = "a\n````\n</code></pre><script>\n";
         let html = html(&fenced("sh", lines));
         assert_eq!(html.matches("<pre>").count(), 1);

@@ -1,23 +1,20 @@
-//! The sixteen colours of a terminal that is nobody's: for pictures and pages.
+//! The color palette for exported images and pages.
 //!
-//! The screen itself names colours and leaves their look to the person's terminal; a file has to
-//! decide. Each is readable on the ground: a contrast of 4.5 and more, but for black.
+//! The live screen leaves named colors to the user's terminal, but a file needs concrete values.
+//! Every color except black has a contrast ratio of at least 4.5 against the background.
 
 use ratatui::style::Color;
 
-/// What is behind the text.
-pub(crate) const GROUND: &str = "#171a20";
-/// Text without a colour.
-pub(crate) const TEXT: &str = "#d7dce4";
-/// Colours 0 to 15.
-pub(crate) const SIXTEEN: [&str; 16] = [
+pub(crate) const BACKGROUND: &str = "#171a20";
+pub(crate) const FOREGROUND: &str = "#d7dce4";
+pub(crate) const ANSI_COLORS: [&str; 16] = [
     "#2a2f38", "#ec7a73", "#7fc77a", "#d9b650", "#7aa8e6", "#c48fdb", "#5fbfc6", "#d7dce4",
     "#8a93a1", "#f29a94", "#a4dd9f", "#ecd07f", "#a3c6f2", "#d9b3ea", "#8fd9de", "#ffffff",
 ];
 
-/// That colour as `#rrggbb`; `None` for the one a terminal has by itself.
-pub(crate) fn hex(colour: Color) -> Option<String> {
-    let index = match colour {
+/// Returns `color` as `#rrggbb`, or `None` for the terminal's default color.
+pub(crate) fn hex(color: Color) -> Option<String> {
+    let index = match color {
         Color::Reset => return None,
         Color::Rgb(r, g, b) => return Some(format!("#{r:02x}{g:02x}{b:02x}")),
         Color::Indexed(index) => index,
@@ -41,10 +38,10 @@ pub(crate) fn hex(colour: Color) -> Option<String> {
     Some(indexed(index))
 }
 
-/// The 256 colours of xterm: sixteen, a cube of six steps, 24 greys.
+/// Looks up an xterm color: 16 ANSI colors, a 6×6×6 cube, then 24 grays.
 fn indexed(index: u8) -> String {
-    if let Some(known) = SIXTEEN.get(usize::from(index)) {
-        return (*known).to_owned();
+    if let Some(ansi) = ANSI_COLORS.get(usize::from(index)) {
+        return (*ansi).to_owned();
     }
     if index >= 232 {
         let grey = 8 + 10 * (index - 232);
@@ -60,8 +57,8 @@ mod tests {
     use super::*;
 
     fn luminance(hex: &str) -> f64 {
-        let part = |at: usize| {
-            let byte = u8::from_str_radix(&hex[at..at + 2], 16).unwrap();
+        let part = |index: usize| {
+            let byte = u8::from_str_radix(&hex[index..index + 2], 16).unwrap();
             let c = f64::from(byte) / 255.0;
             if c <= 0.03928 { c / 12.92 } else { ((c + 0.055) / 1.055).powf(2.4) }
         };
@@ -69,15 +66,15 @@ mod tests {
     }
 
     #[test]
-    fn every_colour_is_readable_on_the_ground() {
-        for colour in SIXTEEN.iter().skip(1).chain([&TEXT]) {
-            let contrast = (luminance(colour) + 0.05) / (luminance(GROUND) + 0.05);
+    fn every_color_contrasts_with_the_background() {
+        for colour in ANSI_COLORS.iter().skip(1).chain([&FOREGROUND]) {
+            let contrast = (luminance(colour) + 0.05) / (luminance(BACKGROUND) + 0.05);
             assert!(contrast >= 4.5, "{colour}: {contrast}");
         }
     }
 
     #[test]
-    fn the_256_colours_are_xterms() {
+    fn indexed_colors_match_xterm() {
         for (index, hex) in [(2, "#7fc77a"), (16, "#000000"), (208, "#ff8700"), (244, "#808080")] {
             assert_eq!(indexed(index), hex);
         }

@@ -1,5 +1,5 @@
-//! A lab report: who did what on which node, the result, and questions with room for answers. To
-//! hand in, or to attach to a ticket.
+//! Exports a lab report to hand in or attach to a ticket. It shows who did what on each node, the
+//! result, and questions with space for answers.
 
 mod drill;
 pub mod verify;
@@ -7,62 +7,62 @@ pub mod verify;
 use std::fmt::Write;
 
 use super::{
-    markdown::{fenced, row, table_head, text},
-    run_record::{RunRecord, lasted, told},
-    transcript::{findings, machines, result, step_word},
+    markdown::{fenced, row, table_header, text},
+    run_record::{RunRecord, format_duration, outcome_lines},
+    transcript::{render_findings, render_machines, render_result, step_outcome_label},
 };
 use crate::{
     event::{Hint, RunStarted, Stamped, Step, TaskId, TaskOutcome, state::NodeState},
     screen::widgets::text::elapsed,
 };
 
-/// The questions, by the ids of the steps.
+/// Has one section for each step ID.
 const QUESTIONS: &str = include_str!("../../assets/report/questions.md");
 
-/// The report, in Markdown.
+/// Renders the report as Markdown.
 #[must_use]
 pub fn markdown(events: &[Stamped]) -> String {
-    let run = RunRecord::of(events);
+    let run = RunRecord::from_events(events);
     let Some(started) = &run.state.started else { return String::new() };
     let mut out =
-        format!("# Report: {}\n\n{}", text(started.cluster.as_str()), table_head(&["", ""]));
+        format!("# Report: {}\n\n{}", text(started.cluster.as_str()), table_header(&["", ""]));
     let day = started.at.replace('T', " ").replace('Z', " UTC");
     let whose = if started.practice { "practice machines" } else { "live machines" };
     let intent = format!("{:?}", started.intent).to_lowercase();
-    for (name, what) in [
+    for (name, value) in [
         ("submitted by", String::new()),
         ("started", day),
-        ("duration", lasted(run.state.ms)),
+        ("duration", format_duration(run.state.ms)),
         ("command", format!("quorate {intent}, on {whose}")),
         ("plan", run.state.plan.as_deref().map(text).unwrap_or_default()),
         ("written by", format!("quorate {}", text(&started.quorate))),
     ] {
-        out.push_str(&row([name, &what]));
+        out.push_str(&row([name, &value]));
     }
     out.push_str("\n## Result\n\n");
-    out.push_str(&result(&run));
-    out.push_str(&identity(started));
-    let machines = machines(&run);
+    out.push_str(&render_result(&run));
+    out.push_str(&render_ids(started));
+    let machines = render_machines(&run);
     if !machines.is_empty() {
         let _ = writeln!(out, "## Machines before the first change\n\n{machines}");
     }
-    out.push_str(&who(&run));
+    out.push_str(&render_steps(&run));
     out.push_str(&drill::drills(events));
-    out.push_str(&commands(&run));
+    out.push_str(&render_commands(&run));
     out.push_str("## Problems\n\n");
     if run.findings.is_empty() {
         out.push_str("None.\n\n");
     } else {
-        let _ = writeln!(out, "{}", findings(&run.findings));
+        let _ = writeln!(out, "{}", render_findings(&run.findings));
     }
-    out.push_str(&questions(&run.steps()));
+    out.push_str(&render_questions(&run.steps()));
     out
 }
 
-/// What the IDs are made of, so that somebody else can compute them.
-fn identity(started: &RunStarted) -> String {
+/// Lists the IDs with their inputs, so that a reader can recompute them.
+fn render_ids(started: &RunStarted) -> String {
     let mut out = "## IDs\n\n".to_owned();
-    out.push_str(&table_head(&["what", "name", "address", "ID"]));
+    out.push_str(&table_header(&["what", "name", "address", "ID"]));
     if let Some(token) = &started.token {
         out.push_str(&row(["token", &format!("`{token}`"), "", ""]));
     }
@@ -81,14 +81,14 @@ fn identity(started: &RunStarted) -> String {
     out
 }
 
-/// Node by node and step by step: by whom, how it ended, how long it took.
-fn who(run: &RunRecord) -> String {
+/// Renders a table of nodes and steps: who ran each step, its outcome and its duration.
+fn render_steps(run: &RunRecord) -> String {
     let steps = run.steps();
     let mut out = "## Who did what\n\n".to_owned();
     let names: Vec<_> = ["node"].into_iter().chain(steps.iter().map(|s| s.title())).collect();
-    out.push_str(&table_head(&names));
+    out.push_str(&table_header(&names));
     for node in &run.state.nodes {
-        let cells = steps.iter().map(|step| cell(node, *step));
+        let cells = steps.iter().map(|step| step_cell(node, *step));
         out.push_str(&row([node.plan.name.to_string()].into_iter().chain(cells)));
     }
     let by_hand: usize = run.state.nodes.iter().map(|n| n.by_hand.len()).sum();
@@ -121,16 +121,16 @@ fn title_of(run: &RunRecord, id: &TaskId) -> String {
     run.tasks.iter().find(|task| task.id == *id).map_or_else(String::new, |t| text(&t.title))
 }
 
-fn cell(node: &NodeState, step: Step) -> String {
+fn step_cell(node: &NodeState, step: Step) -> String {
     let Some((_, outcome, took)) = node.ended.iter().rev().find(|(s, ..)| *s == step) else {
         return if node.step == Some(step) { "not finished" } else { "not reached" }.to_owned();
     };
     let by = if node.by_hand.contains(&step) { "by hand" } else { "by quorate" };
-    format!("{by}, {}, {}", step_word(step, *outcome), lasted(*took))
+    format!("{by}, {}, {}", step_outcome_label(step, *outcome), format_duration(*took))
 }
 
-/// Every command, and on which nodes it was run, when, and for how long.
-fn commands(run: &RunRecord) -> String {
+/// Lists every command with its nodes, start time and duration.
+fn render_commands(run: &RunRecord) -> String {
     let mut out =
         "## Commands\n\nquorate checked first whether each was needed. All ran as root.\n\n"
             .to_owned();
@@ -139,11 +139,11 @@ fn commands(run: &RunRecord) -> String {
         if tasks.is_empty() {
             continue;
         }
-        let at = run.began(step).map(elapsed).unwrap_or_default();
+        let at = run.step_started_ms(step).map(elapsed).unwrap_or_default();
         let _ = writeln!(out, "### {} ({at})\n", step.title());
         for task in tasks {
             let _ = writeln!(out, "**{}** (`{}`)\n", text(&task.title), task.id);
-            for line in told(task) {
+            for line in outcome_lines(task) {
                 let _ = writeln!(out, "- {line}");
             }
             for (node, record) in &task.records {
@@ -151,11 +151,11 @@ fn commands(run: &RunRecord) -> String {
                     let _ = writeln!(out, "- {node}: {}", text(error));
                 }
             }
-            for (plan, nodes) in &task.texts {
+            for (plan, nodes) in &task.scripts {
                 let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
                 let names = names.join(", ");
                 let place =
-                    if task.texts.len() > 1 { format!("On {names}:\n\n") } else { String::new() };
+                    if task.scripts.len() > 1 { format!("On {names}:\n\n") } else { String::new() };
                 let _ = writeln!(out, "\n{place}{}", fenced("sh", &plan.change));
             }
         }
@@ -163,7 +163,7 @@ fn commands(run: &RunRecord) -> String {
     out
 }
 
-fn questions(steps: &[Step]) -> String {
+fn render_questions(steps: &[Step]) -> String {
     let mut out = "## Questions\n\n".to_owned();
     let mut number = 0;
     for section in QUESTIONS.split("## ").skip(1) {

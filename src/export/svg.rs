@@ -1,7 +1,8 @@
-//! Pictures as SVG: a still, and a run that moves by itself, for a README.
+//! Exports a still or animated SVG, for example for a README.
 //!
-//! Text is text, so it can be found and copied; every piece begins at its own column, and rules
-//! and bars are drawn, so that no font can put them out of line. No script, nothing fetched.
+//! Text stays searchable and selectable. Each span is positioned at its column, and lines and bars
+//! are shapes, so alignment does not depend on the font. There are no scripts or external
+//! resources.
 
 mod moving;
 mod row;
@@ -13,42 +14,47 @@ use std::fmt::Write;
 use ratatui::buffer::{Buffer, Cell};
 
 pub use self::moving::Moving;
-use self::row::{Row, number};
+use self::row::{Row, format_tenths};
 use super::palette;
 
-/// A cell's width, in tenths of a pixel: 0.6 of the font's size, as most such fonts have it.
-const WIDTH: u32 = 84;
-/// A cell's height, in tenths of a pixel.
-const HEIGHT: u32 = 180;
-/// The room around the cells, in tenths of a pixel.
+/// In tenths of a pixel. Most monospace fonts are 0.6 times as wide as their size.
+const CELL_WIDTH: u32 = 84;
+/// In tenths of a pixel.
+const CELL_HEIGHT: u32 = 180;
+/// The space around the grid, in tenths of a pixel.
 const MARGIN: u32 = 140;
 
-/// The picture of a screen; its title is for who cannot see it.
+/// Renders one frame. `title` is the text alternative for screen readers.
 #[must_use]
 pub fn still(picture: &Buffer, title: &str) -> String {
-    let mut svg = head(picture, title, "");
+    let mut svg = header(picture, title, "");
     for (y, cells) in rows(picture) {
-        let row = Row::of(cells);
+        let row = Row::from_cells(cells);
         if !row.is_empty() {
-            let _ = writeln!(svg, "<g transform=\"translate(0 {})\">{row}</g>", number(y * HEIGHT));
+            let _ = writeln!(
+                svg,
+                "<g transform=\"translate(0 {})\">{row}</g>",
+                format_tenths(y * CELL_HEIGHT)
+            );
         }
     }
     svg.push_str("</g>\n</svg>\n");
     svg
 }
 
-/// The rows of a picture, each with its number.
+/// Iterates over the rows of a frame, with their indices.
 fn rows(picture: &Buffer) -> impl Iterator<Item = (u32, &[Cell])> {
     let width = usize::from(picture.area.width).max(1);
     (0..).zip(picture.content.chunks(width))
 }
 
-/// All up to the first row: size, styles, ground.
-fn head(picture: &Buffer, title: &str, more: &str) -> String {
-    let width = u32::from(picture.area.width) * WIDTH + 2 * MARGIN;
-    let height = u32::from(picture.area.height) * HEIGHT + 2 * MARGIN;
-    let (width, height, margin) = (number(width), number(height), number(MARGIN));
-    let (ground, text) = (palette::GROUND, palette::TEXT);
+/// Renders the opening tags, styles and background. `more` is extra CSS.
+fn header(picture: &Buffer, title: &str, more: &str) -> String {
+    let width = u32::from(picture.area.width) * CELL_WIDTH + 2 * MARGIN;
+    let height = u32::from(picture.area.height) * CELL_HEIGHT + 2 * MARGIN;
+    let (width, height, margin) =
+        (format_tenths(width), format_tenths(height), format_tenths(MARGIN));
+    let (ground, text) = (palette::BACKGROUND, palette::FOREGROUND);
     let title = row::escape(title);
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
@@ -90,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_a_picture_can_become_markup() {
+    fn cell_text_is_escaped() {
         let mut picture = Buffer::empty(Rect::new(0, 0, 20, 1));
         picture.set_string(0, 0, "</text><script>", Style::new());
         assert!(!still(&picture, "").contains("<script"));

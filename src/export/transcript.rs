@@ -1,10 +1,10 @@
-//! A run as text: the result, then every step with its commands and their output.
+//! Exports a run as text: the result, then every step with its commands and their output.
 
 use std::fmt::Write;
 
 use super::{
-    markdown::{fenced, html, row, table_head, text},
-    run_record::{RunRecord, Task, TaskRecord, lasted, told},
+    markdown::{fenced, html, row, table_header, text},
+    run_record::{RunRecord, Task, TaskRecord, format_duration, outcome_lines},
 };
 use crate::{
     event::{Finding, Stamped, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
@@ -12,29 +12,29 @@ use crate::{
     screen::widgets::text::elapsed,
 };
 
-/// The transcript, in Markdown.
+/// Renders the transcript as Markdown.
 #[must_use]
 pub fn markdown(events: &[Stamped]) -> String {
-    let run = RunRecord::of(events);
+    let run = RunRecord::from_events(events);
     let Some(started) = &run.state.started else { return String::new() };
-    format!("# {}\n\n{}", text(&super::title(started)), body(&run))
+    format!("# {}\n\n{}", text(&super::title(started)), render_body(&run))
 }
 
-/// The same, for a page that has its title already.
+/// Renders the transcript as an HTML fragment without a title.
 pub(super) fn page(events: &[Stamped]) -> String {
-    html(&body(&RunRecord::of(events)))
+    html(&render_body(&RunRecord::from_events(events)))
 }
 
-fn body(run: &RunRecord) -> String {
-    let mut out = result(run);
+fn render_body(run: &RunRecord) -> String {
+    let mut out = render_result(run);
     for step in run.steps() {
-        out.push_str(&chapter(run, step));
+        out.push_str(&render_step(run, step));
     }
     out
 }
 
-/// How it ended, the table, and what was proved.
-pub(super) fn result(run: &RunRecord) -> String {
+/// Renders the outcome, the member table and the verification results.
+pub(super) fn render_result(run: &RunRecord) -> String {
     let (state, mut out) = (&run.state, String::new());
     let _ = writeln!(out, "{}\n", text(&sentence(state)));
     if let Some(table) = observed(state) {
@@ -48,8 +48,8 @@ pub(super) fn result(run: &RunRecord) -> String {
     out
 }
 
-/// What was found, in the order it was.
-pub(super) fn findings(found: &[(u64, Finding)]) -> String {
+/// Lists findings in the order they occurred.
+pub(super) fn render_findings(found: &[(u64, Finding)]) -> String {
     let mut out = String::new();
     for (ms, finding) in found {
         let place = finding.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
@@ -73,70 +73,76 @@ fn indented(block: &str) -> String {
     block.lines().map(|line| format!("    {line}\n")).collect()
 }
 
-fn chapter(run: &RunRecord, step: Step) -> String {
+fn render_step(run: &RunRecord, step: Step) -> String {
     let mut out = String::new();
-    let Some(began) = run.began(step) else {
+    let Some(started_ms) = run.step_started_ms(step) else {
         return format!("## {}\n\nNot reached.\n\n", step.title());
     };
-    let _ = writeln!(out, "## {} {}\n", elapsed(began), step.title());
-    out.push_str(&table_head(&["node", "started", "result", "time"]));
+    let _ = writeln!(out, "## {} {}\n", elapsed(started_ms), step.title());
+    out.push_str(&table_header(&["node", "started", "result", "time"]));
     for node in &run.state.nodes {
-        let entered = run.entered.get(&(step, node.plan.name.clone()));
-        let Some(entered) = entered else { continue };
+        let node_started_ms = run.step_starts.get(&(step, node.plan.name.clone()));
+        let Some(node_started_ms) = node_started_ms else { continue };
         let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
-        let how = ended.map_or("not finished", |(_, outcome, _)| step_word(step, *outcome));
+        let how =
+            ended.map_or("not finished", |(_, outcome, _)| step_outcome_label(step, *outcome));
         let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
-        let took = ended.map(|(.., ms)| lasted(*ms)).unwrap_or_default();
+        let took = ended.map(|(.., ms)| format_duration(*ms)).unwrap_or_default();
         out.push_str(&row([
             node.plan.name.as_str(),
-            &elapsed(*entered),
+            &elapsed(*node_started_ms),
             &format!("{how}{by}"),
             &took,
         ]));
     }
     out.push('\n');
     if step == Step::Preflight {
-        out.push_str(&machines(run));
+        out.push_str(&render_machines(run));
     }
     for task in run.tasks.iter().filter(|task| task.id.step == step) {
-        out.push_str(&record(task));
+        out.push_str(&render_task(task));
     }
-    // A finding belongs to the step in which it was made.
-    let next = run.steps().into_iter().filter(|s| *s > step).filter_map(|s| run.began(s));
+    // A finding belongs to the step during which it was reported.
+    let next = run.steps().into_iter().filter(|s| *s > step).filter_map(|s| run.step_started_ms(s));
     let until = next.min().unwrap_or(u64::MAX);
     let first = run.steps().first() == Some(&step);
-    let here = |ms: u64| (first || ms >= began) && ms < until;
-    let found: Vec<_> = run.findings.iter().filter(|(ms, _)| here(*ms)).cloned().collect();
+    let in_step = |ms: u64| (first || ms >= started_ms) && ms < until;
+    let found: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
     if !found.is_empty() {
-        let _ = writeln!(out, "### Problems\n\n{}", findings(&found));
+        let _ = writeln!(out, "### Problems\n\n{}", render_findings(&found));
     }
     out
 }
 
-/// What was there before the first change.
-pub(super) fn machines(run: &RunRecord) -> String {
+/// Renders each machine's state before the first change.
+pub(super) fn render_machines(run: &RunRecord) -> String {
     let nodes = run.state.nodes.iter();
-    let seen: Vec<_> = nodes.filter_map(|n| run.before.get(&n.plan.name)).collect();
+    let seen: Vec<_> = nodes.filter_map(|n| run.initial_nodes.get(&n.plan.name)).collect();
     if seen.is_empty() {
         return String::new();
     }
-    let mut out = table_head(&["node", "system", "etcd", "free disk", "found"]);
+    let mut out = table_header(&["node", "system", "etcd", "free disk", "found"]);
     for seen in seen {
         let etcd = match (seen.installed, seen.offered) {
             (Some(version), _) => format!("{version} installed"),
             (None, Some(version)) => format!("{version} available"),
             (None, None) => "not available".to_owned(),
         };
-        let there =
+        let existing =
             if seen.there.is_empty() { "nothing".to_owned() } else { seen.there.join("; ") };
         let free = room(seen.free_bytes);
-        out.push_str(&row([seen.node.as_str(), &text(&seen.system), &etcd, &free, &text(&there)]));
+        out.push_str(&row([
+            seen.node.as_str(),
+            &text(&seen.system),
+            &etcd,
+            &free,
+            &text(&existing),
+        ]));
     }
     out + "\n"
 }
 
-/// How a step ended, in a word or two.
-pub(super) fn step_word(step: Step, outcome: StepOutcome) -> &'static str {
+pub(super) fn step_outcome_label(step: Step, outcome: StepOutcome) -> &'static str {
     match (step, outcome) {
         (Step::Preflight | Step::Verify, StepOutcome::Unchanged | StepOutcome::Done) => "checked",
         (_, StepOutcome::Unchanged) => "already in place",
@@ -147,43 +153,46 @@ pub(super) fn step_word(step: Step, outcome: StepOutcome) -> &'static str {
     }
 }
 
-fn record(task: &Task) -> String {
+fn render_task(task: &Task) -> String {
     let mut out = format!("### {} (`{}`)\n\n", text(&task.title), task.id);
-    for line in told(task) {
+    for line in outcome_lines(task) {
         let _ = writeln!(out, "- {line}");
     }
     out.push('\n');
-    for (plan, nodes) in &task.texts {
+    for (plan, nodes) in &task.scripts {
         let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-        let place =
-            if task.texts.len() > 1 { format!(" on {}", names.join(", ")) } else { String::new() };
+        let place = if task.scripts.len() > 1 {
+            format!(" on {}", names.join(", "))
+        } else {
+            String::new()
+        };
         let _ = writeln!(out, "Command{place}:\n\n{}", fenced("sh", &plan.change));
     }
-    // What several said alike is there once.
-    let mut told: Vec<(String, Vec<&str>)> = Vec::new();
+    // Group nodes with identical output.
+    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for (node, record) in &task.records {
-        let words = said(record);
-        match told.iter_mut().find(|(known, _)| *known == words) {
+        let words = render_output(record);
+        match groups.iter_mut().find(|(known, _)| *known == words) {
             Some((_, nodes)) => nodes.push(node.as_str()),
-            None => told.push((words, vec![node.as_str()])),
+            None => groups.push((words, vec![node.as_str()])),
         }
     }
-    for (words, nodes) in told.into_iter().filter(|(words, _)| !words.is_empty()) {
+    for (words, nodes) in groups.into_iter().filter(|(words, _)| !words.is_empty()) {
         let _ = writeln!(out, "{}:\n\n{words}", nodes.join(", "));
     }
     out
 }
 
-/// What a node said, and why it failed.
-fn said(record: &TaskRecord) -> String {
+/// Renders a node's output, followed by its error or differences.
+fn render_output(record: &TaskRecord) -> String {
     let mut out = String::new();
-    if !record.said.is_empty() {
-        let _ = writeln!(out, "{}", fenced("text", &record.said.join("\n")));
+    if !record.output.is_empty() {
+        let _ = writeln!(out, "{}", fenced("text", &record.output.join("\n")));
     }
     match record.outcome.as_ref().map(|(outcome, _)| outcome) {
         Some(TaskOutcome::Failed { error, tail }) => {
             let _ = writeln!(out, "Failed: {}\n", text(error));
-            if record.said.is_empty() && !tail.is_empty() {
+            if record.output.is_empty() && !tail.is_empty() {
                 let _ = writeln!(out, "{}", fenced("text", &tail.join("\n")));
             }
         }

@@ -1,9 +1,9 @@
-//! The drills of a run in its report: which members were stopped, how long writes failed, and that none
-//! was lost.
+//! The report's drill sections: which members were stopped, how long writes failed, and whether any
+//! write was lost.
 
 use std::fmt::Write;
 
-use super::super::markdown::{row, table_head, text};
+use super::super::markdown::{row, table_header, text};
 use crate::{
     event::{
         RunEvent, Stamped,
@@ -12,37 +12,37 @@ use crate::{
     screen::widgets::text::{elapsed, seconds},
 };
 
-/// A section for each drill; nothing if there was none.
+/// Renders one section for each drill.
 pub(super) fn drills(events: &[Stamped]) -> String {
-    let mut all: Vec<Drill> = Vec::new();
+    let mut records: Vec<DrillRecord> = Vec::new();
     for stamped in events {
         let RunEvent::Drill { what } = &stamped.event else { continue };
         if matches!(what, Drilled::Began { .. }) {
-            all.push(Drill { began_ms: stamped.ms, ..Drill::default() });
+            records.push(DrillRecord { started_ms: stamped.ms, ..DrillRecord::default() });
         }
-        if let Some(drill) = all.last_mut().filter(|drill| !drill.state.ended) {
-            drill.take(stamped.ms, what);
+        if let Some(drill) = records.last_mut().filter(|drill| !drill.state.ended) {
+            drill.apply(stamped.ms, what);
         }
     }
     let mut out = String::new();
-    for drill in all {
-        let _ = writeln!(out, "## Drill ({})\n\n{}", elapsed(drill.began_ms), drill.told());
+    for drill in records {
+        let _ = writeln!(out, "## Drill ({})\n\n{}", elapsed(drill.started_ms), drill.render());
     }
     out
 }
 
 #[derive(Default)]
-struct Drill {
-    began_ms: u64,
+struct DrillRecord {
+    started_ms: u64,
     state: DrillState,
-    /// What happened, and when, in words.
-    told: Vec<(u64, String)>,
+    /// The time in milliseconds and the description of each notable event.
+    timeline: Vec<(u64, String)>,
 }
 
-impl Drill {
-    fn take(&mut self, ms: u64, what: &Drilled) {
-        self.state.apply(ms, what);
-        let words = match what {
+impl DrillRecord {
+    fn apply(&mut self, ms: u64, event: &Drilled) {
+        self.state.apply(ms, event);
+        let description = match event {
             Drilled::Stopping { node, led: true } => format!("{node}, the leader, was stopped"),
             Drilled::Stopping { node, led: false } => format!("{node} was stopped"),
             Drilled::Leads { node, term, .. } => {
@@ -59,14 +59,14 @@ impl Drill {
             Drilled::Refused { says } | Drilled::Failed { says } => text(says),
             _ => return,
         };
-        self.told.push((ms, words));
+        self.timeline.push((ms, description));
     }
 
-    fn told(&self) -> String {
-        let mut out = table_head(&["time", "event"]);
-        for (ms, words) in &self.told {
+    fn render(&self) -> String {
+        let mut out = table_header(&["time", "event"]);
+        for (ms, description) in &self.timeline {
             let at = format!("{}.{}", elapsed(*ms), ms % 1000 / 100);
-            out.push_str(&row([at.as_str(), words]));
+            out.push_str(&row([at.as_str(), description]));
         }
         let total = self.state.total;
         let _ = writeln!(

@@ -1,34 +1,33 @@
-//! Whether the IDs in a report belong to its token, names and addresses.
+//! Verifies that the IDs in a report match its token, names and addresses.
 //!
-//! Reads only the rows it needs, wherever they are in the file and however they were set: a report
-//! is written in, printed, converted.
+//! Reports get edited, printed and converted. So the parser reads only the rows it needs,
+//! regardless of their position and formatting.
 
 use std::{collections::BTreeMap, fmt};
 
 use crate::cluster::{Address, ClusterId, Identity, MemberId, MemberName, Token};
 
-/// Why a file cannot be looked at. Reads on from "failed to verify FILE: ".
+/// A report cannot be parsed. Messages follow "failed to verify FILE: ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unreadable {
+pub enum ParseError {
     /// A row is missing.
     #[error("no row that begins with {0:?}; is it a report from `quorate report`?")]
     Missing(&'static str),
-    /// A row says something else than before.
+    /// Two rows give different values for the same field.
     #[error("more than one {0}: {1} and {2}")]
-    Twice(&'static str, String, String),
-    /// A cell is not what it should be.
+    Conflict(&'static str, String, String),
     #[error("the row for {0}: {1}")]
-    Cell(String, String),
+    InvalidCell(String, String),
 }
 
-/// What came of it.
+/// The result of [`verify`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// The token that the report names.
+    /// The token found in the report.
     pub token: Token,
-    /// How many members were looked at.
+    /// The number of members checked.
     pub members: usize,
-    /// What does not belong together, a sentence each.
+    /// One sentence for each mismatch.
     pub wrong: Vec<String>,
 }
 
@@ -46,40 +45,40 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Computes the IDs of that report again.
+/// Recomputes the report's IDs and compares them.
 ///
 /// # Errors
-/// If the rows to compute them from are not there.
-pub fn verify(report: &str) -> Result<Verdict, Unreadable> {
+/// If a required row is missing, invalid or contradicted by another.
+pub fn verify(report: &str) -> Result<Verdict, ParseError> {
     let (mut token, mut cluster) = (None::<Token>, None::<ClusterId>);
     let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
     let mut listed = Vec::new();
     for cells in report.lines().filter_map(cells) {
         match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-            ["token", value, ..] => once("token", &mut token, parse("token", value)?)?,
-            ["cluster", _, _, id, ..] => once("cluster", &mut cluster, parse("cluster", id)?)?,
+            ["token", value, ..] => set_once("token", &mut token, parse("token", value)?)?,
+            ["cluster", _, _, id, ..] => set_once("cluster", &mut cluster, parse("cluster", id)?)?,
             ["member", name, address, id, ..] => {
                 let member = (parse(name, address)?, parse(name, id)?);
-                let before = members.insert(parse(name, name)?, member);
-                if before.is_some_and(|before| before != member) {
-                    let (name, says) = ((*name).to_owned(), "appears twice".to_owned());
-                    return Err(Unreadable::Cell(name, says));
+                let previous = members.insert(parse(name, name)?, member);
+                if previous.is_some_and(|previous| previous != member) {
+                    let (name, message) = ((*name).to_owned(), "appears twice".to_owned());
+                    return Err(ParseError::InvalidCell(name, message));
                 }
             }
-            // The table that the members themselves gave.
+            // A row of the member list that etcd returned.
             [id, "started", name, peer, ..] => {
                 listed.push(((*id).to_owned(), (*name).to_owned(), (*peer).to_owned()));
             }
             _ => {}
         }
     }
-    let token = token.ok_or(Unreadable::Missing("token"))?;
-    let cluster = cluster.ok_or(Unreadable::Missing("cluster"))?;
+    let token = token.ok_or(ParseError::Missing("token"))?;
+    let cluster = cluster.ok_or(ParseError::Missing("cluster"))?;
     if members.is_empty() {
-        return Err(Unreadable::Missing("member"));
+        return Err(ParseError::Missing("member"));
     }
-    let of = members.iter().map(|(name, (address, _))| (name.clone(), *address));
-    let computed = Identity::of(&token, of);
+    let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
+    let computed = Identity::of(&token, addresses);
     let mut wrong = Vec::new();
     for (name, (address, id)) in &members {
         let want = computed.members.get(name).copied();
@@ -102,33 +101,34 @@ pub fn verify(report: &str) -> Result<Verdict, Unreadable> {
     Ok(Verdict { token, members: members.len(), wrong })
 }
 
-/// The cells of a table's row, without what only makes them look nice.
+/// Splits a table row into cells, without padding or markup.
 fn cells(line: &str) -> Option<Vec<String>> {
     let line = line.trim_start_matches([' ', '>', '\t']).trim_end();
     let inside = line.strip_prefix('|')?;
     let inside = inside.strip_suffix('|').unwrap_or(inside);
-    let plain = |cell: &str| {
+    let strip_markup = |cell: &str| {
         cell.trim_matches(|c: char| c.is_whitespace() || c == '`' || c == '*').replace('\\', "")
     };
-    Some(inside.split('|').map(plain).collect())
+    Some(inside.split('|').map(strip_markup).collect())
 }
 
-fn parse<T: std::str::FromStr<Err: fmt::Display>>(row: &str, cell: &str) -> Result<T, Unreadable> {
-    cell.parse()
-        .map_err(|error: T::Err| Unreadable::Cell(row.to_owned(), format!("{cell:?}: {error}")))
+fn parse<T: std::str::FromStr<Err: fmt::Display>>(row: &str, cell: &str) -> Result<T, ParseError> {
+    cell.parse().map_err(|error: T::Err| {
+        ParseError::InvalidCell(row.to_owned(), format!("{cell:?}: {error}"))
+    })
 }
 
-fn once<T: PartialEq + fmt::Display>(
-    what: &'static str,
-    known: &mut Option<T>,
+fn set_once<T: PartialEq + fmt::Display>(
+    row: &'static str,
+    slot: &mut Option<T>,
     new: T,
-) -> Result<(), Unreadable> {
-    match known {
-        Some(known) if *known != new => {
-            Err(Unreadable::Twice(what, known.to_string(), new.to_string()))
+) -> Result<(), ParseError> {
+    match slot {
+        Some(slot) if *slot != new => {
+            Err(ParseError::Conflict(row, slot.to_string(), new.to_string()))
         }
         _ => {
-            *known = Some(new);
+            *slot = Some(new);
             Ok(())
         }
     }
@@ -149,13 +149,13 @@ mod tests {
 | member | icc-etcd-5 | 141.22.30.36 | `f65430d6c44d7a2a` |\n";
 
     #[test]
-    fn the_labs_own_ids_belong_together() {
+    fn the_labs_ids_verify() {
         let verdict = verify(REPORT).unwrap();
         assert_eq!((verdict.members, verdict.wrong.as_slice()), (5, &[][..]));
     }
 
     #[test]
-    fn edits_elsewhere_do_no_harm() {
+    fn unrelated_edits_are_ignored() {
         let answered = REPORT.replace("# Report", "# Mine | all mine\n\nAnswer: | a | b |\n\n> no");
         let padded =
             answered.replace("| member | icc", "   | **member**    |   icc").replace('\n', "\r\n");
@@ -186,16 +186,16 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named() {
+    fn missing_and_conflicting_rows_are_reported() {
         for word in ["token", "cluster", "member"] {
             let without: String = REPORT
                 .lines()
                 .filter(|l| !l.starts_with(&format!("| {word} ")))
                 .map(|l| format!("{l}\n"))
                 .collect();
-            assert_eq!(verify(&without), Err(Unreadable::Missing(word)));
+            assert_eq!(verify(&without), Err(ParseError::Missing(word)));
         }
         let twice = format!("{REPORT}| token | other | | |\n");
-        assert!(matches!(verify(&twice), Err(Unreadable::Twice("token", ..))));
+        assert!(matches!(verify(&twice), Err(ParseError::Conflict("token", ..))));
     }
 }

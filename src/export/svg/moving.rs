@@ -1,70 +1,74 @@
-//! A run as a picture that moves by itself, again and again, without any script.
+//! Renders a run as a looping SVG animation without scripts.
 //!
-//! Each row is a strip of all it ever showed, each once, behind a window of one row; style sheets
-//! move the strip by steps. So what never changes is there once. The row's last look is the first
-//! on its strip: where nothing moves (a printer, a person who asked for less motion), the
-//! picture shows the run's end.
+//! Each row is a sprite strip of its distinct variants, which CSS steps through behind a one-row
+//! viewport. Content that never changes is stored once. The final variant comes first on the strip,
+//! so the image shows the end of the run when printed or with reduced motion.
 
 use std::{collections::HashMap, fmt::Write};
 
 use ratatui::buffer::Buffer;
 
 use super::{
-    HEIGHT, WIDTH, head,
-    row::{Row, number},
+    CELL_HEIGHT, CELL_WIDTH, header,
+    row::{Row, format_tenths},
     rows,
 };
 
-/// How long the end stays before it begins again, in milliseconds.
-const END_MS: u64 = 6000;
+/// How long the final frame shows before the animation loops.
+const END_PAUSE_MS: u64 = 6000;
 
-/// What a row showed.
+/// The distinct contents of one row over time.
 #[derive(Default)]
 struct Strip {
-    looks: Vec<Row>,
-    known: HashMap<Row, usize>,
-    /// When which of them came.
+    variants: Vec<Row>,
+    indices: HashMap<Row, usize>,
+    /// The time in milliseconds and the variant index of each change.
     changes: Vec<(u64, usize)>,
 }
 
 impl Strip {
-    fn show(&mut self, at_ms: u64, row: Row) {
-        let next = self.looks.len();
-        let look = *self.known.entry(row.clone()).or_insert(next);
-        if look == next {
-            self.looks.push(row);
+    fn push(&mut self, at_ms: u64, row: Row) {
+        let next = self.variants.len();
+        let variant = *self.indices.entry(row.clone()).or_insert(next);
+        if variant == next {
+            self.variants.push(row);
         }
-        if self.changes.last().is_none_or(|(_, last)| *last != look) {
-            self.changes.push((at_ms, look));
+        if self.changes.last().is_none_or(|(_, last)| *last != variant) {
+            self.changes.push((at_ms, variant));
         }
     }
 
-    /// The last look changes places with the first.
-    fn end_first(&mut self) {
+    /// Swaps the final variant with the first, which shows when animation is off.
+    fn move_final_to_front(&mut self) {
         let Some((_, last)) = self.changes.last().copied() else { return };
-        self.looks.swap(0, last);
-        for (_, look) in &mut self.changes {
-            *look = match *look {
+        self.variants.swap(0, last);
+        for (_, variant) in &mut self.changes {
+            *variant = match *variant {
                 0 => last,
-                look if look == last => 0,
-                look => look,
+                variant if variant == last => 0,
+                variant => variant,
             };
         }
     }
 
-    /// What moves it, in hundredths of a percent of the whole.
-    fn keyframes(&self, name: &str, whole_ms: u64) -> String {
+    /// Renders the CSS keyframes, timed to a hundredth of a percent of `total_ms`.
+    fn keyframes(&self, name: &str, total_ms: u64) -> String {
         let mut css = format!("@keyframes {name}{{");
-        for (at_ms, look) in &self.changes {
-            let at = at_ms * 10_000 / whole_ms.max(1);
-            let up = u32::try_from(*look).unwrap_or(0) * HEIGHT / 10;
-            let _ = write!(css, "{}.{:02}%{{transform:translateY(-{up}px)}}", at / 100, at % 100);
+        for (at_ms, variant) in &self.changes {
+            let position = at_ms * 10_000 / total_ms.max(1);
+            let up = u32::try_from(*variant).unwrap_or(0) * CELL_HEIGHT / 10;
+            let _ = write!(
+                css,
+                "{}.{:02}%{{transform:translateY(-{up}px)}}",
+                position / 100,
+                position % 100
+            );
         }
         css + "}\n"
     }
 }
 
-/// A film that is being made into such a picture.
+/// A builder for an animated SVG.
 #[derive(Default)]
 pub struct Moving {
     strips: Vec<Strip>,
@@ -73,46 +77,46 @@ pub struct Moving {
 }
 
 impl Moving {
-    /// Takes a picture in.
+    /// Appends a frame.
     pub fn show(&mut self, at_ms: u64, picture: &Buffer) {
         self.strips.resize_with(usize::from(picture.area.height), Strip::default);
         for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(picture)) {
-            strip.show(at_ms, Row::of(cells));
+            strip.push(at_ms, Row::from_cells(cells));
         }
         self.last = Some(picture.clone());
         self.end_ms = at_ms;
     }
 
-    /// All of them as one.
+    /// Renders the animation. Returns an empty string if there are no frames.
     #[must_use]
     pub fn finish(mut self, title: &str) -> String {
         let Some(last) = self.last else { return String::new() };
-        let whole = self.end_ms + END_MS;
-        self.strips.iter_mut().for_each(Strip::end_first);
+        let total_ms = self.end_ms + END_PAUSE_MS;
+        self.strips.iter_mut().for_each(Strip::move_final_to_front);
         let mut css = String::new();
         for (y, strip) in self.strips.iter().enumerate().filter(|(_, s)| s.changes.len() > 1) {
-            let seconds = crate::export::cast::Seconds(whole);
+            let seconds = crate::export::cast::Seconds(total_ms);
             let _ = writeln!(css, "#q{y}{{animation:q{y} {seconds}s step-end infinite}}");
-            css.push_str(&strip.keyframes(&format!("q{y}"), whole));
+            css.push_str(&strip.keyframes(&format!("q{y}"), total_ms));
         }
         css.push_str(
             "@media(prefers-reduced-motion:reduce){.quorate g{animation:none!important}}\n",
         );
-        let mut svg = head(&last, title, &css);
-        let width = number(u32::from(last.area.width) * WIDTH);
-        let height = number(HEIGHT);
+        let mut svg = header(&last, title, &css);
+        let width = format_tenths(u32::from(last.area.width) * CELL_WIDTH);
+        let height = format_tenths(CELL_HEIGHT);
         for (y, strip) in (0..).zip(&self.strips) {
-            if strip.looks.iter().all(Row::is_empty) {
+            if strip.variants.iter().all(Row::is_empty) {
                 continue;
             }
-            let top = number(y * HEIGHT);
+            let top = format_tenths(y * CELL_HEIGHT);
             let _ = writeln!(
                 svg,
                 "<svg y=\"{top}\" width=\"{width}\" height=\"{height}\"><g id=\"q{y}\">"
             );
-            for (nth, look) in (0..).zip(&strip.looks) {
+            for (index, look) in (0..).zip(&strip.variants) {
                 if !look.is_empty() {
-                    let down = number(nth * HEIGHT);
+                    let down = format_tenths(index * CELL_HEIGHT);
                     let _ = writeln!(svg, "<g transform=\"translate(0 {down})\">{look}</g>");
                 }
             }

@@ -1,4 +1,4 @@
-//! A row of cells as SVG, at the height 0.
+//! Renders one row of terminal cells as SVG, at y = 0.
 
 use std::fmt::{self, Write};
 
@@ -7,24 +7,24 @@ use ratatui::{
     style::Modifier,
 };
 
-use super::{HEIGHT, WIDTH};
+use super::{CELL_HEIGHT, CELL_WIDTH};
 use crate::export::palette;
 
-/// The base line of text in its cell, in tenths of a pixel.
-const BASE: u32 = 135;
-/// Half of a rule's width, in tenths of a pixel.
-const THIN: u32 = 5;
+/// The text baseline within a cell, in tenths of a pixel.
+const BASELINE: u32 = 135;
+/// Half the width of a box-drawing line, in tenths of a pixel.
+const HALF_STROKE: u32 = 5;
 
-/// A row, drawn.
+/// The shapes and text spans of one row.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Row {
-    bars: Vec<Bar>,
+    rects: Vec<Rect>,
     text: String,
 }
 
-/// Something drawn: a ground, a bar, a piece of a rule. In tenths of a pixel.
+/// A background, bar or line segment. Coordinates are in tenths of a pixel.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Bar {
+struct Rect {
     left: u32,
     right: u32,
     top: u32,
@@ -33,28 +33,35 @@ struct Bar {
     opacity: &'static str,
 }
 
-/// What is the same for all characters of a piece of text.
+/// The style shared by all characters of a span.
 #[derive(Clone, PartialEq, Eq)]
-struct Look {
+struct TextStyle {
     fill: Option<String>,
     classes: String,
 }
 
 impl Row {
     pub(super) fn is_empty(&self) -> bool {
-        self.bars.is_empty() && self.text.is_empty()
+        self.rects.is_empty() && self.text.is_empty()
     }
 
-    pub(super) fn of(cells: &[Cell]) -> Self {
+    pub(super) fn from_cells(cells: &[Cell]) -> Self {
         let mut row = Self::default();
-        let mut piece: Option<(u32, String, Look)> = None;
+        let mut span: Option<(u32, String, TextStyle)> = None;
         let mut covered = false;
         for (column, cell) in (0..).zip(cells) {
-            let (mut look, ground) = look(cell);
-            let bare = ground.is_none() && cell.symbol() == " ";
-            if let Some(ground) = ground {
-                let (left, right) = (column * WIDTH, (column + 1) * WIDTH);
-                row.bar(Bar { left, right, top: 0, bottom: HEIGHT, fill: ground, opacity: "" });
+            let (mut text_style, background) = cell_style(cell);
+            let is_blank = background.is_none() && cell.symbol() == " ";
+            if let Some(background) = background {
+                let (left, right) = (column * CELL_WIDTH, (column + 1) * CELL_WIDTH);
+                row.push_rect(Rect {
+                    left,
+                    right,
+                    top: 0,
+                    bottom: CELL_HEIGHT,
+                    fill: background,
+                    opacity: "",
+                });
             }
             // The second half of a wide character.
             if covered || cell.diff_option == CellDiffOption::Skip {
@@ -63,98 +70,104 @@ impl Row {
             }
             let symbol = cell.symbol();
             covered = unicode_width::UnicodeWidthStr::width(symbol) > 1;
-            if row.line(column, symbol, &look) {
-                row.end(piece.take());
+            if row.draw_symbol(column, symbol, &text_style) {
+                row.push_span(span.take());
                 continue;
             }
-            // A sign may come from another font, with another width: it stands for itself.
-            let plain = symbol.is_ascii();
-            // A space looks like what is before it.
-            if let (true, Some((.., before))) = (bare, &piece) {
-                look = before.clone();
+            // A non-ASCII symbol gets its own span: a fallback font can have a different width.
+            let is_ascii = symbol.is_ascii();
+            // A space inherits the preceding style.
+            if let (true, Some((.., previous))) = (is_blank, &span) {
+                text_style = previous.clone();
             }
-            match &mut piece {
-                Some((_, text, same)) if plain && *same == look => text.push_str(symbol),
+            match &mut span {
+                Some((_, text, current)) if is_ascii && *current == text_style => {
+                    text.push_str(symbol);
+                }
                 _ => {
-                    row.end(piece.take());
-                    piece = Some((column, symbol.to_owned(), look));
+                    row.push_span(span.take());
+                    span = Some((column, symbol.to_owned(), text_style));
                 }
             }
-            if !plain {
-                row.end(piece.take());
+            if !is_ascii {
+                row.push_span(span.take());
             }
         }
-        // Spaces at the end are nothing to copy.
-        row.end(piece.map(|(column, text, look)| (column, text.trim_end().to_owned(), look)));
+        // Trim trailing spaces, so that they are not copied with the text.
+        row.push_span(
+            span.map(|(column, text, text_style)| (column, text.trim_end().to_owned(), text_style)),
+        );
         row
     }
 
-    /// A piece of text is complete.
-    fn end(&mut self, piece: Option<(u32, String, Look)>) {
-        let Some((column, text, look)) = piece else { return };
+    /// Appends a finished span unless it is blank.
+    fn push_span(&mut self, span: Option<(u32, String, TextStyle)>) {
+        let Some((column, text, text_style)) = span else { return };
         if text.trim().is_empty() {
             return;
         }
-        let x = number(column * WIDTH);
+        let x = format_tenths(column * CELL_WIDTH);
         let count = u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
         let long = if text.is_ascii() && count > 1 {
-            format!(" textLength=\"{}\"", number(count.saturating_mul(WIDTH)))
+            format!(" textLength=\"{}\"", format_tenths(count.saturating_mul(CELL_WIDTH)))
         } else {
             String::new()
         };
-        let fill = look.fill.map(|fill| format!(" fill=\"{fill}\"")).unwrap_or_default();
-        let style = look.classes;
+        let fill = text_style.fill.map(|fill| format!(" fill=\"{fill}\"")).unwrap_or_default();
+        let style = text_style.classes;
         let shown = escape(&text);
         let _ = write!(self.text, "<tspan x=\"{x}\"{long}{style}{fill}>{shown}</tspan>");
     }
 
-    /// Draws a bar; it is one with that before it, if it goes on where that ends.
-    fn bar(&mut self, bar: Bar) {
-        if let Some(last) = self.bars.last_mut()
-            && *last == (Bar { left: last.left, right: bar.left, ..bar.clone() })
+    /// Appends `rect`, or extends the previous rectangle if the two match and touch.
+    fn push_rect(&mut self, rect: Rect) {
+        if let Some(last) = self.rects.last_mut()
+            && *last == (Rect { left: last.left, right: rect.left, ..rect.clone() })
         {
-            last.right = bar.right;
+            last.right = rect.right;
         } else {
-            self.bars.push(bar);
+            self.rects.push(rect);
         }
     }
 
-    /// Draws a rule or a bar; false if the symbol is none.
-    fn line(&mut self, column: u32, symbol: &str, look: &Look) -> bool {
-        let (left, right) = (column * WIDTH, (column + 1) * WIDTH);
-        let (middle, centre) = (left + WIDTH / 2, HEIGHT / 2);
-        let fill = look.fill.clone().unwrap_or_else(|| palette::TEXT.to_owned());
-        if let Some((opacity, top, bottom)) = block(symbol) {
-            self.bar(Bar { left, right, top, bottom, fill, opacity });
+    /// Draws a box-drawing or block character as shapes. Returns false for any other symbol.
+    fn draw_symbol(&mut self, column: u32, symbol: &str, text_style: &TextStyle) -> bool {
+        let (left, right) = (column * CELL_WIDTH, (column + 1) * CELL_WIDTH);
+        let (center_x, center_y) = (left + CELL_WIDTH / 2, CELL_HEIGHT / 2);
+        let fill = text_style.fill.clone().unwrap_or_else(|| palette::FOREGROUND.to_owned());
+        if let Some((opacity, top, bottom)) = block_shape(symbol) {
+            self.push_rect(Rect { left, right, top, bottom, fill, opacity });
             return true;
         }
         let Some([to_left, to_right, up, down]) = arms(symbol) else { return false };
         if to_left || to_right {
-            let left = if to_left { left } else { middle - THIN };
-            let right = if to_right { right } else { middle + THIN };
-            let (top, bottom, fill) = (centre - THIN, centre + THIN, fill.clone());
-            self.bar(Bar { left, right, top, bottom, fill, opacity: "" });
+            let left = if to_left { left } else { center_x - HALF_STROKE };
+            let right = if to_right { right } else { center_x + HALF_STROKE };
+            let (top, bottom, fill) =
+                (center_y - HALF_STROKE, center_y + HALF_STROKE, fill.clone());
+            self.push_rect(Rect { left, right, top, bottom, fill, opacity: "" });
         }
         if up || down {
-            let top = if up { 0 } else { centre };
-            let bottom = if down { HEIGHT } else { centre };
-            let (left, right) = (middle - THIN, middle + THIN);
-            self.bar(Bar { left, right, top, bottom, fill, opacity: "" });
+            let top = if up { 0 } else { center_y };
+            let bottom = if down { CELL_HEIGHT } else { center_y };
+            let (left, right) = (center_x - HALF_STROKE, center_x + HALF_STROKE);
+            self.push_rect(Rect { left, right, top, bottom, fill, opacity: "" });
         }
         true
     }
 }
 
-impl fmt::Display for Bar {
+impl fmt::Display for Rect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (width, height) = (number(self.right - self.left), number(self.bottom - self.top));
+        let (width, height) =
+            (format_tenths(self.right - self.left), format_tenths(self.bottom - self.top));
         write!(
             f,
             "<path d=\"M{} {}h{width}v{height}h-{width}z\"",
-            number(self.left),
-            number(self.top)
+            format_tenths(self.left),
+            format_tenths(self.top)
         )?;
-        if self.fill != palette::TEXT {
+        if self.fill != palette::FOREGROUND {
             write!(f, " fill=\"{}\"", self.fill)?;
         }
         write!(f, "{}/>", self.opacity)
@@ -163,28 +176,28 @@ impl fmt::Display for Bar {
 
 impl fmt::Display for Row {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.bars.iter().try_for_each(|bar| bar.fmt(f))?;
+        self.rects.iter().try_for_each(|rect| rect.fmt(f))?;
         if !self.text.is_empty() {
-            write!(f, "<text y=\"{}\">{}</text>", number(BASE), self.text)?;
+            write!(f, "<text y=\"{}\">{}</text>", format_tenths(BASELINE), self.text)?;
         }
         Ok(())
     }
 }
 
-/// Of a bar: how dense, from where to where in its cell.
-fn block(symbol: &str) -> Option<(&'static str, u32, u32)> {
+/// Returns a block character's opacity attribute, top and bottom.
+fn block_shape(symbol: &str) -> Option<(&'static str, u32, u32)> {
     Some(match symbol {
-        "█" => ("", 0, HEIGHT),
-        "░" => (" opacity=\".25\"", 0, HEIGHT),
-        "▒" => (" opacity=\".5\"", 0, HEIGHT),
-        "▓" => (" opacity=\".75\"", 0, HEIGHT),
-        "━" => ("", HEIGHT / 2 - 15, HEIGHT / 2 + 15),
-        "╌" => (" opacity=\".6\"", HEIGHT / 2 - 5, HEIGHT / 2 + 5),
+        "█" => ("", 0, CELL_HEIGHT),
+        "░" => (" opacity=\".25\"", 0, CELL_HEIGHT),
+        "▒" => (" opacity=\".5\"", 0, CELL_HEIGHT),
+        "▓" => (" opacity=\".75\"", 0, CELL_HEIGHT),
+        "━" => ("", CELL_HEIGHT / 2 - 15, CELL_HEIGHT / 2 + 15),
+        "╌" => (" opacity=\".6\"", CELL_HEIGHT / 2 - 5, CELL_HEIGHT / 2 + 5),
         _ => return None,
     })
 }
 
-/// Of a rule: whether it goes left, right, up, down.
+/// Returns whether a box-drawing character extends left, right, up and down.
 fn arms(symbol: &str) -> Option<[bool; 4]> {
     let (y, n) = (true, false);
     Some(match symbol {
@@ -203,13 +216,13 @@ fn arms(symbol: &str) -> Option<[bool; 4]> {
     })
 }
 
-/// How a cell's text looks, and what is behind it, if anything.
-fn look(cell: &Cell) -> (Look, Option<String>) {
-    let (mut fill, mut ground) = (palette::hex(cell.fg), palette::hex(cell.bg));
+/// Returns the cell's text style, and its background color if it has one.
+fn cell_style(cell: &Cell) -> (TextStyle, Option<String>) {
+    let (mut fill, mut background) = (palette::hex(cell.fg), palette::hex(cell.bg));
     if cell.modifier.contains(Modifier::REVERSED) {
-        let text = fill.unwrap_or_else(|| palette::TEXT.to_owned());
-        fill = Some(ground.unwrap_or_else(|| palette::GROUND.to_owned()));
-        ground = Some(text);
+        let text = fill.unwrap_or_else(|| palette::FOREGROUND.to_owned());
+        fill = Some(background.unwrap_or_else(|| palette::BACKGROUND.to_owned()));
+        background = Some(text);
     }
     let mut classes = Vec::new();
     for (modifier, class) in
@@ -222,11 +235,11 @@ fn look(cell: &Cell) -> (Look, Option<String>) {
     } else {
         format!(" class=\"{}\"", classes.join(" "))
     };
-    (Look { fill, classes }, ground)
+    (TextStyle { fill, classes }, background)
 }
 
-/// Tenths as a number: `8.4`, `18`.
-pub(super) fn number(tenths: u32) -> String {
+/// Formats 84 as `8.4` and 180 as `18`.
+pub(super) fn format_tenths(tenths: u32) -> String {
     if tenths.is_multiple_of(10) {
         (tenths / 10).to_string()
     } else {
@@ -234,18 +247,18 @@ pub(super) fn number(tenths: u32) -> String {
     }
 }
 
-/// Text that is no markup.
+/// Escapes text for XML and HTML.
 pub(crate) fn escape(text: &str) -> String {
-    let mut safe = String::with_capacity(text.len());
+    let mut escaped = String::with_capacity(text.len());
     for ch in text.chars() {
         match ch {
-            '<' => safe.push_str("&lt;"),
-            '>' => safe.push_str("&gt;"),
-            '&' => safe.push_str("&amp;"),
-            '"' => safe.push_str("&quot;"),
-            ch if ch.is_control() => safe.push(' '),
-            ch => safe.push(ch),
+            '<' => escaped.push_str("&lt;"),
+            '>' => escaped.push_str("&gt;"),
+            '&' => escaped.push_str("&amp;"),
+            '"' => escaped.push_str("&quot;"),
+            ch if ch.is_control() => escaped.push(' '),
+            ch => escaped.push(ch),
         }
     }
-    safe
+    escaped
 }
