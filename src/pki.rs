@@ -1,7 +1,7 @@
-//! Certificates: made for a cluster, and looked at before etcd has to.
+//! Issues a cluster's certificates, and validates them before etcd uses them.
 //!
-//! It knows X.509 and what etcd asks of it, and nothing of nodes, SSH or the screen. The time
-//! comes in as data (seconds since 1970), since the clock that counts is the node's.
+//! This module knows X.509 and etcd's requirements, but nothing about nodes, SSH or the screen.
+//! Callers pass the time in Unix seconds, because validity depends on the node's clock.
 
 pub mod ca;
 pub mod client;

@@ -9,10 +9,9 @@ use super::{
 };
 use crate::cluster::{Cluster, Member};
 
-/// How long it was valid.
-const DAYS: u32 = 365;
+const VALIDITY_DAYS: u32 = 365;
 
-/// That member's certificate, but it expired a minute ago. It is for the same key.
+/// Reissues the member's certificate for the same key, with an expiry of one minute ago.
 ///
 /// # Errors
 /// If the CA's key is not on this computer, or the member's certificate cannot be read.
@@ -24,13 +23,14 @@ pub fn expired_certificate(
     let ca = Authority::read(&cluster.tls.ca, now_unix)?;
     let path = cluster.tls.cert_of(&member.name);
     let text = read(&path).map_err(|source| unreadable(path.clone(), source))?;
-    let bad = |source: BadPem| BadAuthority::Pem { path: path.clone(), source };
-    let certificates = pem::certificates(&text).map_err(bad)?;
-    let own = certificates.first().ok_or_else(|| bad(BadPem::Damaged { wanted: "certificate" }))?;
-    let began = now_unix - 60 - i64::from(DAYS) * 24 * 60 * 60;
+    let pem_error = |source: BadPem| BadAuthority::Pem { path: path.clone(), source };
+    let certificates = pem::certificates(&text).map_err(pem_error)?;
+    let leaf =
+        certificates.first().ok_or_else(|| pem_error(BadPem::Damaged { wanted: "certificate" }))?;
+    let issued_at = now_unix - 60 - i64::from(VALIDITY_DAYS) * 24 * 60 * 60;
     let names = subject(member.name.as_str(), &[member]);
-    let key = own.public_key().map_err(IssueError::from)?;
-    let pem = ca.issue_for_key(&names, &key, began, DAYS)?;
+    let key = leaf.public_key().map_err(IssueError::from)?;
+    let pem = ca.issue_for_key(&names, &key, issued_at, VALIDITY_DAYS)?;
     Ok(String::from_utf8_lossy(&pem).into_owned())
 }
 
@@ -45,7 +45,7 @@ mod tests {
     };
 
     #[test]
-    fn it_is_for_the_same_key_and_has_expired() {
+    fn the_certificate_is_expired_and_keeps_its_key() {
         let now = 1_795_000_000;
         let dir = tempfile::tempdir().unwrap();
         let mut cluster = lab();

@@ -1,4 +1,4 @@
-//! A member's three files on this computer: read, and looked at.
+//! Reads and inspects a member's local CA, certificate and key files.
 
 use std::{
     fs::File,
@@ -11,27 +11,26 @@ use rustix::fs::{Mode, OFlags, open};
 use super::{BadBundle, Bundle, Need, Requirement};
 use crate::cluster::{Member, Secret, TlsPaths};
 
-/// No certificate or key is longer, in bytes.
+/// The maximum size of a certificate or key file, in bytes.
 pub const LONGEST: u64 = 1 << 20;
 
-/// Reads a file that should hold certificates or a key: never without an end, and never waiting for
-/// somebody to write into it.
+/// Reads a certificate or key file. The read is bounded, and never blocks on a pipe.
 ///
 /// # Errors
-/// If it cannot be read, or is something else.
+/// If the path is unreadable, is not a regular file, or is larger than [`LONGEST`].
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::NONBLOCK;
     let file = File::from(open(path, flags, Mode::empty())?);
-    let what = file.metadata()?;
-    if what.is_dir() {
+    let metadata = file.metadata()?;
+    if metadata.is_dir() {
         return Err(io::ErrorKind::IsADirectory.into());
     }
-    if !what.is_file() {
+    if !metadata.is_file() {
         return Err(io::Error::other("it is a pipe or a device, not a file"));
     }
-    // Room for all at once: a key must leave no half copy behind in freed memory.
-    let room = usize::try_from(what.len().min(LONGEST)).unwrap_or_default() + 2;
-    let mut bytes = Vec::with_capacity(room);
+    // Allocate once: growing the buffer would leave part of a key in freed memory.
+    let capacity = usize::try_from(metadata.len().min(LONGEST)).unwrap_or_default() + 2;
+    let mut bytes = Vec::with_capacity(capacity);
     file.take(LONGEST + 1).read_to_end(&mut bytes)?;
     if bytes.len() > usize::try_from(LONGEST).unwrap_or(usize::MAX) {
         return Err(io::Error::other("it is longer than any certificate"));
@@ -39,27 +38,22 @@ pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Why they cannot be looked at. Reads on from "failed to read the certificates: ".
+/// A member's files cannot be inspected. Messages follow "failed to read the certificates: ".
 #[derive(Debug, thiserror::Error)]
 pub enum BadFiles {
-    /// One is not there, or may not be read.
+    /// A file is missing or unreadable.
     #[error("{}: {source}", .path.display())]
-    Unreadable {
-        /// Which.
-        path: PathBuf,
-        /// What the system says.
-        source: io::Error,
-    },
-    /// One holds something else.
+    Unreadable { path: PathBuf, source: io::Error },
+    /// A file has invalid contents.
     #[error(transparent)]
     Bundle(#[from] BadBundle),
 }
 
-/// All that etcd will ask of that member's files; `now_unix` is the clock that counts, in seconds
-/// since 1970.
+/// Checks a member's files against all of etcd's requirements. `now_unix` is the node's time in
+/// Unix seconds.
 ///
 /// # Errors
-/// The first file that cannot be used.
+/// Returns the error of the first unusable file.
 pub fn inspect_files(
     tls: &TlsPaths,
     member: &Member,
@@ -80,23 +74,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_has_no_end_is_not_read() {
+    fn pipes_devices_and_huge_files_are_rejected() {
         let dir = tempfile::tempdir().unwrap();
-        let at = |name: &str| dir.path().join(name);
+        let path_of = |name: &str| dir.path().join(name);
         rustix::fs::mknodat(
             rustix::fs::CWD,
-            at("pipe"),
+            path_of("pipe"),
             rustix::fs::FileType::Fifo,
             Mode::RUSR | Mode::WUSR,
             0,
         )
         .unwrap();
-        File::create(at("huge")).unwrap().set_len(3 << 30).unwrap();
-        fs::write(at("fine"), "x").unwrap();
-        let says = |path: &Path| read(path).unwrap_err().to_string();
-        assert!(says(&at("pipe")).contains("a pipe or a device"));
-        assert!(says(Path::new("/dev/zero")).contains("a pipe or a device"));
-        assert!(says(&at("huge")).contains("longer than any certificate"));
-        assert_eq!(read(&at("fine")).unwrap(), b"x");
+        File::create(path_of("huge")).unwrap().set_len(3 << 30).unwrap();
+        fs::write(path_of("fine"), "x").unwrap();
+        let error_for = |path: &Path| read(path).unwrap_err().to_string();
+        assert!(error_for(&path_of("pipe")).contains("a pipe or a device"));
+        assert!(error_for(Path::new("/dev/zero")).contains("a pipe or a device"));
+        assert!(error_for(&path_of("huge")).contains("longer than any certificate"));
+        assert_eq!(read(&path_of("fine")).unwrap(), b"x");
     }
 }

@@ -1,4 +1,4 @@
-//! Private keys do not belong into a git repository: a `.gitignore` beside them names them.
+//! Keeps private keys out of git by listing them in a `.gitignore`.
 
 use std::{
     fs::OpenOptions,
@@ -8,46 +8,47 @@ use std::{
 
 use super::files;
 
-/// Where the key of a CA that was made here should go, in a sentence.
+/// Tells the user where to keep the key of a newly created CA.
 pub const ADVICE: &str = "Move ca-key.pem to a safe place, such as a password manager: anyone who \
                           has it can issue certificates for this cluster. Its members do not need it.";
 
-/// Names these files in the `.gitignore` of their folder. What it says already stays as it is, and
-/// decides: a file that it names in any way is not named again.
+/// Appends `names` to the `.gitignore` in `dir`. Existing lines are kept and take precedence: a
+/// name that any pattern matches, even a negated one, is not added.
 ///
 /// # Errors
-/// If it cannot be read or written.
+/// If the `.gitignore` cannot be read or written.
 pub fn name_keys<'a>(dir: &Path, names: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
     let path = dir.join(".gitignore");
-    let there = match files::read(&path) {
+    let existing = match files::read(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-        there => there?,
+        existing => existing?,
     };
-    let there = String::from_utf8_lossy(&there);
-    let missing: Vec<_> = names.into_iter().filter(|name| !is_named(&there, name)).collect();
+    let existing = String::from_utf8_lossy(&existing);
+    let missing: Vec<_> = names.into_iter().filter(|name| !is_listed(&existing, name)).collect();
     if missing.is_empty() {
         return Ok(());
     }
-    let mut text = if there.is_empty() || there.ends_with('\n') { "" } else { "\n" }.to_owned();
+    let mut text =
+        if existing.is_empty() || existing.ends_with('\n') { "" } else { "\n" }.to_owned();
     text += "# Private keys\n";
     text.extend(missing.iter().flat_map(|name| ["/", name, "\n"]));
     OpenOptions::new().append(true).create(true).open(path)?.write_all(text.as_bytes())
 }
 
-fn is_named(there: &str, name: &str) -> bool {
-    there.lines().any(|line| {
+fn is_listed(existing: &str, name: &str) -> bool {
+    existing.lines().any(|line| {
         let pattern = line.trim_end().trim_start_matches('!');
-        matches(pattern.strip_prefix('/').unwrap_or(pattern), name)
+        glob_matches(pattern.strip_prefix('/').unwrap_or(pattern), name)
     })
 }
 
-/// Whether the name is one that the pattern means; `*` stands for any part of a name.
-fn matches(pattern: &str, name: &str) -> bool {
+/// Supports only `*`, which matches any sequence of characters.
+fn glob_matches(pattern: &str, name: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == name,
-        Some((begin, rest)) => name.strip_prefix(begin).is_some_and(|name| {
-            let ends = name.char_indices().map(|(at, _)| at).chain([name.len()]);
-            ends.filter_map(|at| name.get(at..)).any(|name| matches(rest, name))
+        Some((prefix, rest)) => name.strip_prefix(prefix).is_some_and(|name| {
+            let boundaries = name.char_indices().map(|(index, _)| index).chain([name.len()]);
+            boundaries.filter_map(|index| name.get(index..)).any(|name| glob_matches(rest, name))
         }),
     }
 }
@@ -59,8 +60,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_is_added_and_nothing_else_is_touched() {
-        for (there, after) in [
+    fn only_missing_entries_are_appended() {
+        for (existing, expected) in [
             (None, "# Private keys\n/ca-key.pem\n/n1-key.pem\n"),
             (Some("target"), "target\n# Private keys\n/ca-key.pem\n/n1-key.pem\n"),
             (Some("/ca-key.pem\r\n"), "/ca-key.pem\r\n# Private keys\n/n1-key.pem\n"),
@@ -69,12 +70,12 @@ mod tests {
         ] {
             let dir = tempfile::tempdir().unwrap();
             let file = dir.path().join(".gitignore");
-            if let Some(there) = there {
-                fs::write(&file, there).unwrap();
+            if let Some(existing) = existing {
+                fs::write(&file, existing).unwrap();
             }
             for _ in 0..2 {
                 name_keys(dir.path(), ["ca-key.pem", "n1-key.pem"]).unwrap();
-                assert_eq!(fs::read_to_string(&file).unwrap(), after);
+                assert_eq!(fs::read_to_string(&file).unwrap(), expected);
             }
         }
     }

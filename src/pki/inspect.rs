@@ -1,7 +1,7 @@
-//! Whether a CA, a certificate and a key would serve a member: all that etcd will ask, at once.
+//! Checks a member's CA, certificate and key against all of etcd's requirements.
 //!
-//! It follows Go's rules, since Go's is the verdict that counts: every certificate of the CA file
-//! is an anchor, the common name is nothing, no extended key usage means any.
+//! The checks follow Go's rules, because etcd does. Every certificate in the CA file is a trust
+//! anchor, the common name is ignored, and a missing extended key usage allows any use.
 
 mod chain;
 mod leaf;
@@ -18,74 +18,71 @@ use openssl::{
 use super::pem::{self, BadPem};
 use crate::cluster::{MemberName, Secret};
 
-/// Which of the three files cannot be read. Reads on from "failed to read certificates: ".
+/// One of a bundle's files cannot be parsed. Messages follow "failed to read certificates: ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadBundle {
-    /// `ca.pem`.
     #[error("the CA file {0}")]
     Ca(BadPem),
-    /// The certificate.
     #[error("the certificate file {0}")]
     Certificate(BadPem),
-    /// Its key.
     #[error("the key file {0}")]
     Key(BadPem),
 }
 
-/// The three files of a member, read.
+/// A member's parsed CA certificates, certificate chain and key.
 pub struct Bundle {
     roots: Vec<X509>,
     leaf: X509,
-    between: Vec<X509>,
-    /// None if no key is known for it.
+    intermediates: Vec<X509>,
+    /// `None` if no matching key was found.
     key: Option<PKey<Private>>,
 }
 
-/// Whom the bundle must serve.
+/// The member that a bundle must be valid for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Need {
-    /// The member.
     pub name: MemberName,
-    /// What its peers call.
+    /// The address that peers connect to.
     pub address: IpAddr,
-    /// An end within so many days is to be looked at; usually [`SOON`].
+    /// Warn if a certificate expires within this many days. Usually [`SOON`].
     pub soon_days: i32,
 }
 
 impl Need {
-    /// A member, which calls and is called; an end within a month is to be looked at.
+    /// The requirements of a member, which is both server and client, with the default expiry
+    /// warning.
     #[must_use]
     pub fn member(name: MemberName, address: IpAddr) -> Self {
         Self { name, address, soon_days: SOON }
     }
 }
 
-/// Days before its end at which a certificate is to be looked at.
+/// The default number of days before expiry at which to warn.
 pub const SOON: i32 = 30;
 
-/// One thing that is asked of a bundle.
+/// A property that a bundle is checked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Check {
-    /// Signatures lead to the CA file.
+    /// The certificate chains to the CA file.
     Chain,
-    /// The key is the certificate's.
+    /// The key matches the certificate.
     Key,
-    /// The node's clock is within all dates.
+    /// Every certificate in the chain is valid at the node's time.
     Dates,
     /// The member's address is a subject alternative name.
     Address,
-    /// So are `localhost` and `127.0.0.1`.
+    /// `localhost` and `127.0.0.1` are subject alternative names.
     Loopback,
     /// Extended key usage: Server Authentication.
     Server,
     /// Extended key usage: Client Authentication.
     Client,
-    /// Key and signature are such as Go accepts.
+    /// Go accepts the key and the signature algorithm.
     Strength,
 }
 
 impl Check {
-    /// The row's name.
+    /// The label in a table of results.
     #[must_use]
     pub fn title(self) -> &'static str {
         match self {
@@ -101,46 +98,44 @@ impl Check {
     }
 }
 
-/// How it came out.
+/// The outcome of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
-    /// As it should be.
+    /// The check passed.
     Ok,
-    /// It works, and should be looked at.
+    /// A warning: usable, but needs attention.
     Look,
-    /// It will not work.
+    /// The check failed.
     Wrong,
 }
 
-/// One row: what was asked, and what came out.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Requirement {
-    /// What was asked.
     pub check: Check,
-    /// How it came out.
     pub verdict: Verdict,
-    /// For a cell: `364 d`, `P-256`, or nothing.
+    /// A short value for a table cell, such as `364 d` or `P-256`. Can be empty.
     pub brief: String,
-    /// What was found, a sentence without a full stop.
+    /// The result, as a sentence without a period.
     pub says: String,
-    /// What would be right; none if it is.
+    /// How to fix the problem. `None` if the check passed.
     pub remedy: Option<String>,
 }
 
-/// What a check found, before it is put into its row.
-struct Found {
+/// A [`Requirement`] without its [`Check`].
+struct CheckResult {
     verdict: Verdict,
     brief: String,
     says: String,
     remedy: Option<String>,
 }
 
-impl Found {
+impl CheckResult {
     fn ok(says: impl Into<String>) -> Self {
         Self { verdict: Verdict::Ok, brief: String::new(), says: says.into(), remedy: None }
     }
 
-    fn not(verdict: Verdict, says: impl Into<String>, remedy: impl Into<String>) -> Self {
+    fn problem(verdict: Verdict, says: impl Into<String>, remedy: impl Into<String>) -> Self {
         let remedy = Some(remedy.into());
         Self { verdict, brief: String::new(), says: says.into(), remedy }
     }
@@ -151,64 +146,62 @@ impl Found {
 }
 
 impl Bundle {
-    /// Reads the three files. In the certificate file the member's own comes first, intermediates
-    /// after it.
+    /// Parses the three files. `cert` must have the leaf first, followed by any intermediates.
     ///
     /// # Errors
-    /// Which file cannot be read, and what would be right.
+    /// If a file cannot be parsed. The error names the file and a remedy.
     pub fn read(ca: &[u8], cert: &[u8], key: &Secret) -> Result<Self, BadBundle> {
         let roots = pem::certificates(ca).map_err(BadBundle::Ca)?;
-        let mut all = pem::certificates(cert).map_err(BadBundle::Certificate)?.into_iter();
-        let none = BadPem::None { wanted: "certificate", label: "CERTIFICATE" };
-        let leaf = all.next().ok_or(BadBundle::Certificate(none))?;
+        let mut certs = pem::certificates(cert).map_err(BadBundle::Certificate)?.into_iter();
+        let no_certificate = BadPem::None { wanted: "certificate", label: "CERTIFICATE" };
+        let leaf = certs.next().ok_or(BadBundle::Certificate(no_certificate))?;
         let key = pem::private_key(key).map_err(BadBundle::Key)?;
-        Ok(Self { roots, leaf, between: all.collect(), key: Some(key) })
+        Ok(Self { roots, leaf, intermediates: certs.collect(), key: Some(key) })
     }
 
-    /// The same from parts that were read already; the key may be missing still.
+    /// Creates a bundle from parsed parts. The key is optional.
     #[must_use]
     pub fn of(
         roots: Vec<X509>,
         leaf: X509,
-        between: Vec<X509>,
+        intermediates: Vec<X509>,
         key: Option<PKey<Private>>,
     ) -> Self {
-        Self { roots, leaf, between, key }
+        Self { roots, leaf, intermediates, key }
     }
 
-    /// Every row; all are judged, whatever the others say. `now_unix` is
-    /// the node's clock, seconds since 1970.
+    /// Runs every check, even after one fails. `now_unix` is the node's time in Unix seconds.
     #[must_use]
     pub fn inspect(&self, need: &Need, now_unix: i64) -> Vec<Requirement> {
         let rows = vec![
-            (Check::Chain, self.chain()),
-            (Check::Key, self.key_belongs()),
-            (Check::Dates, self.dates(now_unix, need.soon_days)),
-            (Check::Address, self.names_itself(need)),
-            (Check::Loopback, self.names_loopback()),
-            (Check::Server, self.may_act("Server", "accepts connections from")),
-            (Check::Client, self.may_act("Client", "connects to")),
-            (Check::Strength, self.strength()),
+            (Check::Chain, self.check_chain()),
+            (Check::Key, self.check_key()),
+            (Check::Dates, self.check_dates(now_unix, need.soon_days)),
+            (Check::Address, self.check_address(need)),
+            (Check::Loopback, self.check_loopback()),
+            (Check::Server, self.check_usage("Server", "accepts connections from")),
+            (Check::Client, self.check_usage("Client", "connects to")),
+            (Check::Strength, self.check_strength()),
         ];
         requirements(rows)
     }
 
-    /// What etcd asks of a client's certificate: no names, and nothing of a server.
+    /// Runs the checks for a client certificate, which needs neither names nor server usage.
     #[must_use]
     pub fn inspect_client(&self, now_unix: i64) -> Vec<Requirement> {
         requirements(vec![
-            (Check::Chain, self.chain()),
-            (Check::Key, self.key_belongs()),
-            (Check::Dates, self.dates(now_unix, SOON)),
-            (Check::Client, self.may_connect()),
-            (Check::Strength, self.strength()),
+            (Check::Chain, self.check_chain()),
+            (Check::Key, self.check_key()),
+            (Check::Dates, self.check_dates(now_unix, SOON)),
+            (Check::Client, self.check_client_usage()),
+            (Check::Strength, self.check_strength()),
         ])
     }
 }
 
-fn requirements(rows: Vec<(Check, Found)>) -> Vec<Requirement> {
+fn requirements(rows: Vec<(Check, CheckResult)>) -> Vec<Requirement> {
     rows.into_iter()
-        .map(|(check, Found { verdict, brief, says, remedy })| Requirement {
+        .map(|(check, CheckResult { verdict, brief, says, remedy })| Requirement {
             check,
             verdict,
             brief,

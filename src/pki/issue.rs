@@ -1,7 +1,7 @@
-//! A certificate authority, and the certificates it signs.
+//! Creates a certificate authority and issues certificates.
 //!
-//! EC P-256 throughout: quick to make, strong, and read by every etcd. The only thing that does
-//! not come in as data is randomness.
+//! All keys are EC P-256, which is fast to generate, strong, and supported by every etcd version.
+//! Randomness is the only input that is not a parameter.
 
 use std::net::IpAddr;
 
@@ -24,50 +24,50 @@ use openssl::{
 
 use crate::cluster::Secret;
 
-/// Seconds by which `notBefore` lies back: a node whose clock is a little slow accepts it too.
-const BACKDATED: i64 = 5 * 60;
-/// Bits of a serial: random, positive, within the 20 bytes of RFC 5280, 4.1.2.2.
+/// `notBefore` is backdated so that a node with a slightly slow clock accepts the certificate.
+const BACKDATE_SECS: i64 = 5 * 60;
+/// Keeps a random serial number positive and within 20 bytes (RFC 5280, 4.1.2.2).
 const SERIAL_BITS: i32 = 127;
 
-/// Why no certificate came out. Reads on from "failed to issue certificates: ".
+/// An OpenSSL failure. The message follows "failed to issue certificates: ".
 #[derive(Debug, thiserror::Error)]
 #[error("OpenSSL: {0}")]
 pub struct IssueError(#[from] ErrorStack);
 
-/// A CA: its certificate, and the key that signs.
+/// A CA certificate and its signing key.
 pub struct Authority {
     cert: X509,
     key: PKey<Private>,
 }
 
-/// Whose certificate, and what it is good for.
+/// The names that a certificate is issued for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subject {
-    /// The common name, 64 characters at most; etcd does not look at it.
+    /// At most 64 characters. etcd ignores it.
     pub common_name: String,
-    /// The DNS names it may be called by.
+    /// DNS subject alternative names.
     pub dns: Vec<String>,
-    /// The addresses it may be called by.
+    /// IP subject alternative names.
     pub ips: Vec<IpAddr>,
 }
 
 /// A certificate and its private key.
 pub struct Pair {
-    /// The certificate, and after it any intermediate.
+    /// The certificate, followed by any intermediates.
     pub cert_pem: Vec<u8>,
     /// The private key, PKCS#8.
     pub key_pem: Secret,
 }
 
 impl Authority {
-    /// A new root, good for `days` from `now` (seconds since 1970).
+    /// Creates a root CA that is valid for `days` from `now`, in Unix seconds.
     ///
     /// # Errors
-    /// If OpenSSL refuses, as it does a common name of more than 64 characters.
+    /// If OpenSSL fails, for example on a common name longer than 64 characters.
     pub fn new(common_name: &str, now: i64, days: u32) -> Result<Self, IssueError> {
         let key = new_key()?;
-        let name = name(common_name)?;
-        let mut cert = draft(&name, &key, now, &*end(now, days)?)?;
+        let name = x509_name(common_name)?;
+        let mut cert = base_builder(&name, &key, now, &*expiry(now, days)?)?;
         cert.set_issuer_name(&name)?;
         cert.append_extension(BasicConstraints::new().critical().ca().pathlen(0).build()?)?;
         let usage = KeyUsage::new().critical().key_cert_sign().crl_sign().build()?;
@@ -81,7 +81,7 @@ impl Authority {
         Ok(Self { cert: cert.build(), key })
     }
 
-    /// The CA's own certificate: what every member is given.
+    /// Returns the CA certificate, which every member needs.
     ///
     /// # Errors
     /// If OpenSSL cannot encode it.
@@ -89,7 +89,7 @@ impl Authority {
         Ok(self.cert.to_pem()?)
     }
 
-    /// The CA's key, PKCS#8. It stays on the person's computer; no node needs it.
+    /// Returns the CA's key as PKCS#8. The key stays on the user's computer; no node needs it.
     ///
     /// # Errors
     /// If OpenSSL cannot encode it.
@@ -97,21 +97,21 @@ impl Authority {
         Ok(Secret::new(self.key.private_key_to_pem_pkcs8()?))
     }
 
-    /// The CA of a certificate and the key that belongs to it.
-    pub(super) fn of(cert: X509, key: PKey<Private>) -> Self {
+    /// `key` must match `cert`.
+    pub(super) fn from_parts(cert: X509, key: PKey<Private>) -> Self {
         Self { cert, key }
     }
 
-    /// A certificate with which a member may be called and may call others, and its key. It ends
-    /// after `days`, or with the CA if that is sooner.
+    /// Issues a key and a certificate for both server and client use. The certificate expires after
+    /// `days`, or with the CA if that is sooner.
     ///
     /// # Errors
     /// If OpenSSL refuses the names.
     pub fn issue(&self, subject: &Subject, now: i64, days: u32) -> Result<Pair, IssueError> {
-        self.sign(subject, members_usage()?, now, days)
+        self.sign(subject, member_usage()?, now, days)
     }
 
-    /// The same for a key that exists. Only its public half is needed.
+    /// Like [`Self::issue`], for an existing public key.
     pub(super) fn issue_for_key(
         &self,
         subject: &Subject,
@@ -119,10 +119,10 @@ impl Authority {
         now: i64,
         days: u32,
     ) -> Result<Vec<u8>, IssueError> {
-        self.certify(subject, key, members_usage()?, now, days)
+        self.certify(subject, key, member_usage()?, now, days)
     }
 
-    /// A certificate that can only connect as a client, and its key. etcd asks for no names in it.
+    /// Issues a key and a client-only certificate, for which etcd needs no alternative names.
     ///
     /// # Errors
     /// If OpenSSL refuses the name.
@@ -151,10 +151,10 @@ impl Authority {
         now: i64,
         days: u32,
     ) -> Result<Vec<u8>, IssueError> {
-        let wished = end(now, days)?;
-        let last = self.cert.not_after();
-        let end = if *wished > *last { last } else { &wished };
-        let mut cert = draft(&name(&subject.common_name)?, key, now, end)?;
+        let requested_end = expiry(now, days)?;
+        let ca_end = self.cert.not_after();
+        let end = if *requested_end > *ca_end { ca_end } else { &requested_end };
+        let mut cert = base_builder(&x509_name(&subject.common_name)?, key, now, end)?;
         cert.set_issuer_name(self.cert.subject_name())?;
         cert.append_extension(BasicConstraints::new().critical().build()?)?;
         cert.append_extension(KeyUsage::new().critical().digital_signature().build()?)?;
@@ -181,14 +181,14 @@ impl Authority {
     }
 }
 
-/// A member is server and client with the same certificate, and so is etcd's own gateway on the client
+/// A member uses one certificate as both server and client. So does etcd's gateway on the client
 /// port.
-fn members_usage() -> Result<X509Extension, ErrorStack> {
+fn member_usage() -> Result<X509Extension, ErrorStack> {
     ExtendedKeyUsage::new().server_auth().client_auth().build()
 }
 
-/// What all certificates have in common; issuer, extensions and signature are still to come.
-fn draft<T: HasPublic>(
+/// Sets the fields common to all certificates. The caller adds issuer, extensions and signature.
+fn base_builder<T: HasPublic>(
     subject: &X509Name,
     key: &PKeyRef<T>,
     now: i64,
@@ -202,7 +202,7 @@ fn draft<T: HasPublic>(
     cert.set_serial_number(&*Asn1Integer::from_bn(&serial)?)?;
     cert.set_subject_name(subject)?;
     cert.set_pubkey(key)?;
-    cert.set_not_before(&*Asn1Time::from_unix(now - BACKDATED)?)?;
+    cert.set_not_before(&*Asn1Time::from_unix(now - BACKDATE_SECS)?)?;
     cert.set_not_after(end)?;
     Ok(cert)
 }
@@ -212,13 +212,13 @@ fn new_key() -> Result<PKey<Private>, ErrorStack> {
     PKey::from_ec_key(EcKey::generate(&group)?)
 }
 
-fn name(common_name: &str) -> Result<X509Name, ErrorStack> {
+fn x509_name(common_name: &str) -> Result<X509Name, ErrorStack> {
     let mut name = X509Name::builder()?;
     name.append_entry_by_nid(Nid::COMMONNAME, common_name)?;
     Ok(name.build())
 }
 
-fn end(now: i64, days: u32) -> Result<Asn1Time, ErrorStack> {
+fn expiry(now: i64, days: u32) -> Result<Asn1Time, ErrorStack> {
     Asn1Time::from_unix(now + i64::from(days) * 24 * 60 * 60)
 }
 
@@ -232,7 +232,7 @@ mod tests {
         Authority::new("Lab CA", NOW, 3650).unwrap()
     }
 
-    fn plain() -> Subject {
+    fn minimal_subject() -> Subject {
         Subject { common_name: "n1".to_owned(), ..Subject::default() }
     }
 
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn the_certificate_may_do_what_etcd_does_with_it_and_no_more() {
+    fn certificates_have_only_the_usages_etcd_needs() {
         let subject = Subject {
             common_name: "icc-etcd-1".to_owned(),
             dns: vec!["localhost".to_owned()],
@@ -265,9 +265,9 @@ mod tests {
     }
 
     #[test]
-    fn it_begins_five_minutes_ago_and_never_outlives_its_ca() {
+    fn validity_is_backdated_and_capped_by_the_ca() {
         let cert = |days| {
-            let pair = authority().issue(&plain(), NOW, days).unwrap();
+            let pair = authority().issue(&minimal_subject(), NOW, days).unwrap();
             X509::from_pem(&pair.cert_pem).unwrap()
         };
         let at = |unix| Asn1Time::from_unix(unix).unwrap();

@@ -1,5 +1,5 @@
-//! What a CA team is asked for: a key and a signing request for each member, and the words around
-//! them. What web server templates leave out is asked for by name.
+//! Creates keys, signing requests and a cover letter for a CA team. The letter spells out the
+//! requirements that web server templates omit.
 
 use openssl::{
     ec::{EcGroup, EcKey},
@@ -16,41 +16,41 @@ use openssl::{
 
 use super::{
     Set, Subject,
-    set::{names_of, subject},
+    set::{format_alt_names, subject},
 };
 use crate::cluster::{Member, Secret};
 
-/// The name of the letter among the files.
+/// The file name of the cover letter.
 pub const LETTER: &str = "mail-to-the-CA-team.txt";
 
-/// A key and a request for each of these members, and the letter that goes with them. The keys stay
-/// here; nobody else needs them.
+/// Creates a key and a signing request for each member, plus the cover letter. The keys stay on
+/// this computer; the CA does not need them.
 ///
 /// # Errors
 /// If OpenSSL refuses a name.
 pub fn request_for(
     cluster: &str,
     members: &[&Member],
-    troubles: &[String],
+    problems: &[String],
 ) -> Result<Set, ErrorStack> {
     let mut set = Set::default();
     for member in members {
         let name = member.name.as_str();
-        let (csr, key) = request(&subject(name, &[member]))?;
+        let (csr, key) = create_csr(&subject(name, &[member]))?;
         set.public.push((format!("{name}.csr"), csr));
         set.private.push((format!("{name}-key.pem"), key));
     }
-    set.public.push((LETTER.to_owned(), letter(cluster, members, troubles).into_bytes()));
+    set.public.push((LETTER.to_owned(), cover_letter(cluster, members, problems).into_bytes()));
     Ok(set)
 }
 
-fn request(subject: &Subject) -> Result<(Vec<u8>, Secret), ErrorStack> {
+fn create_csr(subject: &Subject) -> Result<(Vec<u8>, Secret), ErrorStack> {
     let group = EcGroup::from_curve_name(Nid::X9_62_PRIME256V1)?;
     let key = PKey::from_ec_key(EcKey::generate(&group)?)?;
     let mut name = X509NameBuilder::new()?;
     name.append_entry_by_nid(Nid::COMMONNAME, &subject.common_name)?;
     let mut request = X509ReqBuilder::new()?;
-    // 0 is the only version there is (RFC 2986, 4.1).
+    // 0 is the only defined version (RFC 2986, 4.1).
     request.set_version(0)?;
     request.set_subject_name(&name.build())?;
     request.set_pubkey(&key)?;
@@ -61,16 +61,16 @@ fn request(subject: &Subject) -> Result<(Vec<u8>, Secret), ErrorStack> {
     for ip in &subject.ips {
         names.ip(&ip.to_string());
     }
-    let mut wanted = Stack::new()?;
-    wanted.push(names.build(&request.x509v3_context(None))?)?;
-    wanted.push(KeyUsage::new().critical().digital_signature().build()?)?;
-    wanted.push(ExtendedKeyUsage::new().server_auth().client_auth().build()?)?;
-    request.add_extensions(&wanted)?;
+    let mut extensions = Stack::new()?;
+    extensions.push(names.build(&request.x509v3_context(None))?)?;
+    extensions.push(KeyUsage::new().critical().digital_signature().build()?)?;
+    extensions.push(ExtendedKeyUsage::new().server_auth().client_auth().build()?)?;
+    request.add_extensions(&extensions)?;
     request.sign(&key, MessageDigest::sha256())?;
     Ok((request.build().to_pem()?, Secret::new(key.private_key_to_pem_pkcs8()?)))
 }
 
-fn letter(cluster: &str, members: &[&Member], troubles: &[String]) -> String {
+fn cover_letter(cluster: &str, members: &[&Member], problems: &[String]) -> String {
     let count = match members {
         [_] => "1 certificate".to_owned(),
         many => format!("{} certificates", many.len()),
@@ -85,7 +85,8 @@ fn letter(cluster: &str, members: &[&Member], troubles: &[String]) -> String {
     ];
     for member in members {
         lines.push(format!("  {}.csr", member.name));
-        lines.push(format!("      {}", names_of(&subject(member.name.as_str(), &[member]))));
+        lines
+            .push(format!("      {}", format_alt_names(&subject(member.name.as_str(), &[member]))));
     }
     lines.extend(
         [
@@ -104,9 +105,9 @@ fn letter(cluster: &str, members: &[&Member], troubles: &[String]) -> String {
         ]
         .map(str::to_owned),
     );
-    if !troubles.is_empty() {
+    if !problems.is_empty() {
         lines.extend(["", "Problems with our current certificates:", ""].map(str::to_owned));
-        lines.extend(troubles.iter().map(|says| format!("  - {says}")));
+        lines.extend(problems.iter().map(|says| format!("  - {says}")));
     }
     lines.extend(["", "We keep the private keys.", "", "Thank you"].map(str::to_owned));
     lines.join("\n") + "\n"

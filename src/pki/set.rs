@@ -1,4 +1,4 @@
-//! The files of the lab: a CA, the members' certificate and key, under the lab's names.
+//! Issues and writes a set of CA, certificate and key files, with the lab's file names.
 
 use std::{
     fs::{self, OpenOptions},
@@ -16,10 +16,10 @@ use super::{
 };
 use crate::cluster::{Cluster, Member, Secret};
 
-/// Days a root is good for: ten years. Replacing it means every node at once.
+/// Ten years, because replacing a root CA affects every node at once.
 pub(super) const CA_DAYS: u32 = 3653;
 
-/// One pair for all members as the lab has it, or one for each as etcd's documentation advises
+/// Whether members share one certificate, as in the lab, or each get their own, as etcd recommends
 /// (op-guide/security.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pairs {
@@ -29,36 +29,30 @@ pub enum Pairs {
     PerMember,
 }
 
-/// Files of certificates and keys, ready to be written.
+/// Certificate and key files, ready to be written.
 #[derive(Default)]
 pub struct Set {
     pub(super) public: Vec<(String, Vec<u8>)>,
     pub(super) private: Vec<(String, Secret)>,
 }
 
-/// Why the set was not written. Reads on from "failed to write certificates: ".
+/// A set cannot be written. Messages follow "failed to write certificates: ".
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// A file of that name is there. It may be the only copy of a key.
+    /// The file already exists, and may be the only copy of a key.
     #[error("{} already exists and was not overwritten; move it, or choose another folder", .0.display())]
     Exists(PathBuf),
-    /// The file system says no.
     #[error("{}: {source}", .path.display())]
-    Io {
-        /// Which file.
-        path: PathBuf,
-        /// What it says.
-        source: io::Error,
-    },
+    Io { path: PathBuf, source: io::Error },
 }
 
-/// A new CA and the members' certificates, from `now` (seconds since 1970) for `days`.
+/// Issues a new CA and member certificates, valid for `days` from `now` in Unix seconds.
 ///
-/// Every certificate names its members' names and addresses, `localhost`, `127.0.0.1` and `::1`:
-/// peers call the address, etcdctl on a node calls the loopback.
+/// Each certificate covers its members' names and addresses, `localhost`, `127.0.0.1` and `::1`.
+/// Peers connect by address, and etcdctl on a node connects over loopback.
 ///
 /// # Errors
-/// If OpenSSL refuses.
+/// If OpenSSL fails.
 pub fn issue_for(cluster: &Cluster, pairs: Pairs, now: i64, days: u32) -> Result<Set, IssueError> {
     let authority = Authority::new(&format!("{} CA", cluster.name), now, CA_DAYS.max(days))?;
     let mut set = Set {
@@ -80,7 +74,7 @@ pub fn issue_for(cluster: &Cluster, pairs: Pairs, now: i64, days: u32) -> Result
     Ok(set)
 }
 
-/// What the certificate of these members must say.
+/// Returns a subject that covers `members` and loopback.
 pub(super) fn subject(common_name: &str, members: &[&Member]) -> Subject {
     let mut subject = Subject { common_name: common_name.to_owned(), ..Subject::default() };
     for member in members {
@@ -92,8 +86,8 @@ pub(super) fn subject(common_name: &str, members: &[&Member]) -> Subject {
     subject
 }
 
-/// Its alternative names, as `openssl` writes them.
-pub(super) fn names_of(subject: &Subject) -> String {
+/// Formats the subject alternative names in `openssl` syntax.
+pub(super) fn format_alt_names(subject: &Subject) -> String {
     let dns = subject.dns.iter().map(|dns| format!("DNS:{dns}"));
     let ips = subject.ips.iter().map(|ip| format!("IP:{ip}"));
     dns.chain(ips).collect::<Vec<_>>().join(", ")
@@ -105,45 +99,45 @@ impl Set {
         self.private.push((format!("{name}-key.pem"), pair.key_pem));
     }
 
-    /// The same set with another file, which everybody may read.
+    /// Adds a world-readable file.
     #[must_use]
     pub fn with(mut self, name: &str, content: impl Into<Vec<u8>>) -> Self {
         self.public.push((name.to_owned(), content.into()));
         self
     }
 
-    /// Leaves out what is in that folder already, byte for byte.
+    /// Drops the files that already exist in `dir` with identical contents.
     #[must_use]
     pub fn missing_in(mut self, dir: &Path) -> Self {
-        self.public.retain(|(name, pem)| !is_there(dir, name, pem));
-        self.private.retain(|(name, key)| !is_there(dir, name, key.reveal()));
+        self.public.retain(|(name, pem)| !file_matches(dir, name, pem));
+        self.private.retain(|(name, key)| !file_matches(dir, name, key.reveal()));
         self
     }
 
-    /// The names of its files.
+    /// The names of all files.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         let private = self.private.iter().map(|(name, _)| name.as_str());
         self.public.iter().map(|(name, _)| name.as_str()).chain(private)
     }
 
-    /// The names of its keys.
+    /// The names of the private key files.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
         self.private.iter().map(|(name, _)| name.as_str())
     }
 
-    /// Whether all its files are in that folder already, byte for byte.
+    /// Whether every file already exists in `dir` with identical contents.
     #[must_use]
     pub fn is_in(&self, dir: &Path) -> bool {
         let public = self.public.iter().map(|(name, pem)| (name, pem.as_slice()));
         let private = self.private.iter().map(|(name, key)| (name, key.reveal()));
-        public.chain(private).all(|(name, pem)| is_there(dir, name, pem))
+        public.chain(private).all(|(name, pem)| file_matches(dir, name, pem))
     }
 
-    /// Writes all files into `dir`, the keys 0600 from the first moment. On failure what this call
-    /// made is taken away again: half a set helps nobody.
+    /// Writes all files to `dir`, creating keys with mode 0600. On failure, removes the files it
+    /// created, because a partial set is useless.
     ///
     /// # Errors
-    /// If one of the files is there already (then nothing is written), or cannot be written.
+    /// If a file cannot be written. If one already exists, nothing is written.
     pub fn write_set(&self, dir: &Path) -> Result<Vec<PathBuf>, WriteError> {
         let public = self.public.iter().map(|(name, pem)| (name, pem.as_slice(), 0o644));
         let private = self.private.iter().map(|(name, key)| (name, key.reveal(), 0o600));
@@ -156,7 +150,7 @@ impl Set {
         for (path, pem, mode) in files {
             if let Err(error) = write_new(&path, pem, mode, &mut written) {
                 for path in &written {
-                    // The first error is the one to tell.
+                    // Ignore cleanup errors, and report the original one.
                     let _ = fs::remove_file(path);
                 }
                 return Err(match error.kind() {
@@ -169,8 +163,8 @@ impl Set {
     }
 }
 
-fn is_there(dir: &Path, name: &str, pem: &[u8]) -> bool {
-    files::read(&dir.join(name)).is_ok_and(|there| Zeroizing::new(there).as_slice() == pem)
+fn file_matches(dir: &Path, name: &str, pem: &[u8]) -> bool {
+    files::read(&dir.join(name)).is_ok_and(|existing| Zeroizing::new(existing).as_slice() == pem)
 }
 
 fn write_new(path: &Path, pem: &[u8], mode: u32, written: &mut Vec<PathBuf>) -> io::Result<()> {
@@ -190,7 +184,7 @@ mod tests {
     const NOW: i64 = 1_795_000_000;
 
     #[test]
-    fn the_set_has_the_labs_names_and_keys_nobody_else_can_read() {
+    fn files_have_the_labs_names_and_keys_are_private() {
         let dir = tempfile::tempdir().unwrap();
         let set = issue_for(&lab(), Pairs::Shared, NOW, 365).unwrap();
         set.write_set(dir.path()).unwrap();
@@ -207,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_overwritten_and_nothing_is_left_half_done() {
+    fn an_existing_file_prevents_all_writes() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join("ca-key.pem"), "the only copy").unwrap();
         let set = issue_for(&lab(), Pairs::PerMember, NOW, 365).unwrap();

@@ -1,6 +1,5 @@
-//! A folder of certificates, sorted by what is in the files and never by what they are called: which
-//! key belongs to which certificate, which certificate to which member, what lies between it and
-//! the root.
+//! Classifies a directory of certificates by content, never by file name. Matches keys to
+//! certificates and certificates to members, and builds each chain to its root.
 
 mod match_members;
 #[cfg(test)]
@@ -18,109 +17,109 @@ use super::{
 };
 use crate::cluster::Secret;
 
-/// A file of the folder.
+/// An input file for [`Sorted::of`].
 pub struct File {
-    /// Its path inside the folder.
+    /// The path relative to the directory.
     pub name: String,
-    /// Its content.
     pub bytes: Secret,
-    /// Others than its owner may read it.
+    /// Whether users other than the owner can read the file.
     pub open_to_others: bool,
 }
 
-/// How many of each kind the folder holds; the same one in two files counts once.
+/// The number of certificates and keys of each kind. Duplicates count once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// CA certificates that name themselves as their issuer.
+    /// Self-issued CA certificates.
     pub roots: usize,
-    /// CA certificates that another CA signed.
+    /// Intermediate CA certificates.
     pub between: usize,
-    /// Certificates that may not sign others.
+    /// Certificates that cannot sign others.
     pub leaves: usize,
-    /// Private keys.
     pub keys: usize,
 }
 
-/// The folder, sorted.
+/// A directory's certificates and keys, grouped by kind.
 #[derive(Default)]
 pub struct Sorted {
     roots: Vec<X509>,
-    between: Vec<X509>,
+    intermediates: Vec<X509>,
     leaves: Vec<X509>,
     keys: Vec<PKey<Private>>,
     files: Vec<(String, Contents)>,
-    /// Files that want a passphrase.
+    /// Files that need a passphrase.
     pub locked: Vec<String>,
-    /// What cannot be used or should not be so: file and clause.
+    /// Unusable or insecure files: each name, with a clause that describes the problem.
     pub troubles: Vec<(String, String)>,
 }
 
 impl Sorted {
-    /// Sorts the files. Each of the passphrases is tried on what is locked.
+    /// Classifies `files`, trying each passphrase on any encrypted content.
     #[must_use]
     pub fn of(files: &[File], passphrases: &[Secret]) -> Self {
         let mut sorted = Self::default();
         for file in files {
-            let found = parse(&file.bytes, passphrases);
-            if found.nothing() {
+            let contents = parse(&file.bytes, passphrases);
+            if contents.nothing() {
                 continue;
             }
-            if found.locked {
+            if contents.locked {
                 sorted.locked.push(file.name.clone());
             }
-            if let Some(trouble) = &found.trouble {
+            if let Some(trouble) = &contents.trouble {
                 sorted.troubles.push((file.name.clone(), trouble.clone()));
             }
-            if file.open_to_others && !found.keys.is_empty() {
-                let says =
+            if file.open_to_others && !contents.keys.is_empty() {
+                let message =
                     "contains a private key that others can read; run chmod 600 on it".to_owned();
-                sorted.troubles.push((file.name.clone(), says));
+                sorted.troubles.push((file.name.clone(), message));
             }
-            for cert in &found.certs {
-                let kind = match (is_authority(cert), describe::self_issued(cert)) {
+            for cert in &contents.certs {
+                let kind = match (is_ca(cert), describe::self_issued(cert)) {
                     (true, true) => &mut sorted.roots,
-                    (true, false) => &mut sorted.between,
+                    (true, false) => &mut sorted.intermediates,
                     (false, _) => &mut sorted.leaves,
                 };
-                if !kind.iter().any(|known| same(known, cert)) {
+                if !kind.iter().any(|known| same_cert(known, cert)) {
                     kind.push(cert.clone());
                 }
             }
-            for key in &found.keys {
+            for key in &contents.keys {
                 if !sorted.keys.iter().any(|known| known.public_eq(key)) {
                     sorted.keys.push(key.clone());
                 }
             }
-            sorted.files.push((file.name.clone(), found));
+            sorted.files.push((file.name.clone(), contents));
         }
         sorted
     }
 
-    /// Takes keys that lie elsewhere, where a certificate here has none; gives their files.
+    /// Adds keys from `elsewhere` for certificates that lack one. Returns the names of the files
+    /// used.
     pub fn take_keys(&mut self, elsewhere: &[File]) -> Vec<String> {
         let mut taken = Vec::new();
         for file in elsewhere {
-            let mut found = parse(&file.bytes, &[]);
-            found.certs.clear();
-            found.keys.retain(|key| {
-                let own = |leaf: &X509| leaf.public_key().is_ok_and(|public| public.public_eq(key));
-                self.leaves.iter().any(own) && !self.keys.iter().any(|known| known.public_eq(key))
+            let mut contents = parse(&file.bytes, &[]);
+            contents.certs.clear();
+            contents.keys.retain(|key| {
+                let matches_key =
+                    |leaf: &X509| leaf.public_key().is_ok_and(|public| public.public_eq(key));
+                self.leaves.iter().any(matches_key)
+                    && !self.keys.iter().any(|known| known.public_eq(key))
             });
-            if !found.keys.is_empty() {
-                self.keys.extend(found.keys.iter().cloned());
-                self.files.push((file.name.clone(), found));
+            if !contents.keys.is_empty() {
+                self.keys.extend(contents.keys.iter().cloned());
+                self.files.push((file.name.clone(), contents));
                 taken.push(file.name.clone());
             }
         }
         taken
     }
 
-    /// How many of each kind there are.
     #[must_use]
     pub fn counts(&self) -> Counts {
         Counts {
             roots: self.roots.len(),
-            between: self.between.len(),
+            between: self.intermediates.len(),
             leaves: self.leaves.len(),
             keys: self.keys.len(),
         }
@@ -131,49 +130,54 @@ impl Sorted {
         self.keys.iter().find(|key| public.public_eq(key))
     }
 
-    /// The intermediates from the certificate upwards, and the root they lead to, if it is there.
-    fn way_up(&self, leaf: &X509) -> (Vec<X509>, Option<X509>) {
-        let mut between: Vec<X509> = Vec::new();
+    /// Returns the intermediates from `leaf` upward, and their root if it is present.
+    fn build_chain(&self, leaf: &X509) -> (Vec<X509>, Option<X509>) {
+        let mut intermediates: Vec<X509> = Vec::new();
         loop {
-            let top = between.last().unwrap_or(leaf);
-            if let Some(root) = self.roots.iter().find(|root| signed(top, root)) {
-                return (between, Some(root.clone()));
+            let top = intermediates.last().unwrap_or(leaf);
+            if let Some(root) = self.roots.iter().find(|root| is_signed_by(top, root)) {
+                return (intermediates, Some(root.clone()));
             }
-            // Of two renewals of one intermediate the later one is meant.
+            // If an intermediate was renewed, prefer the one that expires last.
             let next = self
-                .between
+                .intermediates
                 .iter()
-                .filter(|ca| signed(top, ca) && !between.iter().any(|seen| same(seen, ca)))
-                .max_by(|a, b| order(a.not_after(), b.not_after()));
+                .filter(|ca| {
+                    is_signed_by(top, ca) && !intermediates.iter().any(|seen| same_cert(seen, ca))
+                })
+                .max_by(|a, b| compare_times(a.not_after(), b.not_after()));
             match next {
-                Some(ca) => between.push(ca.clone()),
-                None => return (between, None),
+                Some(ca) => intermediates.push(ca.clone()),
+                None => return (intermediates, None),
             }
         }
     }
 }
 
-fn order(a: &openssl::asn1::Asn1TimeRef, b: &openssl::asn1::Asn1TimeRef) -> std::cmp::Ordering {
+fn compare_times(
+    a: &openssl::asn1::Asn1TimeRef,
+    b: &openssl::asn1::Asn1TimeRef,
+) -> std::cmp::Ordering {
     a.compare(b).unwrap_or(std::cmp::Ordering::Equal)
 }
 
-fn same(one: &X509, other: &X509) -> bool {
+fn same_cert(one: &X509, other: &X509) -> bool {
     one.to_der().ok() == other.to_der().ok()
 }
 
-fn signed(cert: &X509, by: &X509) -> bool {
-    describe::same(by.subject_name(), cert.issuer_name())
-        && by.public_key().is_ok_and(|key| cert.verify(&key).unwrap_or(false))
+fn is_signed_by(cert: &X509, issuer: &X509) -> bool {
+    describe::same(issuer.subject_name(), cert.issuer_name())
+        && issuer.public_key().is_ok_and(|key| cert.verify(&key).unwrap_or(false))
 }
 
-/// Whether it may sign others: `CA:TRUE`, or a root from before that was said (X.509 version 1).
-fn is_authority(cert: &X509) -> bool {
+/// Whether `cert` has `CA:TRUE`, or is an X.509 version 1 root, which predates that extension.
+fn is_ca(cert: &X509) -> bool {
     let text = cert.to_text().unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
-    // No subject can stand in for these lines: OpenSSL escapes line ends within names.
+    // A subject cannot forge these lines, because OpenSSL escapes newlines in names.
     let mut after = text.lines().skip_while(|l| !l.trim().starts_with("X509v3 Basic Constraints"));
     match (after.next(), after.next()) {
-        (Some(_), Some(says)) => says.trim().starts_with("CA:TRUE"),
+        (Some(_), Some(constraints)) => constraints.trim().starts_with("CA:TRUE"),
         _ => describe::self_issued(cert) && describe::names(cert) == describe::Names::default(),
     }
 }

@@ -1,4 +1,4 @@
-//! From the certificate to the CA file: signatures and dates.
+//! Checks the signatures and validity periods of a certificate chain.
 
 use openssl::{
     asn1::{Asn1Time, Asn1TimeRef},
@@ -11,32 +11,32 @@ use openssl::{
     },
 };
 
-use super::{Bundle, Found, Verdict};
+use super::{Bundle, CheckResult, Verdict};
 use crate::pki::describe;
 
 impl Bundle {
-    pub(super) fn chain(&self) -> Found {
-        let wrong = |says, remedy: String| Found::not(Verdict::Wrong, says, remedy);
+    pub(super) fn check_chain(&self) -> CheckResult {
+        let fail = |message, remedy: String| CheckResult::problem(Verdict::Wrong, message, remedy);
         let refusal = match self.verify() {
             Ok(None) => {
-                return Found::ok(format!("signed by {}", describe::issuer(&self.leaf)));
+                return CheckResult::ok(format!("signed by {}", describe::issuer(&self.leaf)));
             }
             Ok(Some(refusal)) => refusal,
             Err(error) => format!("OpenSSL: {error}"),
         };
-        let top = self.top();
+        let top = self.top_of_chain();
         let issuer = describe::issuer(top);
-        let namesake =
+        let same_name_root =
             self.roots.iter().find(|r| describe::same(r.subject_name(), top.issuer_name()));
-        if let Some(root) = namesake {
+        if let Some(root) = same_name_root {
             let signed = root.public_key().is_ok_and(|key| top.verify(&key).unwrap_or(false));
             return if signed {
-                wrong(
+                fail(
                     format!("signed by {issuer}, which is not allowed to sign it: {refusal}"),
                     "use a CA certificate with CA:TRUE and Certificate Sign".to_owned(),
                 )
             } else {
-                wrong(
+                fail(
                     format!(
                         "signed by another CA with the same name, {issuer}; the fingerprint of \
                          the one in the CA file starts with {}",
@@ -48,22 +48,22 @@ impl Bundle {
             };
         }
         if self.roots.is_empty() {
-            return wrong(
+            return fail(
                 format!("signed by {issuer}, but there is no CA certificate"),
                 format!("add the CA certificate of {issuer}"),
             );
         }
         let known: Vec<_> = self.roots.iter().map(describe::subject).collect();
         let known = known.join(", ");
-        // A root that allows nothing below it but leaves cannot be the root of an intermediate.
-        let no_more = self.roots.iter().all(|root| root.pathlen() == Some(0));
-        if describe::self_issued(top) || no_more {
-            wrong(
+        // A root with a path length of 0 rules out a missing intermediate.
+        let forbids_intermediates = self.roots.iter().all(|root| root.pathlen() == Some(0));
+        if describe::self_issued(top) || forbids_intermediates {
+            fail(
                 format!("signed by the wrong CA: {issuer}, but the CA file contains {known}"),
                 format!("use the CA file with {issuer}, or have {known} sign it"),
             )
         } else {
-            wrong(
+            fail(
                 format!(
                     "signed by {issuer}, which is missing from both its own file and the CA file \
                      ({known})"
@@ -76,12 +76,12 @@ impl Bundle {
         }
     }
 
-    /// The last certificate that the file itself leads to.
-    fn top(&self) -> &X509 {
+    /// Follows issuers from the leaf as far as the certificate file allows.
+    fn top_of_chain(&self) -> &X509 {
         let mut top = &self.leaf;
-        // At most once through all: certificates may name each other in a circle.
-        for _ in &self.between {
-            let next = self.between.iter().find(|c| {
+        // Bound the loop, because issuers can form a cycle.
+        for _ in &self.intermediates {
+            let next = self.intermediates.iter().find(|c| {
                 describe::same(c.subject_name(), top.issuer_name()) && !describe::self_issued(top)
             });
             let Some(next) = next else { break };
@@ -90,59 +90,60 @@ impl Bundle {
         top
     }
 
-    /// Signatures alone; dates and purposes have rows of their own. Not strict: old CAs whose
-    /// basic constraints are not critical are accepted by Go too.
+    /// Verifies only signatures, and returns the reason for a rejection. Dates and usages have
+    /// their own checks. Strict mode is off, because Go accepts old CAs with non-critical basic
+    /// constraints.
     fn verify(&self) -> Result<Option<String>, ErrorStack> {
-        let mut rules = X509VerifyParam::new()?;
-        rules.set_flags(X509VerifyFlags::PARTIAL_CHAIN | X509VerifyFlags::NO_CHECK_TIME)?;
-        rules.set_auth_level(0);
+        let mut params = X509VerifyParam::new()?;
+        params.set_flags(X509VerifyFlags::PARTIAL_CHAIN | X509VerifyFlags::NO_CHECK_TIME)?;
+        params.set_auth_level(0);
         let mut store = X509StoreBuilder::new()?;
-        store.set_param(&rules)?;
+        store.set_param(&params)?;
         for root in &self.roots {
             store.add_cert(root.clone())?;
         }
         let store = store.build();
-        let mut between = Stack::new()?;
-        for cert in &self.between {
-            between.push(cert.clone())?;
+        let mut intermediates = Stack::new()?;
+        for cert in &self.intermediates {
+            intermediates.push(cert.clone())?;
         }
-        X509StoreContext::new()?.init(&store, &self.leaf, &between, |context| {
-            let fits = context.verify_cert()?;
-            Ok((!fits).then(|| context.error().error_string().to_owned()))
+        X509StoreContext::new()?.init(&store, &self.leaf, &intermediates, |context| {
+            let valid = context.verify_cert()?;
+            Ok((!valid).then(|| context.error().error_string().to_owned()))
         })
     }
 
-    /// All that its time depends on: the certificate, what lies between, and the roots it leads to.
-    pub(super) fn way(&self) -> Vec<&X509> {
-        let top = self.top();
+    /// Returns the leaf, the intermediates and the roots they chain to. All must be valid.
+    pub(super) fn full_chain(&self) -> Vec<&X509> {
+        let top = self.top_of_chain();
         let anchors =
             self.roots.iter().filter(|r| describe::same(r.subject_name(), top.issuer_name()));
-        std::iter::once(&self.leaf).chain(&self.between).chain(anchors).collect()
+        std::iter::once(&self.leaf).chain(&self.intermediates).chain(anchors).collect()
     }
 
-    /// When the first of them ends, in seconds since 1970.
+    /// Returns the earliest expiry in the chain, in Unix seconds.
     #[must_use]
     pub fn ends(&self) -> Option<i64> {
-        let began = Asn1Time::from_unix(0).ok()?;
-        let ends = self.way().into_iter().filter_map(|cert| {
-            let since = began.diff(cert.not_after()).ok()?;
+        let epoch = Asn1Time::from_unix(0).ok()?;
+        let ends = self.full_chain().into_iter().filter_map(|cert| {
+            let since = epoch.diff(cert.not_after()).ok()?;
             Some(i64::from(since.days) * 86_400 + i64::from(since.secs))
         });
         ends.min()
     }
 
-    pub(super) fn dates(&self, now_unix: i64, soon_days: i32) -> Found {
-        let all = self.way();
+    pub(super) fn check_dates(&self, now_unix: i64, soon_days: i32) -> CheckResult {
+        let chain = self.full_chain();
         let Ok(clock) = Asn1Time::from_unix(now_unix) else {
-            return Found::not(
+            return CheckResult::problem(
                 Verdict::Wrong,
                 "the node's clock is wrong",
                 "set it with `timedatectl set-ntp true`",
             );
         };
         let now: &Asn1TimeRef = &clock;
-        if let Some(cert) = all.iter().find(|cert| *cert.not_before() > *now) {
-            return Found::not(
+        if let Some(cert) = chain.iter().find(|cert| *cert.not_before() > *now) {
+            return CheckResult::problem(
                 Verdict::Wrong,
                 format!(
                     "{} is valid only from {}; the node's clock says {now}",
@@ -153,26 +154,27 @@ impl Bundle {
             )
             .brief("not yet");
         }
-        let first = all.into_iter().min_by_key(|cert| days(now, cert.not_after()));
-        let first = first.unwrap_or(&self.leaf);
-        let (name, end) = (describe::subject(first), first.not_after());
-        let left = days(now, end);
+        let first_to_expire =
+            chain.into_iter().min_by_key(|cert| days_until(now, cert.not_after()));
+        let first_to_expire = first_to_expire.unwrap_or(&self.leaf);
+        let (name, end) = (describe::subject(first_to_expire), first_to_expire.not_after());
+        let left = days_until(now, end);
         let brief = format!("{left} d");
         if *end < *now {
-            let says = format!("{name} expired at {end}; the node's clock says {now}");
+            let message = format!("{name} expired at {end}; the node's clock says {now}");
             let remedy = "issue it again; if the clock is fast, set it with `timedatectl set-ntp \
                           true`";
-            Found::not(Verdict::Wrong, says, remedy).brief("expired")
+            CheckResult::problem(Verdict::Wrong, message, remedy).brief("expired")
         } else if left < soon_days {
-            let says = format!("{name} expires in {left} days, at {end}");
-            Found::not(Verdict::Look, says, "issue it again before then").brief(brief)
+            let message = format!("{name} expires in {left} days, at {end}");
+            CheckResult::problem(Verdict::Look, message, "issue it again before then").brief(brief)
         } else {
-            Found::ok(format!("valid for {left} days, until {end}")).brief(brief)
+            CheckResult::ok(format!("valid for {left} days, until {end}")).brief(brief)
         }
     }
 }
 
-/// Whole days from one to the other, negative if it is over.
-fn days(now: &Asn1TimeRef, end: &Asn1TimeRef) -> i32 {
+/// Counts whole days. Negative if `end` is in the past.
+fn days_until(now: &Asn1TimeRef, end: &Asn1TimeRef) -> i32 {
     now.diff(end).map_or(i32::MIN, |gap| gap.days)
 }

@@ -1,4 +1,4 @@
-//! The certificate itself: its key, its names, what it may do, how strong it is.
+//! Checks a leaf certificate's key, names, usages and strength.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -8,79 +8,83 @@ use openssl::{
     x509::{X509, X509ExtendedKeyUsage},
 };
 
-use super::{Bundle, Found, Need, Verdict};
+use super::{Bundle, CheckResult, Need, Verdict};
 use crate::pki::describe;
 
-/// Fewest bits of an RSA key: below, OpenSSL's level 2 and most auditors refuse it.
-const RSA_BITS: u32 = 2048;
+/// OpenSSL's security level 2 and most auditors reject shorter keys.
+const MIN_RSA_BITS: u32 = 2048;
 
 impl Bundle {
-    pub(super) fn key_belongs(&self) -> Found {
-        let Some(own) = &self.key else {
-            let says = "no key matches it";
-            return Found::not(
+    pub(super) fn check_key(&self) -> CheckResult {
+        let Some(private_key) = &self.key else {
+            let message = "no key matches it";
+            return CheckResult::problem(
                 Verdict::Wrong,
-                says,
+                message,
                 "add the key that was created with it, or request a new certificate",
             );
         };
-        if self.leaf.public_key().is_ok_and(|key| key.public_eq(own)) {
-            Found::ok("the key matches the certificate")
+        if self.leaf.public_key().is_ok_and(|key| key.public_eq(private_key)) {
+            CheckResult::ok("the key matches the certificate")
         } else {
-            let says = "the key does not match the certificate";
-            Found::not(Verdict::Wrong, says, "use the key that was created with this certificate")
+            let message = "the key does not match the certificate";
+            CheckResult::problem(
+                Verdict::Wrong,
+                message,
+                "use the key that was created with this certificate",
+            )
         }
     }
 
-    pub(super) fn names_itself(&self, need: &Need) -> Found {
+    pub(super) fn check_address(&self, need: &Need) -> CheckResult {
         let names = describe::names(&self.leaf);
         let Need { name, address, .. } = need;
-        let right = format!("DNS:{name}, IP:{address}");
+        let remedy = format!("DNS:{name}, IP:{address}");
         if names.ips.contains(address) {
-            if names.dns.iter().any(|dns| named(dns, name.as_str())) {
-                return Found::ok(format!("valid for {name} and {address}"));
+            if names.dns.iter().any(|dns| matches_name(dns, name.as_str())) {
+                return CheckResult::ok(format!("valid for {name} and {address}"));
             }
-            let says = format!(
+            let message = format!(
                 "valid for {address}, but not for {name}; etcd needs only the \
                                 address"
             );
-            return Found::not(Verdict::Look, says, right);
+            return CheckResult::problem(Verdict::Look, message, remedy);
         }
-        let says = if names.dns.contains(&address.to_string()) {
+        let message = if names.dns.contains(&address.to_string()) {
             format!("{address} is listed as a DNS name; it must be an IP address entry")
         } else {
             format!(
                 "{name} is valid for {}, not for {address}; peers connect by address and would \
                  reject it",
-                all(&names)
+                format_names(&names)
             )
         };
-        Found::not(Verdict::Wrong, says, right)
+        CheckResult::problem(Verdict::Wrong, message, remedy)
     }
 
-    pub(super) fn names_loopback(&self) -> Found {
+    pub(super) fn check_loopback(&self) -> CheckResult {
         let names = describe::names(&self.leaf);
         let address = names.ips.contains(&IpAddr::from(Ipv4Addr::LOCALHOST));
         let missing: Vec<_> =
             [("localhost", names.dns.iter().any(|n| n == "localhost")), ("127.0.0.1", address)]
                 .iter()
-                .filter_map(|(name, there)| (!there).then_some(*name))
+                .filter_map(|(name, present)| (!present).then_some(*name))
                 .collect();
         if missing.is_empty() {
-            return Found::ok("valid for localhost and 127.0.0.1");
+            return CheckResult::ok("valid for localhost and 127.0.0.1");
         }
-        let says = format!(
+        let message = format!(
             "not valid for {}, which etcdctl uses on the node itself",
             missing.join(" and ")
         );
-        Found::not(Verdict::Look, says, "DNS:localhost, IP:127.0.0.1")
+        CheckResult::problem(Verdict::Look, message, "DNS:localhost, IP:127.0.0.1")
     }
 
-    /// Server or Client Authentication, in every certificate up to the CA file's, as Go has it.
-    pub(super) fn may_act(&self, role: &str, does: &str) -> Found {
-        match self.barred(role) {
-            None => Found::ok(format!("works as {}", role.to_lowercase())),
-            Some(cert) => Found::not(
+    /// Like Go, requires Server or Client Authentication in every certificate up to the CA's.
+    pub(super) fn check_usage(&self, role: &str, does: &str) -> CheckResult {
+        match self.first_without_usage(role) {
+            None => CheckResult::ok(format!("works as {}", role.to_lowercase())),
+            Some(cert) => CheckResult::problem(
                 Verdict::Wrong,
                 format!(
                     "{} lacks {role} Authentication; a member {does} the others with it",
@@ -91,11 +95,11 @@ impl Bundle {
         }
     }
 
-    /// The same of a client's certificate, which no other member connects to.
-    pub(super) fn may_connect(&self) -> Found {
-        match self.barred("Client") {
-            None => Found::ok("works as client"),
-            Some(cert) => Found::not(
+    /// Like [`Self::check_usage`], for a client certificate, which never accepts connections.
+    pub(super) fn check_client_usage(&self) -> CheckResult {
+        match self.first_without_usage("Client") {
+            None => CheckResult::ok("works as client"),
+            Some(cert) => CheckResult::problem(
                 Verdict::Wrong,
                 format!("{} lacks Client Authentication", describe::subject(cert)),
                 "extended key usage: Client Authentication",
@@ -103,20 +107,21 @@ impl Bundle {
         }
     }
 
-    fn barred(&self, role: &str) -> Option<&X509> {
-        self.way().into_iter().find(|cert| !allows(cert, role))
+    fn first_without_usage(&self, role: &str) -> Option<&X509> {
+        self.full_chain().into_iter().find(|cert| !allows_usage(cert, role))
     }
 
-    pub(super) fn strength(&self) -> Found {
-        let wrong = |says: String, brief: &str| {
-            Found::not(Verdict::Wrong, says, "a P-256 key, signed with SHA-256").brief(brief)
+    pub(super) fn check_strength(&self) -> CheckResult {
+        let fail = |message: String, brief: &str| {
+            CheckResult::problem(Verdict::Wrong, message, "a P-256 key, signed with SHA-256")
+                .brief(brief)
         };
         let Ok(key) = self.leaf.public_key() else {
-            return wrong("its public key cannot be read".to_owned(), "other");
+            return fail("its public key cannot be read".to_owned(), "other");
         };
         let bits = key.bits();
-        let (brief, fits) = match key.id() {
-            Id::RSA => (format!("RSA {bits}"), bits >= RSA_BITS),
+        let (brief, acceptable) = match key.id() {
+            Id::RSA => (format!("RSA {bits}"), bits >= MIN_RSA_BITS),
             Id::EC => {
                 let curve = key.ec_key().ok().and_then(|key| key.group().curve_name());
                 match curve {
@@ -129,16 +134,18 @@ impl Bundle {
             Id::ED25519 => ("Ed25519".to_owned(), true),
             _ => ("other".to_owned(), false),
         };
-        if !fits {
-            return wrong(
+        if !acceptable {
+            return fail(
                 format!("the key ({brief}, {bits} bits) is too weak, or etcd does not support it"),
                 &brief,
             );
         }
         // The signature of an anchor is not checked.
-        let anchor = |cert: &X509| self.roots.iter().any(|root| root == cert);
-        let below =
-            self.between.iter().filter(|cert| !anchor(cert) && !describe::self_issued(cert));
+        let is_anchor = |cert: &X509| self.roots.iter().any(|root| root == cert);
+        let below = self
+            .intermediates
+            .iter()
+            .filter(|cert| !is_anchor(cert) && !describe::self_issued(cert));
         for cert in std::iter::once(&self.leaf).chain(below) {
             let signature = cert.signature_algorithm().object().nid();
             if [Nid::SHA1WITHRSAENCRYPTION, Nid::MD5WITHRSAENCRYPTION, Nid::ECDSA_WITH_SHA1]
@@ -146,27 +153,26 @@ impl Bundle {
             {
                 let name = signature.long_name().unwrap_or("a broken hash");
                 let of = describe::subject(cert);
-                return wrong(format!("{of} is signed with {name}, which etcd rejects"), &brief);
+                return fail(format!("{of} is signed with {name}, which etcd rejects"), &brief);
             }
         }
-        Found::ok(format!("{brief} is strong enough")).brief(brief)
+        CheckResult::ok(format!("{brief} is strong enough")).brief(brief)
     }
 }
 
-/// Whether a DNS name of a certificate is that name. A wildcard never is: it stands for a label
-/// before a dot, and a member's name has none.
-fn named(dns: &str, name: &str) -> bool {
+/// Ignores wildcards: they match a label before a dot, and member names have no dots.
+fn matches_name(dns: &str, name: &str) -> bool {
     dns.eq_ignore_ascii_case(name)
 }
 
-fn all(names: &describe::Names) -> String {
+fn format_names(names: &describe::Names) -> String {
     let texts: Vec<_> =
         names.dns.iter().cloned().chain(names.ips.iter().map(ToString::to_string)).collect();
     if texts.is_empty() { "nothing".to_owned() } else { texts.join(", ") }
 }
 
-/// No extended key usage allows everything (RFC 5280, 4.2.1.12), and so does "any".
-fn allows(cert: &X509, role: &str) -> bool {
+/// A missing extended key usage allows every use (RFC 5280, 4.2.1.12), and so does "any".
+fn allows_usage(cert: &X509, role: &str) -> bool {
     let Some(usage) = cert.extended_key_usage() else { return true };
     let wanted = if role == "Server" {
         X509ExtendedKeyUsage::SSL_SERVER

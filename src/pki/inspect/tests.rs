@@ -1,4 +1,4 @@
-//! Bundles as people bring them, made here, each against what must be said of it.
+//! Generates realistic bundles and checks the results of inspecting them.
 
 use openssl::{
     asn1::{Asn1Integer, Asn1Time},
@@ -26,10 +26,10 @@ use crate::{
 const NOW: i64 = 1_795_000_000;
 const DAY: i64 = 86_400;
 
-/// A certificate that differs from a good one in what the case is about.
-struct Make<'a> {
+/// The parameters of a test certificate. Each case overrides the fields it tests.
+struct CertSpec<'a> {
     name: &'a str,
-    issuer: Option<&'a Made>,
+    issuer: Option<&'a TestCert>,
     ca: Option<bool>,
     dns: &'a [&'a str],
     ips: &'a [&'a str],
@@ -39,10 +39,10 @@ struct Make<'a> {
     hash: MessageDigest,
 }
 
-/// What it is, the certificate, the rows that are not right, and what the first says.
-type Case<'a> = (&'a str, Make<'a>, &'a [(Check, Verdict)], &'a str);
+/// The case name, the certificate, the expected problems, and part of the first message.
+type Case<'a> = (&'a str, CertSpec<'a>, &'a [(Check, Verdict)], &'a str);
 
-struct Made {
+struct TestCert {
     cert: X509,
     key: PKey<Private>,
 }
@@ -55,8 +55,8 @@ fn rsa(bits: u32) -> PKey<Private> {
     PKey::from_rsa(Rsa::generate(bits).unwrap()).unwrap()
 }
 
-fn good(issuer: &Made) -> Make<'_> {
-    Make {
+fn valid_leaf(issuer: &TestCert) -> CertSpec<'_> {
+    CertSpec {
         name: "icc-etcd-4",
         issuer: Some(issuer),
         ca: Some(false),
@@ -69,8 +69,8 @@ fn good(issuer: &Made) -> Make<'_> {
     }
 }
 
-fn root(name: &str) -> Make<'_> {
-    Make {
+fn root(name: &str) -> CertSpec<'_> {
+    CertSpec {
         name,
         issuer: None,
         ca: Some(true),
@@ -83,8 +83,8 @@ fn root(name: &str) -> Make<'_> {
     }
 }
 
-impl Make<'_> {
-    fn make(self) -> Made {
+impl CertSpec<'_> {
+    fn build(self) -> TestCert {
         let mut name = X509Name::builder().unwrap();
         name.append_entry_by_nid(Nid::COMMONNAME, self.name).unwrap();
         let name = name.build();
@@ -100,7 +100,7 @@ impl Make<'_> {
         cert.set_not_after(&at(self.days.1)).unwrap();
         if let Some(ca) = self.ca {
             let mut basic = BasicConstraints::new();
-            // Not critical, as old CAs have it.
+            // Non-critical, as in old CAs.
             let basic = if ca { basic.ca() } else { &mut basic };
             cert.append_extension(basic.build().unwrap()).unwrap();
         }
@@ -124,11 +124,11 @@ impl Make<'_> {
         }
         let key = self.issuer.map_or(&self.key, |issuer| &issuer.key);
         cert.sign(key, self.hash).unwrap();
-        Made { cert: cert.build(), key: self.key }
+        TestCert { cert: cert.build(), key: self.key }
     }
 }
 
-impl Made {
+impl TestCert {
     fn pem(&self) -> Vec<u8> {
         self.cert.to_pem().unwrap()
     }
@@ -138,20 +138,26 @@ impl Made {
     }
 }
 
-/// Root, intermediate, certificate and key, each PEM: what a company CA sends.
-pub(in crate::pki) struct Company {
+/// The PEM files that a company CA typically sends.
+pub(in crate::pki) struct CompanyChain {
     pub(in crate::pki) root: Vec<u8>,
-    pub(in crate::pki) between: Vec<u8>,
+    pub(in crate::pki) intermediate: Vec<u8>,
     pub(in crate::pki) leaf: Vec<u8>,
     pub(in crate::pki) key: Secret,
 }
 
-pub(in crate::pki) fn with_an_intermediate() -> Company {
-    let top = root("Company Root").make();
-    let between = Make { ca: Some(true), dns: &[], ips: &[], usage: &[], ..good(&top) };
-    let between = Make { name: "Company Issuing CA", ..between }.make();
-    let leaf = good(&between).make();
-    Company { root: top.pem(), between: between.pem(), leaf: leaf.pem(), key: leaf.key() }
+pub(in crate::pki) fn with_an_intermediate() -> CompanyChain {
+    let top = root("Company Root").build();
+    let intermediate =
+        CertSpec { ca: Some(true), dns: &[], ips: &[], usage: &[], ..valid_leaf(&top) };
+    let intermediate = CertSpec { name: "Company Issuing CA", ..intermediate }.build();
+    let leaf = valid_leaf(&intermediate).build();
+    CompanyChain {
+        root: top.pem(),
+        intermediate: intermediate.pem(),
+        leaf: leaf.pem(),
+        key: leaf.key(),
+    }
 }
 
 fn need() -> Need {
@@ -162,22 +168,22 @@ fn need() -> Need {
     }
 }
 
-fn judged(ca: &[u8], cert: &[u8], key: &Secret) -> Vec<Requirement> {
+fn inspect_pem(ca: &[u8], cert: &[u8], key: &Secret) -> Vec<Requirement> {
     Bundle::read(ca, cert, key).unwrap().inspect(&need(), NOW)
 }
 
-/// The rows that are not right must be these, and the first must say this.
-fn expect(what: &str, rows: &[Requirement], want: &[(Check, Verdict)], says: &str) {
+/// Asserts that the problems are exactly `want`, and that the first contains `message`.
+fn assert_problems(what: &str, rows: &[Requirement], want: &[(Check, Verdict)], message: &str) {
     let bad: Vec<_> =
         rows.iter().filter(|r| r.verdict != Ok).map(|r| (r.check, r.verdict)).collect();
     assert_eq!(bad, want, "{what}: {rows:#?}");
     let first = rows.iter().find(|r| r.verdict != Ok).map_or("", |r| r.says.as_str());
-    assert!(first.contains(says), "{what}: {first}");
+    assert!(first.contains(message), "{what}: {first}");
     assert!(rows.iter().all(|r| (r.verdict == Ok) == r.remedy.is_none()), "{what}");
 }
 
 #[test]
-fn what_this_program_issues_is_right_in_all_eight_rows() {
+fn issued_certificates_pass_all_eight_checks() {
     let authority = Authority::new("Lab CA", NOW, 3650).unwrap();
     let subject = Subject {
         common_name: "kubernetes".to_owned(),
@@ -185,139 +191,189 @@ fn what_this_program_issues_is_right_in_all_eight_rows() {
         ips: vec!["141.22.30.35".parse().unwrap(), "127.0.0.1".parse().unwrap()],
     };
     let pair = authority.issue(&subject, NOW, 365).unwrap();
-    let rows = judged(&authority.cert_pem().unwrap(), &pair.cert_pem, &pair.key_pem);
-    expect("issued", &rows, &[], "");
+    let rows = inspect_pem(&authority.cert_pem().unwrap(), &pair.cert_pem, &pair.key_pem);
+    assert_problems("issued", &rows, &[], "");
     assert_eq!(rows.len(), 8);
     assert_eq!(rows[2].brief, "365 d");
     assert_eq!(rows[7].brief, "P-256");
-    // Its path length of 0 rules an intermediate out.
+    // This CA's path length of 0 rules out a missing intermediate.
     let other = Authority::new("Other CA", NOW, 3650).unwrap().cert_pem().unwrap();
-    let rows = judged(&other, &pair.cert_pem, &pair.key_pem);
-    expect("other CA", &rows, &[(Check::Chain, Wrong)], "signed by the wrong CA: Lab CA");
+    let rows = inspect_pem(&other, &pair.cert_pem, &pair.key_pem);
+    assert_problems("other CA", &rows, &[(Check::Chain, Wrong)], "signed by the wrong CA: Lab CA");
 }
 
 #[test]
-fn each_fault_of_a_certificate_is_found_and_nothing_else() {
+fn each_leaf_fault_fails_only_its_own_checks() {
     use Check::{Address, Client, Dates, Loopback, Server, Strength};
-    let ca = root("Lab CA").make();
+    let ca = root("Lab CA").build();
     let cases: [Case<'_>; 18] = [
-        ("good", good(&ca), &[], ""),
-        ("rsa", Make { key: rsa(2048), ..good(&ca) }, &[], ""),
-        ("p-384", Make { key: ec(Nid::SECP384R1), ..good(&ca) }, &[], ""),
-        ("ed25519", Make { key: PKey::generate_ed25519().unwrap(), ..good(&ca) }, &[], ""),
-        ("no usage", Make { usage: &[], ..good(&ca) }, &[], ""),
-        ("any usage", Make { usage: &["anyExtendedKeyUsage"], ..good(&ca) }, &[], ""),
+        ("good", valid_leaf(&ca), &[], ""),
+        ("rsa", CertSpec { key: rsa(2048), ..valid_leaf(&ca) }, &[], ""),
+        ("p-384", CertSpec { key: ec(Nid::SECP384R1), ..valid_leaf(&ca) }, &[], ""),
+        (
+            "ed25519",
+            CertSpec { key: PKey::generate_ed25519().unwrap(), ..valid_leaf(&ca) },
+            &[],
+            "",
+        ),
+        ("no usage", CertSpec { usage: &[], ..valid_leaf(&ca) }, &[], ""),
+        ("any usage", CertSpec { usage: &["anyExtendedKeyUsage"], ..valid_leaf(&ca) }, &[], ""),
         (
             "server only",
-            Make { usage: &["serverAuth"], ..good(&ca) },
+            CertSpec { usage: &["serverAuth"], ..valid_leaf(&ca) },
             &[(Client, Wrong)],
             "lacks Client",
         ),
         (
             "client only",
-            Make { usage: &["clientAuth"], ..good(&ca) },
+            CertSpec { usage: &["clientAuth"], ..valid_leaf(&ca) },
             &[(Server, Wrong)],
             "lacks Server",
         ),
         (
             "no names",
-            Make { dns: &[], ips: &[], ..good(&ca) },
+            CertSpec { dns: &[], ips: &[], ..valid_leaf(&ca) },
             &[(Address, Wrong), (Loopback, Look)],
             "valid for nothing, not for 141.22.30.35",
         ),
         (
             "other address",
-            Make { dns: &["icc-etcd-4.icc.example"], ips: &["10.9.9.9"], ..good(&ca) },
+            CertSpec { dns: &["icc-etcd-4.icc.example"], ips: &["10.9.9.9"], ..valid_leaf(&ca) },
             &[(Address, Wrong), (Loopback, Look)],
             "valid for icc-etcd-4.icc.example, 10.9.9.9, not for 141.22.30.35",
         ),
         (
             "address as name",
-            Make { dns: &["141.22.30.35", "localhost"], ips: &["127.0.0.1"], ..good(&ca) },
+            CertSpec {
+                dns: &["141.22.30.35", "localhost"],
+                ips: &["127.0.0.1"],
+                ..valid_leaf(&ca)
+            },
             &[(Address, Wrong)],
             "as a DNS name",
         ),
         (
             "wildcard",
-            Make { dns: &["*.example.org", "localhost"], ..good(&ca) },
+            CertSpec { dns: &["*.example.org", "localhost"], ..valid_leaf(&ca) },
             &[(Address, Look)],
             "not for icc-etcd-4",
         ),
         (
             "no loopback",
-            Make { dns: &["icc-etcd-4"], ips: &["141.22.30.35"], ..good(&ca) },
+            CertSpec { dns: &["icc-etcd-4"], ips: &["141.22.30.35"], ..valid_leaf(&ca) },
             &[(Loopback, Look)],
             "localhost and 127.0.0.1",
         ),
-        ("expired", Make { days: (-20, -1), ..good(&ca) }, &[(Dates, Wrong)], "expired at"),
-        ("future", Make { days: (1, 20), ..good(&ca) }, &[(Dates, Wrong)], "valid only from"),
-        ("soon", Make { days: (-1, 12), ..good(&ca) }, &[(Dates, Look)], "expires in 12 days"),
-        ("rsa 1024", Make { key: rsa(1024), ..good(&ca) }, &[(Strength, Wrong)], "1024 bits"),
+        (
+            "expired",
+            CertSpec { days: (-20, -1), ..valid_leaf(&ca) },
+            &[(Dates, Wrong)],
+            "expired at",
+        ),
+        (
+            "future",
+            CertSpec { days: (1, 20), ..valid_leaf(&ca) },
+            &[(Dates, Wrong)],
+            "valid only from",
+        ),
+        (
+            "soon",
+            CertSpec { days: (-1, 12), ..valid_leaf(&ca) },
+            &[(Dates, Look)],
+            "expires in 12 days",
+        ),
+        (
+            "rsa 1024",
+            CertSpec { key: rsa(1024), ..valid_leaf(&ca) },
+            &[(Strength, Wrong)],
+            "1024 bits",
+        ),
         (
             "sha-1",
-            Make { hash: MessageDigest::sha1(), ..good(&ca) },
+            CertSpec { hash: MessageDigest::sha1(), ..valid_leaf(&ca) },
             &[(Strength, Wrong)],
             "which etcd rejects",
         ),
     ];
-    for (what, make, want, says) in cases {
-        let made = make.make();
-        expect(what, &judged(&ca.pem(), &made.pem(), &made.key()), want, says);
+    for (what, spec, want, message) in cases {
+        let issued = spec.build();
+        assert_problems(what, &inspect_pem(&ca.pem(), &issued.pem(), &issued.key()), want, message);
     }
 }
 
 #[test]
-fn each_fault_of_a_chain_is_told_apart() {
-    let ca = root("Lab CA").make();
-    let between = Make { issuer: Some(&ca), ..root("Lab Intermediate") }.make();
-    let leaf = good(&between).make();
-    let whole = [leaf.pem(), between.pem()].concat();
+fn chain_faults_are_distinguished() {
+    let ca = root("Lab CA").build();
+    let intermediate = CertSpec { issuer: Some(&ca), ..root("Lab Intermediate") }.build();
+    let leaf = valid_leaf(&intermediate).build();
+    let full_chain = [leaf.pem(), intermediate.pem()].concat();
     let chain = &[(Check::Chain, Wrong)];
-    expect("intermediate", &judged(&ca.pem(), &whole, &leaf.key()), &[], "");
-    let rows = judged(&ca.pem(), &leaf.pem(), &leaf.key());
-    expect("no intermediate", &rows, chain, "signed by Lab Intermediate, which is missing");
-    let both = [between.pem(), ca.pem()].concat();
-    expect("in the CA file", &judged(&both, &leaf.pem(), &leaf.key()), &[], "");
+    assert_problems("intermediate", &inspect_pem(&ca.pem(), &full_chain, &leaf.key()), &[], "");
+    let rows = inspect_pem(&ca.pem(), &leaf.pem(), &leaf.key());
+    assert_problems(
+        "no intermediate",
+        &rows,
+        chain,
+        "signed by Lab Intermediate, which is missing",
+    );
+    let both = [intermediate.pem(), ca.pem()].concat();
+    assert_problems("in the CA file", &inspect_pem(&both, &leaf.pem(), &leaf.key()), &[], "");
 
-    let direct = good(&ca).make();
-    let namesake = root("Lab CA").make();
-    let rows = judged(&namesake.pem(), &direct.pem(), &direct.key());
-    expect("same name", &rows, chain, "another CA with the same name");
-    let print = crate::pki::describe::short_fingerprint(&namesake.cert);
-    assert!(rows[0].says.contains(&print));
+    let direct = valid_leaf(&ca).build();
+    let same_name_ca = root("Lab CA").build();
+    let rows = inspect_pem(&same_name_ca.pem(), &direct.pem(), &direct.key());
+    assert_problems("same name", &rows, chain, "another CA with the same name");
+    let fingerprint = crate::pki::describe::short_fingerprint(&same_name_ca.cert);
+    assert!(rows[0].says.contains(&fingerprint));
 
-    let no_ca = Make { ca: Some(false), ..root("No CA") }.make();
-    let below = good(&no_ca).make();
-    let rows = judged(&no_ca.pem(), &below.pem(), &below.key());
-    expect("CA:FALSE", &rows, chain, "signed by No CA, which is not allowed");
+    let no_ca = CertSpec { ca: Some(false), ..root("No CA") }.build();
+    let below = valid_leaf(&no_ca).build();
+    let rows = inspect_pem(&no_ca.pem(), &below.pem(), &below.key());
+    assert_problems("CA:FALSE", &rows, chain, "signed by No CA, which is not allowed");
 
-    let alone = Make { issuer: None, ..good(&ca) }.make();
-    let rows = judged(&ca.pem(), &alone.pem(), &alone.key());
-    expect("self-signed", &rows, chain, "signed by the wrong CA: icc-etcd-4");
+    let self_signed = CertSpec { issuer: None, ..valid_leaf(&ca) }.build();
+    let rows = inspect_pem(&ca.pem(), &self_signed.pem(), &self_signed.key());
+    assert_problems("self-signed", &rows, chain, "signed by the wrong CA: icc-etcd-4");
 
-    let rows = judged(&ca.pem(), &direct.pem(), &alone.key());
-    expect("other key", &rows, &[(Check::Key, Wrong)], "does not match");
+    let rows = inspect_pem(&ca.pem(), &direct.pem(), &self_signed.key());
+    assert_problems("other key", &rows, &[(Check::Key, Wrong)], "does not match");
 
-    let bare = Make { usage: &["serverAuth"], issuer: Some(&ca), ..root("Web only") }.make();
-    let under = good(&bare).make();
-    let rows = judged(&ca.pem(), &[under.pem(), bare.pem()].concat(), &under.key());
-    expect("usage of the intermediate", &rows, &[(Check::Client, Wrong)], "Web only lacks Client");
-    // Go looks at the CA file's certificate too.
-    let rows = judged(&bare.pem(), &under.pem(), &under.key());
-    expect("usage of the CA", &rows, &[(Check::Client, Wrong)], "Web only lacks Client");
+    let server_only =
+        CertSpec { usage: &["serverAuth"], issuer: Some(&ca), ..root("Web only") }.build();
+    let under = valid_leaf(&server_only).build();
+    let rows = inspect_pem(&ca.pem(), &[under.pem(), server_only.pem()].concat(), &under.key());
+    assert_problems(
+        "usage of the intermediate",
+        &rows,
+        &[(Check::Client, Wrong)],
+        "Web only lacks Client",
+    );
+    // Go checks the usage of the CA certificate too.
+    let rows = inspect_pem(&server_only.pem(), &under.pem(), &under.key());
+    assert_problems("usage of the CA", &rows, &[(Check::Client, Wrong)], "Web only lacks Client");
 
-    let old = Make { hash: MessageDigest::sha1(), issuer: Some(&ca), ..root("Old CA") }.make();
-    let under = good(&old).make();
-    let rows = judged(&ca.pem(), &[under.pem(), old.pem()].concat(), &under.key());
-    expect("sha-1 below the root", &rows, &[(Check::Strength, Wrong)], "Old CA is signed with");
+    let old = CertSpec { hash: MessageDigest::sha1(), issuer: Some(&ca), ..root("Old CA") }.build();
+    let under = valid_leaf(&old).build();
+    let rows = inspect_pem(&ca.pem(), &[under.pem(), old.pem()].concat(), &under.key());
+    assert_problems(
+        "sha-1 below the root",
+        &rows,
+        &[(Check::Strength, Wrong)],
+        "Old CA is signed with",
+    );
     // The signature of an anchor is not checked.
-    expect("sha-1 of the CA", &judged(&old.pem(), &under.pem(), &under.key()), &[], "");
+    assert_problems(
+        "sha-1 of the CA",
+        &inspect_pem(&old.pem(), &under.pem(), &under.key()),
+        &[],
+        "",
+    );
 }
 
 #[test]
-fn files_in_any_usual_form_are_read() {
-    let ca = root("Lab CA").make();
-    let leaf = good(&ca).make();
+fn common_pem_variants_are_accepted() {
+    let ca = root("Lab CA").build();
+    let leaf = valid_leaf(&ca).build();
     let text = String::from_utf8(leaf.pem()).unwrap();
     let bags = "Bag Attributes\n    friendlyName: Jürgen\n";
     let certs = [
@@ -329,29 +385,33 @@ fn files_in_any_usual_form_are_read() {
     ];
     let sec1 = Secret::new(leaf.key.ec_key().unwrap().private_key_to_pem().unwrap());
     for cert in &certs {
-        expect("form", &judged(&ca.pem(), cert, &sec1), &[], "");
+        assert_problems("form", &inspect_pem(&ca.pem(), cert, &sec1), &[], "");
     }
     let combined = Secret::new(certs[2].clone());
-    expect("key in the same file", &judged(&ca.pem(), &certs[2], &combined), &[], "");
+    assert_problems("key in the same file", &inspect_pem(&ca.pem(), &certs[2], &combined), &[], "");
 }
 
 #[test]
-fn a_file_that_cannot_be_read_is_named_with_the_way_out() {
-    let ca = root("Lab CA").make();
-    let leaf = good(&ca).make();
+fn parse_errors_name_the_file_and_the_problem() {
+    let ca = root("Lab CA").build();
+    let leaf = valid_leaf(&ca).build();
     let der = leaf.cert.to_der().unwrap();
     let encrypted = leaf.key.private_key_to_pem_pkcs8_passphrase(Cipher::aes_256_cbc(), b"x");
     let encrypted = Secret::new(encrypted.unwrap());
-    let why = |ca: &[u8], cert: &[u8], key: &Secret| {
+    let error_for = |ca: &[u8], cert: &[u8], key: &Secret| {
         Bundle::read(ca, cert, key).err().unwrap().to_string()
     };
-    assert!(why(b"", &leaf.pem(), &leaf.key()).starts_with("the CA file contains no certificate"));
-    assert!(why(&ca.pem(), &der, &leaf.key()).starts_with("the certificate file is DER"));
-    assert!(why(&ca.pem(), &leaf.pem(), &encrypted).starts_with("the key file has a passphrase"));
+    assert!(
+        error_for(b"", &leaf.pem(), &leaf.key()).starts_with("the CA file contains no certificate")
+    );
+    assert!(error_for(&ca.pem(), &der, &leaf.key()).starts_with("the certificate file is DER"));
+    assert!(
+        error_for(&ca.pem(), &leaf.pem(), &encrypted).starts_with("the key file has a passphrase")
+    );
 }
 
 #[test]
-fn the_first_end_of_the_way_counts() {
+fn the_earliest_expiry_in_the_chain_counts() {
     let ca = Authority::new("root", NOW, 100).unwrap();
     let subject = Subject { common_name: "a".to_owned(), dns: vec!["a".to_owned()], ips: vec![] };
     let leaf = ca.issue(&subject, NOW, 30).unwrap();

@@ -1,4 +1,4 @@
-//! Folders as people bring them: any names, any forms, things missing.
+//! Tests realistic directories, with arbitrary names, mixed formats and missing files.
 
 use openssl::{
     pkcs12::Pkcs12,
@@ -46,15 +46,15 @@ fn leaf(pair: &Pair) -> X509 {
     X509::from_pem(&pair.cert_pem).unwrap()
 }
 
-fn judged(files: &[File], passphrases: &[Secret]) -> (Sorted, Vec<Column>) {
+fn sort_and_inspect(files: &[File], passphrases: &[Secret]) -> (Sorted, Vec<Column>) {
     let sorted = Sorted::of(files, passphrases);
     let serves = sorted.serve(&needs());
     let columns = sorted.judge(&serves, |_| NOW);
     (sorted, columns)
 }
 
-/// The cells that are not right, member and check.
-fn wrong(columns: &[Column]) -> Vec<(&str, Check)> {
+/// Returns the member and check of each failure.
+fn failures(columns: &[Column]) -> Vec<(&str, Check)> {
     let cells = columns.iter().flat_map(|c| {
         let bad = c.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
         bad.map(|row| (c.member.as_str(), row.check))
@@ -62,8 +62,8 @@ fn wrong(columns: &[Column]) -> Vec<(&str, Check)> {
     cells.collect()
 }
 
-/// Every form at once, with names that say nothing, and things that do not belong there.
-fn messy(pass: &str) -> Vec<File> {
+/// Mixes every format, with meaningless names and unrelated files.
+fn messy_files(passphrase: &str) -> Vec<File> {
     let root = ca("Company CA");
     let [one, two, three, four, five]: [Pair; 5] = pairs(&root).try_into().ok().unwrap();
     let root_pem = root.cert_pem().unwrap();
@@ -74,18 +74,18 @@ fn messy(pass: &str) -> Vec<File> {
     let mut others = Stack::new().unwrap();
     others.push(X509::from_pem(&root_pem).unwrap()).unwrap();
     store.ca(others);
-    let store = store.build2(pass).unwrap().to_der().unwrap();
-    // Encrypted as `openssl ec -aes256` does it, and saved on Windows.
+    let store = store.build2(passphrase).unwrap().to_der().unwrap();
+    // Encrypted as by `openssl ec -aes256`, with Windows line endings.
     let locked = key(&five).ec_key().unwrap();
     let locked =
-        locked.private_key_to_pem_passphrase(Cipher::aes_256_cbc(), pass.as_bytes()).unwrap();
+        locked.private_key_to_pem_passphrase(Cipher::aes_256_cbc(), passphrase.as_bytes()).unwrap();
     let locked = String::from_utf8(locked).unwrap().replace('\n', "\r\n");
     assert!(locked.contains("Proc-Type: 4,ENCRYPTED\r\n"));
-    let together = [&one.cert_pem, one.key_pem.reveal(), &root_pem].map(<[u8]>::to_vec).concat();
+    let combined = [&one.cert_pem, one.key_pem.reveal(), &root_pem].map(<[u8]>::to_vec).concat();
     let windows = String::from_utf8(two.cert_pem.clone()).unwrap().replace('\n', "\r\n");
     vec![
         file("readme.txt", "ask Jo"),
-        file("a/all-in-one.crt", together),
+        file("a/all-in-one.crt", combined),
         file("2.cer", format!("\u{feff}Bag Attributes\r\n{windows}")),
         file("2.bin", key(&two).private_key_to_der().unwrap()),
         file("third", leaf(&three).to_der().unwrap()),
@@ -98,15 +98,15 @@ fn messy(pass: &str) -> Vec<File> {
 }
 
 #[test]
-fn files_are_sorted_by_what_is_in_them() {
-    let files = messy("sesame");
-    let (sorted, columns) = judged(&files, &[]);
+fn files_are_classified_by_content() {
+    let files = messy_files("sesame");
+    let (sorted, columns) = sort_and_inspect(&files, &[]);
     assert_eq!(sorted.locked, ["store.pfx", "old/5.key"]);
     assert_eq!(columns[3].rows, [], "nothing is known of the fourth");
-    assert_eq!(wrong(&columns), [("icc-etcd-5", Check::Key)]);
+    assert_eq!(failures(&columns), [("icc-etcd-5", Check::Key)]);
 
     let wrong_first = ["no", "sesame"].map(|p| Secret::from(p.to_owned()));
-    let (sorted, columns) = judged(&files, &wrong_first);
+    let (sorted, columns) = sort_and_inspect(&files, &wrong_first);
     assert_eq!(sorted.locked, Vec::<String>::new());
     assert_eq!(sorted.troubles, []);
     assert_eq!(sorted.counts(), Counts { roots: 1, between: 0, leaves: 5, keys: 5 });
@@ -114,7 +114,7 @@ fn files_are_sorted_by_what_is_in_them() {
     assert_eq!(columns[0].facts.files, ["a/all-in-one.crt"]);
     assert_eq!(columns[4].facts.files, ["old/5.txt", "old/5.key"]);
 
-    // Nothing of that can be used where it lies; as PEM it can.
+    // The files cannot be used in place, but work once converted to PEM.
     let serves = sorted.serve(&needs());
     assert_eq!(sorted.in_place(&serves, "/f".as_ref()), None);
     let written = tempfile::tempdir().unwrap();
@@ -132,26 +132,26 @@ fn files_are_sorted_by_what_is_in_them() {
 }
 
 #[test]
-fn an_intermediate_is_put_where_it_belongs() {
-    let made = crate::pki::inspect::tests::with_an_intermediate();
+fn an_intermediate_is_appended_to_the_leaf() {
+    let company = crate::pki::inspect::tests::with_an_intermediate();
     let files = [
-        file("1", made.root.clone()),
-        file("2", made.between.clone()),
-        file("3", made.leaf.clone()),
-        file("4", made.key.reveal()),
+        file("1", company.root.clone()),
+        file("2", company.intermediate.clone()),
+        file("3", company.leaf.clone()),
+        file("4", company.key.reveal()),
     ];
     let need = vec![Need::member("icc-etcd-4".parse().unwrap(), "141.22.30.35".parse().unwrap())];
     let sorted = Sorted::of(&files, &[]);
     assert_eq!(sorted.counts(), Counts { roots: 1, between: 1, leaves: 1, keys: 1 });
     let serves = sorted.serve(&need);
-    assert_eq!(wrong(&sorted.judge(&serves, |_| NOW)), []);
+    assert_eq!(failures(&sorted.judge(&serves, |_| NOW)), []);
     let set = serves.set().unwrap();
     let (name, chain) = &set.public[1];
     assert_eq!(name, "kubernetes.pem");
-    assert_eq!(chain, &[made.leaf.as_slice(), &made.between].concat());
-    assert_eq!(set.public[0].1, made.root);
-    // Without it the table says what is missing, by name.
-    let files = [file("1", made.root), file("3", made.leaf), file("4", made.key.reveal())];
+    assert_eq!(chain, &[company.leaf.as_slice(), &company.intermediate].concat());
+    assert_eq!(set.public[0].1, company.root);
+    // Without the intermediate, the remedy asks for it.
+    let files = [file("1", company.root), file("3", company.leaf), file("4", company.key.reveal())];
     let sorted = Sorted::of(&files, &[]);
     let columns = sorted.judge(&sorted.serve(&need), |_| NOW);
     let cell = columns[0].cell(Check::Chain).unwrap();
@@ -159,7 +159,7 @@ fn an_intermediate_is_put_where_it_belongs() {
 }
 
 #[test]
-fn tidy_files_stay_where_they_are() {
+fn tidy_files_are_used_in_place() {
     let root = ca("Lab CA");
     let mut files = vec![file("ca.pem", root.cert_pem().unwrap())];
     for (pair, member) in pairs(&root).iter().zip(lab().members) {
@@ -172,13 +172,13 @@ fn tidy_files_stay_where_they_are() {
     assert_eq!(paths.cert.to_str(), Some("/certs/tls/{member}.crt"));
     assert_eq!(paths.key.to_str(), Some("/certs/tls/{member}.key"));
 
-    // The lab's one pair for all.
+    // The lab's shared certificate and key.
     let dir = tempfile::tempdir().unwrap();
     let set = issue_for(&lab(), crate::pki::Pairs::Shared, NOW, 365).unwrap();
     set.write_set(dir.path()).unwrap();
     let read = |name: &str| file(name, std::fs::read(dir.path().join(name)).unwrap());
     let files = ["ca.pem", "ca-key.pem", "kubernetes.pem", "kubernetes-key.pem"].map(read);
-    let (sorted, columns) = judged(&files, &[]);
+    let (sorted, columns) = sort_and_inspect(&files, &[]);
     let serves = sorted.serve(&needs());
     assert!(columns.iter().all(Column::serves) && serves.shared());
     let paths = sorted.in_place(&serves, "/c".as_ref()).unwrap();
@@ -186,37 +186,37 @@ fn tidy_files_stay_where_they_are() {
 }
 
 #[test]
-fn what_is_missing_or_alike_is_told_apart() {
+fn missing_and_ambiguous_certificates_are_handled() {
     let root = ca("Company CA");
     let root_pem = root.cert_pem().unwrap();
-    // A web server's name alone: found by its first label, and its address is missing.
+    // A certificate with only a DNS name matches by its first label, but lacks the address.
     let named = |name: &str| Subject {
         common_name: name.to_owned(),
         dns: vec![format!("{name}.icc.example")],
         ips: Vec::new(),
     };
     let four = root.issue(&named("icc-etcd-4"), NOW, 365).unwrap();
-    let stranger = root.issue(&named("www"), NOW, 365).unwrap();
+    let unrelated = root.issue(&named("www"), NOW, 365).unwrap();
     let files = [
         file("ca", root_pem.clone()),
         file("4", four.cert_pem),
         file("4k", four.key_pem.reveal()),
-        file("w", stranger.cert_pem.clone()),
+        file("w", unrelated.cert_pem.clone()),
         file("x", "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"),
     ];
-    let (sorted, columns) = judged(&files, &[]);
-    assert_eq!(wrong(&columns), [("icc-etcd-4", Check::Address)]);
+    let (sorted, columns) = sort_and_inspect(&files, &[]);
+    assert_eq!(failures(&columns), [("icc-etcd-4", Check::Address)]);
     assert_eq!(columns.iter().filter(|c| c.rows.is_empty()).count(), 4);
     assert_eq!(sorted.troubles.len(), 1);
     assert!(sorted.troubles[0].1.contains("damaged"));
 
-    // The only one in the folder is judged for all, that it may be said what is wrong with it.
-    let (_, columns) = judged(&[file("w", stranger.cert_pem)], &[]);
+    // A lone certificate is checked for every member, so that its problems are reported.
+    let (_, columns) = sort_and_inspect(&[file("w", unrelated.cert_pem)], &[]);
     let says = &columns[0].cell(Check::Chain).unwrap().says;
     assert!(says.contains("signed by Company CA, but there is no CA certificate"), "{says}");
-    assert_eq!(wrong(&columns).iter().filter(|(_, c)| *c == Check::Key).count(), 5);
+    assert_eq!(failures(&columns).iter().filter(|(_, c)| *c == Check::Key).count(), 5);
 
-    // Of two the newer one is taken.
+    // The newer of two certificates wins.
     let member = &lab().members[0];
     let subject = subject("icc-etcd-1", &[member]);
     let (old, new) =
@@ -228,12 +228,12 @@ fn what_is_missing_or_alike_is_told_apart() {
         file("oldk", old.key_pem.reveal()),
         file("ca", root_pem),
     ];
-    let (_, columns) = judged(&files, &[]);
+    let (_, columns) = sort_and_inspect(&files, &[]);
     assert_eq!(columns[0].cell(Check::Dates).unwrap().brief, "365 d");
 }
 
 #[test]
-fn a_key_that_others_may_read_is_said() {
+fn a_world_readable_key_is_reported() {
     let pair = pairs(&ca("x")).remove(0);
     let mut key = file("k.pem", pair.key_pem.reveal());
     key.open_to_others = true;
@@ -242,14 +242,14 @@ fn a_key_that_others_may_read_is_said() {
 }
 
 #[test]
-fn an_answer_finds_its_key_where_the_request_was_made() {
-    let made = crate::pki::inspect::tests::with_an_intermediate();
-    let bundle = [made.leaf.as_slice(), &made.between, &made.root].concat();
-    let stranger = pairs(&ca("x")).remove(0);
+fn a_signed_certificate_finds_the_key_of_its_request() {
+    let company = crate::pki::inspect::tests::with_an_intermediate();
+    let bundle = [company.leaf.as_slice(), &company.intermediate, &company.root].concat();
+    let unrelated = pairs(&ca("x")).remove(0);
     let elsewhere = [
-        file("/r/other-key.pem", stranger.key_pem.reveal()),
-        file("/r/icc-etcd-4-key.pem", made.key.reveal()),
-        file("/r-2/the-same.pem", made.key.reveal()),
+        file("/r/other-key.pem", unrelated.key_pem.reveal()),
+        file("/r/icc-etcd-4-key.pem", company.key.reveal()),
+        file("/r-2/the-same.pem", company.key.reveal()),
         file("/r/icc-etcd-4.csr", "-----BEGIN CERTIFICATE REQUEST-----\n"),
     ];
     let need = vec![Need::member("icc-etcd-4".parse().unwrap(), "141.22.30.35".parse().unwrap())];
@@ -260,15 +260,15 @@ fn an_answer_finds_its_key_where_the_request_was_made() {
     assert!(columns[0].serves(), "{columns:#?}");
     assert_eq!(columns[0].facts.files, ["answer.pem", "/r/icc-etcd-4-key.pem"]);
 
-    // A key that lies beside it is its key.
-    let files = [file("answer.pem", bundle), file("own.pem", made.key.reveal())];
+    // A key in the same directory takes precedence.
+    let files = [file("answer.pem", bundle), file("own.pem", company.key.reveal())];
     let mut sorted = Sorted::of(&files, &[]);
     assert!(sorted.take_keys(&elsewhere).is_empty());
 
-    // Tidy files may lie in two places.
+    // Files can be used in place even from two directories.
     let tidy = [
-        file("ca.pem", made.root.clone()),
-        file("icc-etcd-4.pem", [made.leaf.as_slice(), &made.between].concat()),
+        file("ca.pem", company.root.clone()),
+        file("icc-etcd-4.pem", [company.leaf.as_slice(), &company.intermediate].concat()),
     ];
     let mut sorted = Sorted::of(&tidy, &[]);
     sorted.take_keys(&elsewhere);
@@ -277,7 +277,7 @@ fn an_answer_finds_its_key_where_the_request_was_made() {
     assert_eq!(paths.key.to_str(), Some("/r/icc-etcd-4-key.pem"));
 }
 
-/// What names one member is no other's, also if nothing else is left.
+/// A certificate that names one member never goes to another, even as the only leftover.
 #[test]
 fn another_members_certificate_is_not_taken_for_a_missing_one() {
     let root = ca("Company CA");
@@ -290,16 +290,16 @@ fn another_members_certificate_is_not_taken_for_a_missing_one() {
         files.push(file(&n.to_string(), pair.cert_pem));
         files.push(file(&format!("{n}k"), pair.key_pem.reveal()));
     }
-    let (_, columns) = judged(&files, &[]);
+    let (_, columns) = sort_and_inspect(&files, &[]);
     assert_eq!(columns[4].rows, [], "the second one of icc-etcd-4 is left over");
 }
 
 #[test]
 fn a_request_asks_for_all_that_etcd_needs() {
     let members = lab().members;
-    let asked: Vec<_> = members.iter().skip(3).collect();
+    let requested: Vec<_> = members.iter().skip(3).collect();
     let troubles = ["icc-etcd-4 lacks Client Authentication".to_owned()];
-    let set = request::request_for("icc-etcd", &asked, &troubles).unwrap();
+    let set = request::request_for("icc-etcd", &requested, &troubles).unwrap();
     let dir = tempfile::tempdir().unwrap();
     set.write_set(dir.path()).unwrap();
     let text = std::fs::read(dir.path().join("icc-etcd-4.csr")).unwrap();
