@@ -1,4 +1,4 @@
-//! What is kept of runs, and of the clusters they were about.
+//! Persistent state: run logs, known clusters, locks and wizard drafts.
 
 pub mod chapters;
 pub mod cluster_lock;

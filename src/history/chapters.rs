@@ -1,54 +1,52 @@
-//! The chapters of a run log, to jump to.
+//! Splits a run log into chapters for navigation.
 
 use std::collections::HashSet;
 
 use crate::event::{Ended, RunEvent, Step, drill::Drilled};
 
-/// More findings than this are no chapters any more.
-const FINDINGS: usize = 20;
+const MAX_FINDING_CHAPTERS: usize = 20;
 
-/// A place to jump to.
+/// A point in a run that replay can jump to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chapter {
-    /// When it begins, in milliseconds since the run began.
+    /// The start time, relative to the start of the run.
     pub ms: u64,
-    /// What it is called.
     pub title: String,
-    /// What narration calls it: a step's id, `ready`, a finding's id, a mark's words, `drill`,
+    /// The key that narration refers to: a step ID, `ready`, a finding ID, a mark's text, `drill`
     /// or `end`.
     pub key: String,
 }
 
-/// Finds chapters in events, in their order.
+/// Collects chapters from a stream of events.
 #[derive(Debug, Default)]
-pub(super) struct Chapters {
+pub(super) struct ChapterBuilder {
     pub(super) all: Vec<Chapter>,
-    begun: HashSet<Step>,
-    found: HashSet<String>,
+    seen_steps: HashSet<Step>,
+    seen_findings: HashSet<String>,
 }
 
-impl Chapters {
-    /// Looks at an event.
-    pub(super) fn look(&mut self, ms: u64, event: &RunEvent) {
+impl ChapterBuilder {
+    /// Adds a chapter if `event` starts one.
+    pub(super) fn apply(&mut self, ms: u64, event: &RunEvent) {
         match event {
-            // Before the first step nodes are only called: that belongs to it.
+            // Connecting to the nodes counts as part of the first step.
             RunEvent::RunStarted(started) => {
                 let first = started.steps.first().copied().unwrap_or(Step::Preflight);
-                self.begins(ms, first);
+                self.start_step(ms, first);
             }
-            RunEvent::StepStarted { step, .. } => self.begins(ms, *step),
-            // Its lesson is read before anything of it is done.
-            RunEvent::Looked(looked) if looked.guided => self.begins(ms, looked.step),
+            RunEvent::StepStarted { step, .. } => self.start_step(ms, *step),
+            // In a guided run, the chapter starts with the step's lesson, before any task runs.
+            RunEvent::Looked(looked) if looked.guided => self.start_step(ms, looked.step),
             RunEvent::Ready => self.push(ms, "Review", "ready"),
             RunEvent::Drill { what: Drilled::Began { .. } } => self.push(ms, "Drill", "drill"),
             RunEvent::Marked { text } => self.push(ms, text, text),
             RunEvent::Found { finding }
-                if self.found.len() < FINDINGS && self.found.insert(finding.id.clone()) =>
+                if self.seen_findings.len() < MAX_FINDING_CHAPTERS && self.seen_findings.insert(finding.id.clone()) =>
             {
                 self.push(ms, &finding.says, &finding.id);
             }
             RunEvent::Judged { ended } | RunEvent::RunEnded { ended }
-                // The end after a drill is the drill's.
+                // An end that follows a drill belongs to the drill's chapter.
                 if self.all.last().is_none_or(|last| last.key != "end" && last.key != "drill") =>
             {
                 let title = match ended {
@@ -62,8 +60,8 @@ impl Chapters {
         }
     }
 
-    fn begins(&mut self, ms: u64, step: Step) {
-        if self.begun.insert(step) {
+    fn start_step(&mut self, ms: u64, step: Step) {
+        if self.seen_steps.insert(step) {
             self.push(ms, step.title(), step.id());
         }
     }
@@ -78,8 +76,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_drill_is_a_chapter_and_the_end_after_it_is_its_own() {
-        let mut chapters = Chapters::default();
+    fn a_drill_is_a_chapter_without_a_second_end() {
+        let mut chapters = ChapterBuilder::default();
         let began = Drilled::Began {
             writer: "n1".parse().unwrap(),
             reader: "n2".parse().unwrap(),
@@ -93,7 +91,7 @@ mod tests {
             (40, RunEvent::Drill { what: Drilled::Ended }),
             (50, RunEvent::RunEnded { ended: Ended::Well }),
         ] {
-            chapters.look(ms, &event);
+            chapters.apply(ms, &event);
         }
         let keys: Vec<_> = chapters.all.iter().map(|c| (c.ms, c.key.as_str())).collect();
         assert_eq!(keys, [(10, "ready"), (20, "end"), (30, "drill")]);

@@ -1,5 +1,5 @@
-//! A wizard that was left before its end: its answers, kept for the next time. There is one at a
-//! time, and no secret in it.
+//! Saves the answers of an unfinished wizard for next time. There is at most one draft, and it
+//! contains no secrets.
 
 use std::{
     fs,
@@ -10,42 +10,46 @@ use std::{
 use super::place::state_dir;
 use crate::sanitize;
 
-/// No wizard has as many answers, in bytes.
-const LONGEST: u64 = 1 << 20;
+/// Larger than any real draft.
+const MAX_DRAFT_BYTES: u64 = 1 << 20;
 
-fn file() -> io::Result<PathBuf> {
+fn draft_path() -> io::Result<PathBuf> {
     state_dir().map(|dir| dir.join("wizard.json"))
 }
 
-/// Keeps it, instead of the one before.
+/// Saves the draft, replacing the previous one.
 ///
 /// # Errors
 /// If the state directory cannot be written.
 pub fn keep(text: &str) -> io::Result<()> {
-    let file = file()?;
-    let beside = file.with_extension("new");
-    if let Some(dir) = file.parent() {
+    let path = draft_path()?;
+    let temp_path = path.with_extension("new");
+    if let Some(dir) = path.parent() {
         fs::create_dir_all(dir)?;
     }
-    fs::write(&beside, text)?;
-    fs::rename(beside, file)
+    fs::write(&temp_path, text)?;
+    fs::rename(temp_path, path)
 }
 
-/// The one that is kept, if any.
+/// Loads and sanitizes the saved draft, if any.
 #[must_use]
 pub fn kept() -> Option<String> {
     let mut text = String::new();
-    fs::File::open(file().ok()?).ok()?.take(LONGEST).read_to_string(&mut text).ok()?;
+    fs::File::open(draft_path().ok()?)
+        .ok()?
+        .take(MAX_DRAFT_BYTES)
+        .read_to_string(&mut text)
+        .ok()?;
     let answers = serde_json::from_str(&text).map(sanitize::json).ok()?;
     Some(answers.to_string())
 }
 
-/// Keeps none any more.
+/// Deletes the saved draft.
 ///
 /// # Errors
-/// If it is there and cannot be removed.
+/// If the draft exists and cannot be removed.
 pub fn forget() -> io::Result<()> {
-    match fs::remove_file(file()?) {
+    match fs::remove_file(draft_path()?) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
     }

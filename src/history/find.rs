@@ -1,4 +1,4 @@
-//! Which run log is meant: `last`, a file, or the day it was written.
+//! Finds a run log by path, by date, or as `last`.
 
 use std::{
     fs, io,
@@ -7,57 +7,56 @@ use std::{
 
 use super::place::state_dir;
 
-/// Why no log was found. A sentence.
+/// No run log was found. Messages need no prefix.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
-    /// Nothing was run yet.
     #[error(
         "no run log in {0} yet; `quorate up`, `check` and `reset` write one. For a recorded \
          example: quorate demo"
     )]
-    None(PathBuf),
-    /// None is of that day.
+    NoLogs(PathBuf),
+    /// No log matches the date. Has the query, the directory and the newest timestamp.
     #[error("no run log from {0:?} in {1}; the latest is {2}")]
-    NotThen(String, PathBuf, String),
-    /// There is no such file.
+    NoMatch(String, PathBuf, String),
     #[error("no file {0}; name a log by 'last', its file, or a day such as 2026-11-22")]
     NoFile(PathBuf),
-    /// The folder cannot be read.
+    /// The log directory cannot be read.
     #[error("failed to look for run logs: {0}")]
     Io(#[from] io::Error),
 }
 
-/// The log that is meant by those words: `last`, a file, or a day or more of the time it began, in
-/// UTC (`2026-11-22`, `2026-11-22T12:03`); of several, the newest.
+/// Returns the newest log that matches `query`: `last`, a path, or a UTC start date with an
+/// optional time (`2026-11-22`, `2026-11-22T12:03`).
 ///
 /// # Errors
-/// If there is none.
-pub fn log(words: &str) -> Result<PathBuf, FindError> {
-    within(&state_dir()?.join("runs"), words)
+/// If no log matches, or the log directory cannot be read.
+pub fn log(query: &str) -> Result<PathBuf, FindError> {
+    find_in(&state_dir()?.join("runs"), query)
 }
 
-fn within(runs: &Path, words: &str) -> Result<PathBuf, FindError> {
-    let path = PathBuf::from(words);
-    if words != "last" && (path.is_file() || words.contains('/')) {
+fn find_in(runs: &Path, query: &str) -> Result<PathBuf, FindError> {
+    let path = PathBuf::from(query);
+    if query != "last" && (path.is_file() || query.contains('/')) {
         return if path.exists() { Ok(path) } else { Err(FindError::NoFile(path)) };
     }
-    let stamp: String = words.chars().filter(|c| !matches!(c, '-' | ':')).collect();
-    let day = stamp.len() >= 8 && stamp.bytes().take(8).all(|b| b.is_ascii_digit());
-    if words != "last" && !day {
+    let stamp: String = query.chars().filter(|c| !matches!(c, '-' | ':')).collect();
+    let is_date = stamp.len() >= 8 && stamp.bytes().take(8).all(|b| b.is_ascii_digit());
+    if query != "last" && !is_date {
         return Err(FindError::NoFile(path));
     }
-    let logs = all(runs)?;
-    let Some((newest, last)) = logs.last() else { return Err(FindError::None(runs.to_owned())) };
-    if words == "last" {
+    let logs = list_logs(runs)?;
+    let Some((newest, last)) = logs.last() else { return Err(FindError::NoLogs(runs.to_owned())) };
+    if query == "last" {
         return Ok(last.clone());
     }
-    let then = logs.iter().rev().find(|(name, _)| name.starts_with(&stamp));
-    then.map(|(_, path)| path.clone())
-        .ok_or_else(|| FindError::NotThen(words.to_owned(), runs.to_owned(), newest.clone()))
+    let matching = logs.iter().rev().find(|(name, _)| name.starts_with(&stamp));
+    matching
+        .map(|(_, path)| path.clone())
+        .ok_or_else(|| FindError::NoMatch(query.to_owned(), runs.to_owned(), newest.clone()))
 }
 
-/// All logs of all clusters with their stamps, the newest last.
-fn all(runs: &Path) -> io::Result<Vec<(String, PathBuf)>> {
+/// Returns the logs of all clusters with their timestamps, newest last.
+fn list_logs(runs: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     let clusters = match fs::read_dir(runs) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         other => other?,
@@ -71,15 +70,15 @@ fn all(runs: &Path) -> io::Result<Vec<(String, PathBuf)>> {
         for log in fs::read_dir(&cluster)? {
             let path = log?.path();
             let stem = path.file_stem().and_then(|stem| stem.to_str()).map(ToOwned::to_owned);
-            // One that was ended before its first event shows nothing.
-            let some = fs::metadata(&path).is_ok_and(|data| data.len() > 0);
-            if path.extension().is_some_and(|e| e == "ndjson") && some {
+            // Skip the empty log of a run that was killed before its first event.
+            let has_events = fs::metadata(&path).is_ok_and(|metadata| metadata.len() > 0);
+            if path.extension().is_some_and(|e| e == "ndjson") && has_events {
                 logs.extend(stem.map(|stem| (stem, path)));
             }
         }
     }
     logs.sort_by_cached_key(|(stem, path)| {
-        // Of one second, the one that was written last.
+        // Break ties within one second by modification time.
         (
             stem.split('-').next().map(ToOwned::to_owned),
             fs::metadata(path).and_then(|m| m.modified()).ok(),
@@ -93,10 +92,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_log_is_found_by_its_day_its_file_or_as_the_last() {
+    fn finds_a_log_by_date_path_or_last() {
         let dir = tempfile::tempdir().unwrap();
         let runs = dir.path().join("runs");
-        assert!(matches!(within(&runs, "last"), Err(FindError::None(_))));
+        assert!(matches!(find_in(&runs, "last"), Err(FindError::NoLogs(_))));
         for file in [
             "a/20261121T120300Z.ndjson",
             "a/20261122T120300Z.ndjson",
@@ -115,13 +114,13 @@ mod tests {
             ("2026-11-22T12:03", "a/20261122T120300Z.ndjson"),
             ("20261121T120300Z", "a/20261121T120300Z.ndjson"),
         ] {
-            assert_eq!(within(&runs, words).unwrap(), runs.join(want), "{words}");
+            assert_eq!(find_in(&runs, words).unwrap(), runs.join(want), "{words}");
         }
         let file = runs.join("a/20261121T120300Z.ndjson");
-        assert_eq!(within(&runs, file.to_str().unwrap()).unwrap(), file);
-        assert!(matches!(within(&runs, "2025-01-01"), Err(FindError::NotThen(..))));
+        assert_eq!(find_in(&runs, file.to_str().unwrap()).unwrap(), file);
+        assert!(matches!(find_in(&runs, "2025-01-01"), Err(FindError::NoMatch(..))));
         for words in ["nothing", "no/such.ndjson", "11-22"] {
-            assert!(matches!(within(&runs, words), Err(FindError::NoFile(_))), "{words}");
+            assert!(matches!(find_in(&runs, words), Err(FindError::NoFile(_))), "{words}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The clusters that were worked on: a name leads back to its file.
+//! Maps the names of previously used clusters to their cluster files.
 
 use std::{
     fs,
@@ -9,34 +9,34 @@ use std::{
 use super::place::state_dir;
 use crate::{cluster::ClusterName, sanitize};
 
-/// The longest path that Linux takes, in bytes (`PATH_MAX`).
-const LONGEST: u64 = 4096;
+/// `PATH_MAX` on Linux.
+const MAX_PATH_BYTES: u64 = 4096;
 
-/// Remembers where a cluster's file is.
+/// Records the path of a cluster's file.
 ///
 /// # Errors
 /// If the state directory cannot be written.
 pub fn remember(name: &ClusterName, file: &Path) -> io::Result<()> {
     let dir = state_dir()?.join("clusters");
     fs::create_dir_all(&dir)?;
-    let (new, place) = (dir.join(format!(".{name}.new")), dir.join(name.as_str()));
-    fs::write(&new, file.to_string_lossy().as_bytes())?;
-    fs::rename(new, place)
+    let (temp_path, path) = (dir.join(format!(".{name}.new")), dir.join(name.as_str()));
+    fs::write(&temp_path, file.to_string_lossy().as_bytes())?;
+    fs::rename(temp_path, path)
 }
 
-/// Where that cluster's file is, if it was worked on before.
+/// Returns the path of a known cluster's file.
 #[must_use]
 pub fn file_of(name: &str) -> Option<PathBuf> {
     let name: ClusterName = name.parse().ok()?;
     let file = fs::File::open(state_dir().ok()?.join("clusters").join(name.as_str())).ok()?;
     let mut text = String::new();
-    file.take(LONGEST).read_to_string(&mut text).ok()?;
+    file.take(MAX_PATH_BYTES).read_to_string(&mut text).ok()?;
     let path = text.trim_end();
-    // A path that would have to be shown as another one is none that quorate wrote down.
+    // quorate never records a path that needs sanitizing, so reject one that does.
     (sanitize::line(path.as_bytes()) == path).then(|| PathBuf::from(path))
 }
 
-/// All of them, with their files.
+/// Returns every known cluster with the path of its file.
 #[must_use]
 pub fn all() -> Vec<(ClusterName, PathBuf)> {
     let Ok(files) = state_dir().and_then(|dir| fs::read_dir(dir.join("clusters"))) else {

@@ -1,4 +1,4 @@
-//! One run on a cluster at a time, from this computer.
+//! A local lock that allows one run per cluster at a time.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -11,32 +11,27 @@ use rustix::fs::{FlockOperation, flock};
 use super::place::state_dir;
 use crate::cluster::ClusterName;
 
-/// Why this run may not begin. Reads as a sentence of its own.
+/// The lock cannot be acquired. Messages need no prefix.
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
-    /// Somebody is at it.
+    /// Another process has the lock.
     #[error(
         "quorate is already running for {0} on this computer; wait for it to finish, or stop it"
     )]
     Busy(ClusterName),
     /// The state directory cannot be used.
     #[error("failed to lock {}: {error}", path.display())]
-    Io {
-        /// What should be locked.
-        path: PathBuf,
-        /// What the system says.
-        error: io::Error,
-    },
+    Io { path: PathBuf, error: io::Error },
 }
 
-/// Held as long as the run lasts; the system gives it back however the program ends.
+/// A guard for the duration of a run. The kernel releases the lock however the process exits.
 #[derive(Debug)]
 pub struct Alone(#[expect(dead_code, reason = "it locks by being open")] File);
 
-/// Takes the cluster for this program alone.
+/// Locks the cluster without blocking.
 ///
 /// # Errors
-/// If another one has it.
+/// If another process has the lock, or the lock file cannot be used.
 pub fn alone(cluster: &ClusterName) -> Result<Alone, LockError> {
     let path = state_dir().map(|dir| dir.join("runs").join(cluster.as_str()));
     let io = |path: &PathBuf, error| LockError::Io { path: path.clone(), error };

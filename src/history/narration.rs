@@ -1,11 +1,11 @@
-//! What a presenter says along a run: chapters with their words, in a text file beside the log. Pure.
+//! Presenter notes for a run's chapters, from a TOML file next to the log. Pure.
 
 use serde::Deserialize;
 
 use super::chapters::Chapter;
 use crate::sanitize;
 
-/// The words along a run.
+/// A parsed narration file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Narration {
@@ -14,44 +14,44 @@ pub struct Narration {
     pub chapter: Vec<Words>,
 }
 
-/// What is said in a chapter.
+/// The narration for one chapter.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Words {
-    /// The chapter: a step's id, `ready`, a finding's id, the words of a mark, or `end`.
+    /// The chapter's key: a step ID, `ready`, a finding ID, a mark's text or `end`.
     pub at: String,
-    /// What it is called, instead of its own name.
+    /// Overrides the chapter's title.
     #[serde(default)]
     pub title: Option<String>,
-    /// What is said.
+    /// The text to show during the chapter.
     pub says: String,
 }
 
 impl Narration {
-    /// Reads the text file.
+    /// Parses and sanitizes a narration file.
     ///
     /// # Errors
-    /// If it is none, with the line.
+    /// If the file is invalid. The error includes the line.
     pub fn read(text: &str) -> Result<Self, toml::de::Error> {
-        // An error shows the line it is about.
-        let mut read: Self = toml::from_str(&sanitize::text(text))?;
-        for words in &mut read.chapter {
-            words.title = words.title.take().map(|title| sanitize::line(title.as_bytes()));
-            words.says = sanitize::text(&words.says);
+        // Sanitize first, because a parse error quotes the offending line.
+        let mut narration: Self = toml::from_str(&sanitize::text(text))?;
+        for entry in &mut narration.chapter {
+            entry.title = entry.title.take().map(|title| sanitize::line(title.as_bytes()));
+            entry.says = sanitize::text(&entry.says);
         }
-        Ok(read)
+        Ok(narration)
     }
 
-    /// The chapters with their names and what is said in each.
+    /// Pairs each chapter with its narration, and applies title overrides.
     #[must_use]
     pub fn told(&self, chapters: &[Chapter]) -> Vec<(Chapter, Option<String>)> {
-        let told = chapters.iter().map(|chapter| {
-            let words = self.chapter.iter().find(|words| words.at == chapter.key);
-            let title = words.and_then(|words| words.title.clone());
+        let narrated = chapters.iter().map(|chapter| {
+            let entry = self.chapter.iter().find(|entry| entry.at == chapter.key);
+            let title = entry.and_then(|entry| entry.title.clone());
             let title = title.unwrap_or_else(|| chapter.title.clone());
-            (Chapter { title, ..chapter.clone() }, words.map(|words| words.says.clone()))
+            (Chapter { title, ..chapter.clone() }, entry.map(|entry| entry.says.clone()))
         });
-        told.collect()
+        narrated.collect()
     }
 }
 
@@ -60,14 +60,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chapter_gets_its_name_and_words_from_the_file() {
+    fn a_chapter_gets_its_title_and_text_from_the_file() {
         let text =
             "[[chapter]]\nat = \"start\"\ntitle = \"Watch the quorum\"\nsays = \"Three stand.\"\n";
         let narration = Narration::read(text).unwrap();
         let chapter = |key: &str| Chapter { ms: 7, title: key.to_owned(), key: key.to_owned() };
-        let told = narration.told(&[chapter("install"), chapter("start")]);
-        assert_eq!(told.first(), Some(&(chapter("install"), None)));
-        let (start, says) = told.last().unwrap();
+        let narrated = narration.told(&[chapter("install"), chapter("start")]);
+        assert_eq!(narrated.first(), Some(&(chapter("install"), None)));
+        let (start, says) = narrated.last().unwrap();
         assert_eq!((start.ms, start.title.as_str()), (7, "Watch the quorum"));
         assert_eq!(says.as_deref(), Some("Three stand."));
         assert!(Narration::read("[[chapter]]\nat = \"start\"\nsay = \"x\"\n").is_err());

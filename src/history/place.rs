@@ -1,13 +1,13 @@
-//! Where quorate keeps what it remembers: the XDG state directory.
+//! Locates quorate's XDG state directory.
 
 use std::{env, io, path::PathBuf};
 
 use directories::ProjectDirs;
 
-/// Names another directory to keep everything in.
+/// The environment variable that overrides the state directory.
 pub const VARIABLE: &str = "QUORATE_STATE";
 
-/// The directory, which may not be there yet.
+/// Returns the state directory, which may not exist yet.
 ///
 /// # Errors
 /// If neither [`VARIABLE`] nor a home directory is known.

@@ -1,7 +1,7 @@
-//! A run log that is read: from any moment on, and the state at any moment, however long it is.
+//! Reads a run log of any length, with random access to its events and state by time.
 //!
-//! Tolerant: a log that is cut off, damaged or of a newer version is read as far as it can be, and
-//! [`RunLogReader::notes`] says what could not. It must not know any screen.
+//! A truncated, damaged or newer log is read as far as possible, and [`RunLogReader::notes`]
+//! reports what was skipped. This module must not depend on the screen.
 
 mod read;
 mod scan;
@@ -16,57 +16,53 @@ use std::{
 };
 
 use self::{
-    scan::{Scan, Snapshot, set_aside},
+    scan::{Scan, Snapshot, defer_output},
     source::{Lines, Source},
 };
 pub use super::chapters::Chapter;
 use crate::event::{self, MemberPlan, RunEvent, RunStarted, RunState, Stamped, state::NodeState};
 
-/// Bytes read at once while events are read on.
-const CHUNK: usize = 1 << 16;
-/// Bytes read at once for a line somewhere.
-const NEAR: usize = 1 << 12;
+/// The read size for sequential access.
+const CHUNK_BYTES: usize = 1 << 16;
+/// The read size for fetching a single line.
+const SEEK_CHUNK_BYTES: usize = 1 << 12;
 
-/// The chapters of those events.
+/// Splits `events` into chapters.
 #[must_use]
 pub fn chapters(events: &[Stamped]) -> Vec<Chapter> {
-    let mut chapters = super::chapters::Chapters::default();
+    let mut chapters = super::chapters::ChapterBuilder::default();
     for stamped in events {
-        chapters.look(stamped.ms, &stamped.event);
+        chapters.apply(stamped.ms, &stamped.event);
     }
     chapters.all
 }
 
-/// Parses a line of a log, whatever program wrote it.
+/// Parses one line of an untrusted log.
 #[must_use]
 pub fn event(line: &str) -> Option<Stamped> {
     read::event(line.as_bytes())
 }
 
-/// Why a file cannot be shown: a sentence, or what the system says.
+/// A run log cannot be opened. Except for `Io`, messages need no prefix.
 #[derive(Debug, thiserror::Error)]
 pub enum RunLogError {
-    /// The system refuses.
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// Nothing is in it.
     #[error("{0} is empty; it is not a run log, or the run stopped at once")]
     Empty(PathBuf),
-    /// A newer version wrote it, in a format that cannot be read.
+    /// The format is too new to read. Has the path, the quorate version and the format number.
     #[error("{0} was written by quorate {1} in format {2}; this version reads only up to {max}", max = event::FORMAT)]
     Newer(PathBuf, String, u32),
-    /// Something else is in it.
     #[error("{0} is not a run log")]
-    Foreign(PathBuf),
+    NotARunLog(PathBuf),
 }
 
 /// A pause between two events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
-    /// When the event before it was, in milliseconds since the run began.
+    /// The time of the preceding event, relative to the start of the run.
     pub ms: u64,
-    /// How long it lasts, in milliseconds.
-    pub lasts: u64,
+    pub duration_ms: u64,
 }
 
 /// A run log, open for reading.
@@ -78,64 +74,68 @@ pub struct RunLogReader {
 }
 
 impl RunLogReader {
-    /// Opens a log.
+    /// Opens a log and indexes all of it.
     ///
     /// # Errors
-    /// If it cannot be read, or is no run log.
+    /// If the file cannot be read or is not a run log.
     pub fn open(path: &Path) -> Result<Self, RunLogError> {
         Self::begin(path, usize::MAX)
     }
 
-    /// Opens a log and reads not more than so many of its events yet; [`RunLogReader::read_more`] reads on.
+    /// Opens a log and indexes at most `max_events`. Continue with [`RunLogReader::read_more`].
     ///
     /// # Errors
-    /// As [`RunLogReader::open`].
-    pub fn begin(path: &Path, most: usize) -> Result<Self, RunLogError> {
+    /// Same as [`RunLogReader::open`].
+    pub fn begin(path: &Path, max_events: usize) -> Result<Self, RunLogError> {
         let file = File::open(path)?;
         if file.metadata()?.is_dir() {
             return Err(io::Error::from(io::ErrorKind::IsADirectory).into());
         }
-        Self::new(Source::File(Arc::new(file)), path, most)
+        Self::new(Source::File(Arc::new(file)), path, max_events)
     }
 
-    /// A log that is part of the program.
+    /// Opens a log that is embedded in the binary.
     ///
     /// # Errors
-    /// If it is no run log.
+    /// If `bytes` is not a run log.
     pub fn of(bytes: &'static [u8]) -> Result<Self, RunLogError> {
         Self::new(Source::Bytes(bytes), Path::new("the recording"), usize::MAX)
     }
 
-    fn new(source: Source, path: &Path, most: usize) -> Result<Self, RunLogError> {
+    fn new(source: Source, path: &Path, max_events: usize) -> Result<Self, RunLogError> {
         let mut scan = Scan::new(source.clone());
-        scan.read_on(most)?;
-        match (scan.state.started.clone(), scan.newer.take()) {
+        scan.advance(max_events)?;
+        match (scan.state.started.clone(), scan.newer_format.take()) {
             (Some(started), _) => Ok(Self { source, started, scan }),
-            (None, Some((format, by))) => Err(RunLogError::Newer(path.to_owned(), by, format)),
-            _ if scan.bad.is_none() && !scan.cut => Err(RunLogError::Empty(path.to_owned())),
-            _ => Err(RunLogError::Foreign(path.to_owned())),
+            (None, Some((format, version))) => {
+                Err(RunLogError::Newer(path.to_owned(), version, format))
+            }
+            _ if scan.bad_lines.is_none() && !scan.truncated => {
+                Err(RunLogError::Empty(path.to_owned()))
+            }
+            _ => Err(RunLogError::NotARunLog(path.to_owned())),
         }
     }
 
-    /// What the run is about.
+    /// The run's start event.
     #[must_use]
     pub fn started(&self) -> &RunStarted {
         &self.started
     }
 
-    /// When its last event was, in milliseconds since it began.
+    /// The time of the last event, relative to the start of the run.
     #[must_use]
     pub fn end_ms(&self) -> u64 {
         self.scan.ms
     }
 
-    /// How it ended, if the log goes as far.
+    /// The run's outcome, if the log includes it.
     #[must_use]
     pub fn ended(&self) -> Option<event::Ended> {
         self.scan.ended
     }
 
-    /// How many events it has.
+    /// The number of events indexed so far.
     #[expect(clippy::len_without_is_empty, reason = "one without any is refused")]
     #[must_use]
     pub fn len(&self) -> usize {
@@ -154,7 +154,7 @@ impl RunLogReader {
         &self.scan.gaps
     }
 
-    /// What could not be read, a sentence each.
+    /// Describes the parts of the log that could not be read, one sentence each.
     #[must_use]
     pub fn notes(&self) -> Vec<String> {
         let scan = &self.scan;
@@ -166,21 +166,21 @@ impl RunLogReader {
                 self.started.quorate,
                 self.started.format,
                 event::FORMAT,
-                scan.unknown
+                scan.unknown_events
             ));
-        } else if scan.unknown > 0 {
-            notes.push(format!("Skipped {} events from a newer version.", scan.unknown));
+        } else if scan.unknown_events > 0 {
+            notes.push(format!("Skipped {} events from a newer version.", scan.unknown_events));
         }
-        match scan.bad {
+        match scan.bad_lines {
             Some((1, line)) => notes.push(format!("Skipped line {line}: it cannot be read.")),
             Some((count, line)) => notes
                 .push(format!("Skipped {count} lines that cannot be read, from line {line} on.")),
             None => {}
         }
-        if let Some(line) = scan.second {
+        if let Some(line) = scan.second_run_line {
             notes.push(format!("Another run starts in line {line}; it is not shown."));
         }
-        if scan.cut {
+        if scan.truncated {
             notes.push("Skipped the last line: it is incomplete.".to_owned());
         }
         if scan.ended.is_none() {
@@ -189,39 +189,39 @@ impl RunLogReader {
         notes
     }
 
-    /// Reads what was appended in the meantime. False if nothing was.
+    /// Indexes newly appended events, and returns whether there were any.
     ///
     /// # Errors
-    /// If it cannot be read any more.
+    /// If reading the log fails.
     pub fn grow(&mut self) -> io::Result<bool> {
-        self.scan.read_on(usize::MAX)
+        self.scan.advance(usize::MAX)
     }
 
-    /// Whether all that was in it has been read.
+    /// Whether indexing has reached the end of the log.
     #[must_use]
     pub fn whole(&self) -> bool {
-        self.scan.whole
+        self.scan.at_end
     }
 
-    /// Reads on, but not more than so many events.
+    /// Indexes up to `max_events` more events.
     ///
     /// # Errors
-    /// If it cannot be read any more.
-    pub fn read_more(&mut self, most: usize) -> io::Result<()> {
-        self.scan.read_on(most).map(drop)
+    /// If reading the log fails.
+    pub fn read_more(&mut self, max_events: usize) -> io::Result<()> {
+        self.scan.advance(max_events).map(drop)
     }
 
-    /// Everything known about the run at that moment, by all events until then.
+    /// Returns the state after all events up to and including `ms`.
     #[must_use]
     pub fn state_at(&self, ms: u64) -> RunState {
         self.seek(ms).0
     }
 
-    /// The events from that moment on.
+    /// Returns the events at or after `from_ms`.
     #[must_use]
     pub fn events(&self, from_ms: u64) -> Events {
         match from_ms.checked_sub(1) {
-            // The state is not needed, only where to read on.
+            // Only the snapshot's offset is needed, not its state.
             Some(before) => {
                 let mut events = self.reader(self.snapshot(before));
                 while let Ok(true) = events.skip_if(|ms| ms <= before) {}
@@ -231,37 +231,42 @@ impl RunLogReader {
         }
     }
 
-    /// The state at that moment, and the events that come after it.
+    /// Returns the state at `ms`, and the events after it.
     #[must_use]
     pub fn seek(&self, ms: u64) -> (RunState, Events) {
         let snapshot = self.snapshot(ms);
         let mut events = self.reader(snapshot);
         let mut state = snapshot.map(|s| s.state.clone()).unwrap_or_default();
-        let mut said: Vec<Vec<u64>> = vec![Vec::new(); self.scan.said.len()];
-        // What cannot be read any more is not shown; what is before it is.
+        let mut output_offsets: Vec<Vec<u64>> = vec![Vec::new(); self.scan.output_offsets.len()];
+        // On a read error, keep the state built so far.
         while let Ok(Some((offset, stamped))) = events.next_until(ms) {
             state.apply(stamped.ms, &stamped.event);
-            set_aside(&mut state, &mut said, offset);
+            defer_output(&mut state, &mut output_offsets, offset);
         }
-        for (at, more) in said.iter().enumerate() {
-            let before = snapshot.and_then(|s| s.said.get(at)).copied().unwrap_or_default();
-            let before = self.scan.said.get(at).and_then(|said| said.get(..before));
-            if let Some(node) = state.nodes.get_mut(at) {
-                node.log = self.log_of(&node.plan, before.unwrap_or_default(), more);
+        for (index, after) in output_offsets.iter().enumerate() {
+            let before =
+                snapshot.and_then(|s| s.output_counts.get(index)).copied().unwrap_or_default();
+            let before = self
+                .scan
+                .output_offsets
+                .get(index)
+                .and_then(|output_offsets| output_offsets.get(..before));
+            if let Some(node) = state.nodes.get_mut(index) {
+                node.log = self.node_log(&node.plan, before.unwrap_or_default(), after);
             }
         }
         (state, events)
     }
 
-    /// What a node said last, as far as it is kept.
-    fn log_of(&self, node: &MemberPlan, before: &[u64], more: &[u64]) -> VecDeque<String> {
-        let mut lines = Lines::new(self.source.clone(), 0, NEAR);
-        let (mut pieces, mut kept) = (Vec::new(), 0);
-        for offset in more.iter().rev().chain(before.iter().rev()) {
-            if kept >= NodeState::LOG_LINES {
+    /// Rebuilds the tail of a node's log from output offsets `before` and `after` a snapshot.
+    fn node_log(&self, node: &MemberPlan, before: &[u64], after: &[u64]) -> VecDeque<String> {
+        let mut lines = Lines::new(self.source.clone(), 0, SEEK_CHUNK_BYTES);
+        let (mut events, mut line_count) = (Vec::new(), 0);
+        for offset in after.iter().rev().chain(before.iter().rev()) {
+            if line_count >= NodeState::LOG_LINES {
                 break;
             }
-            lines.go_to(*offset);
+            lines.seek(*offset);
             let line = match lines.next() {
                 Ok(Some(line)) => line,
                 Ok(None) => lines.tail(),
@@ -269,25 +274,25 @@ impl RunLogReader {
             };
             let Some(stamped) = read::event(line.bytes) else { continue };
             if let RunEvent::Output { lines, .. } = &stamped.event {
-                kept += lines.len();
+                line_count += lines.len();
             }
-            pieces.push(stamped.event);
+            events.push(stamped.event);
         }
-        // Another one like it listens: it ends with the log that this one has.
+        // Replay the events into a one-node state, which builds the same log as the real run.
         let mut started = self.started.clone();
         started.members = vec![node.clone()];
-        let mut listener = RunState::default();
-        listener.apply(0, &RunEvent::RunStarted(started));
-        for event in pieces.iter().rev() {
-            listener.apply(0, event);
+        let mut scratch = RunState::default();
+        scratch.apply(0, &RunEvent::RunStarted(started));
+        for event in events.iter().rev() {
+            scratch.apply(0, event);
         }
-        listener.nodes.pop().map(|n| n.log).unwrap_or_default()
+        scratch.nodes.pop().map(|n| n.log).unwrap_or_default()
     }
 
-    /// The last one with no later event in it.
+    /// Returns the latest snapshot at or before `ms`.
     fn snapshot(&self, ms: u64) -> Option<&Snapshot> {
         let after = self.scan.snapshots.partition_point(|s| s.ms <= ms);
-        after.checked_sub(1).and_then(|at| self.scan.snapshots.get(at))
+        after.checked_sub(1).and_then(|index| self.scan.snapshots.get(index))
     }
 
     fn reader(&self, from: Option<&Snapshot>) -> Events {
@@ -296,60 +301,60 @@ impl RunLogReader {
     }
 }
 
-/// Events of a log, one by one; what cannot be read is left out. Asked again after its end, it
-/// gives what was appended meanwhile.
+/// An iterator over a log's events that skips unreadable lines. After returning `None`, it can
+/// still yield events that are appended later.
 #[derive(Debug)]
 pub struct Events {
     lines: Lines,
-    /// The first event was read, or lies before.
-    begun: bool,
-    /// Time never goes back.
+    /// Whether the reader is past the run's start event.
+    seen_start: bool,
+    /// The latest timestamp, used to keep time monotonic.
     ms: u64,
-    /// Read already, to see when it is.
-    waiting: Option<(u64, Stamped)>,
-    over: bool,
+    /// The next event and its offset, read ahead for its timestamp.
+    peeked: Option<(u64, Stamped)>,
+    finished: bool,
 }
 
 impl Events {
     fn new(source: Source, offset: u64, ms: u64) -> Self {
-        let lines = Lines::new(source, offset, CHUNK);
-        Self { lines, begun: offset > 0, ms, waiting: None, over: false }
+        let lines = Lines::new(source, offset, CHUNK_BYTES);
+        Self { lines, seen_start: offset > 0, ms, peeked: None, finished: false }
     }
 
-    /// When the next event is, without taking it; `None` at the end.
+    /// Peeks at the time of the next event. Returns `None` at the end.
     ///
     /// # Errors
-    /// If the log cannot be read any more.
+    /// If reading the log fails.
     pub fn next_ms(&mut self) -> io::Result<Option<u64>> {
-        if self.waiting.is_none() {
-            self.waiting = self.read()?;
+        if self.peeked.is_none() {
+            self.peeked = self.read()?;
         }
-        Ok(self.waiting.as_ref().map(|(_, stamped)| stamped.ms))
+        Ok(self.peeked.as_ref().map(|(_, stamped)| stamped.ms))
     }
 
-    /// The next event if it is not after that moment.
+    /// Returns the next event if it is at or before `ms`.
     ///
     /// # Errors
-    /// If the log cannot be read any more.
+    /// If reading the log fails.
     pub fn until(&mut self, ms: u64) -> io::Result<Option<Stamped>> {
         Ok(self.next_until(ms)?.map(|(_, stamped)| stamped))
     }
 
     fn next_until(&mut self, ms: u64) -> io::Result<Option<(u64, Stamped)>> {
-        let due = self.next_ms()?.is_some_and(|at| at <= ms);
-        Ok(if due { self.waiting.take() } else { None })
+        let due = self.next_ms()?.is_some_and(|next_ms| next_ms <= ms);
+        Ok(if due { self.peeked.take() } else { None })
     }
 
     fn skip_if(&mut self, skip: impl Fn(u64) -> bool) -> io::Result<bool> {
         let skips = self.next_ms()?.is_some_and(skip);
         if skips {
-            self.waiting = None;
+            self.peeked = None;
         }
         Ok(skips)
     }
 
     fn read(&mut self) -> io::Result<Option<(u64, Stamped)>> {
-        while !self.over {
+        while !self.finished {
             let (offset, parsed) = if let Some(line) = self.lines.next()? {
                 (line.offset, read::event(line.bytes))
             } else {
@@ -358,19 +363,19 @@ impl Events {
                 if parsed.is_none() {
                     return Ok(None);
                 }
-                self.lines.take_tail();
+                self.lines.consume_tail();
                 (offset, parsed)
             };
             let Some(mut stamped) = parsed else { continue };
-            let starts = matches!(stamped.event, RunEvent::RunStarted(_));
-            if starts && self.begun {
-                self.over = true;
+            let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
+            if is_start && self.seen_start {
+                self.finished = true;
                 return Ok(None);
             }
-            if !starts && !self.begun {
+            if !is_start && !self.seen_start {
                 continue;
             }
-            self.begun = true;
+            self.seen_start = true;
             stamped.ms = stamped.ms.max(self.ms);
             self.ms = stamped.ms;
             return Ok(Some((offset, stamped)));

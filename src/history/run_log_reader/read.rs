@@ -1,4 +1,4 @@
-//! A line of a log as an event, whoever wrote it.
+//! Parses untrusted log lines into events.
 
 use serde::Deserialize;
 
@@ -7,51 +7,52 @@ use crate::{
     sanitize,
 };
 
-/// No run lasts longer, in milliseconds: ten years. A later moment is damage, and would be the last
-/// one, since time never goes back.
-const LONGEST_MS: u64 = 10 * 365 * 86_400_000;
+/// Ten years. A later timestamp is corrupt. Because time is kept monotonic, accepting it would
+/// shift every following event.
+const MAX_RUN_MS: u64 = 10 * 365 * 86_400_000;
 
-/// What every version of the format has.
+/// The fields common to all versions of the format.
 #[derive(Deserialize)]
-struct Bare {
+struct Envelope {
     ms: u64,
-    event: BareEvent,
+    event: EventHeader,
 }
 
 #[derive(Deserialize)]
-struct BareEvent {
+struct EventHeader {
     is: String,
     format: Option<u32>,
     quorate: Option<String>,
 }
 
-/// An event; one that is known by its name only, or not even so, reads as
-/// [`RunEvent::Unknown`]. `None`: it is none at all.
+/// Parses a line. An event with an unknown name or shape becomes [`RunEvent::Unknown`]. Returns
+/// `None` if the line is not an event.
 pub(in crate::history) fn event(line: &[u8]) -> Option<Stamped> {
-    let cleaned;
+    let sanitized;
     let line = if sanitize::may_harm(line) {
         let value = sanitize::json(serde_json::from_slice(line).ok()?);
-        cleaned = serde_json::to_vec(&value).ok()?;
-        &cleaned
+        sanitized = serde_json::to_vec(&value).ok()?;
+        &sanitized
     } else {
         line
     };
-    let bare = || {
-        let Bare { ms, .. } = serde_json::from_slice(line).ok()?;
+    let as_unknown = || {
+        let Envelope { ms, .. } = serde_json::from_slice(line).ok()?;
         Some(Stamped { ms, event: RunEvent::Unknown })
     };
-    serde_json::from_slice(line).ok().or_else(bare).filter(|stamped| can_be(stamped.ms))
+    serde_json::from_slice(line)
+        .ok()
+        .or_else(as_unknown)
+        .filter(|stamped| is_plausible_time(stamped.ms))
 }
 
-/// Whether that moment can be one of a run.
-pub(super) fn can_be(ms: u64) -> bool {
-    ms <= LONGEST_MS
+pub(super) fn is_plausible_time(ms: u64) -> bool {
+    ms <= MAX_RUN_MS
 }
 
-/// The format that the line says the log has, and the version that wrote it; `None` if it is not
-/// the start of a run.
+/// Returns the format number and quorate version from a start event, or `None` for any other line.
 pub(super) fn format(line: &[u8]) -> Option<(u32, String)> {
-    let Bare { event, .. } = serde_json::from_slice(line).ok()?;
+    let Envelope { event, .. } = serde_json::from_slice(line).ok()?;
     let format = event.format.filter(|_| event.is == "run_started")?;
     Some((format, sanitize::words(&event.quorate.unwrap_or_default(), 40)))
 }

@@ -1,7 +1,7 @@
-//! One walk through a log: what is in it, and enough of an index to be anywhere in it at once.
+//! Indexes a log in one pass, for fast seeking.
 //!
-//! What nodes said is most of a log. It is not parsed here: where it stands is noted, and only the
-//! lines that a screen can show are read when somebody looks.
+//! Most of a log is node output. The scan records only its offsets, and the lines that a screen can
+//! show are parsed on demand.
 
 use std::io;
 
@@ -11,232 +11,228 @@ use super::{
 };
 use crate::{
     event::{self, Ended, RunEvent, RunState, Stamped},
-    history::chapters::Chapters,
+    history::chapters::ChapterBuilder,
 };
 
-/// A state is kept every so many events.
-const EVERY: usize = 4_000;
-/// A shorter pause between two events is none, in milliseconds.
-const PAUSE: u64 = 1000;
-/// A log says within so many lines what it is about.
-const BEGINS_WITHIN: u64 = 1000;
-/// Bytes read at once.
-const CHUNK: usize = 1 << 20;
+const EVENTS_PER_SNAPSHOT: usize = 4_000;
+const MIN_GAP_MS: u64 = 1000;
+const MAX_LINES_BEFORE_START: u64 = 1000;
+const CHUNK_BYTES: usize = 1 << 20;
 
-/// The state after some events, but for what nodes said.
+/// A checkpoint of the run's state, without node output.
 #[derive(Debug)]
 pub(super) struct Snapshot {
-    /// Where the next event stands.
+    /// The byte offset of the next event.
     pub(super) offset: u64,
-    /// When the last one was.
+    /// The time of the last event applied.
     pub(super) ms: u64,
     pub(super) state: RunState,
-    /// How many pieces of output each node had said.
-    pub(super) said: Vec<usize>,
+    /// The number of output events so far, per node.
+    pub(super) output_counts: Vec<usize>,
 }
 
-/// What was found.
+/// The index of a log, built incrementally.
 #[derive(Debug)]
 pub(super) struct Scan {
     lines: Lines,
-    /// Lines so far, counted from 1.
+    /// The current line number, starting at 1.
     line: u64,
-    /// Events so far.
+    /// The number of events indexed.
     pub(super) events: usize,
-    /// When the last one was.
+    /// The time of the last event.
     pub(super) ms: u64,
-    /// The state at the end, but for what nodes said.
+    /// The latest state, without node output.
     pub(super) state: RunState,
-    /// Where each node's output stands, piece by piece.
-    pub(super) said: Vec<Vec<u64>>,
+    /// The byte offsets of the output events, per node.
+    pub(super) output_offsets: Vec<Vec<u64>>,
     pub(super) snapshots: Vec<Snapshot>,
-    pub(super) chapters: Chapters,
+    pub(super) chapters: ChapterBuilder,
     pub(super) gaps: Vec<Gap>,
-    /// Lines that could not be read: how many, and the first.
-    pub(super) bad: Option<(u64, u64)>,
-    /// Events that this version does not know.
-    pub(super) unknown: u64,
-    /// A start of a run that only a later version understands: its format, and that version.
-    pub(super) newer: Option<(u32, String)>,
-    /// The run has ended, and how.
+    /// The number of unreadable lines, and the line number of the first.
+    pub(super) bad_lines: Option<(u64, u64)>,
+    /// The number of events that this version does not know.
+    pub(super) unknown_events: u64,
+    /// The format number and quorate version, if the start event has a newer format.
+    pub(super) newer_format: Option<(u32, String)>,
     pub(super) ended: Option<Ended>,
-    /// All that was there has been read.
-    pub(super) whole: bool,
-    /// The last line is not whole.
-    pub(super) cut: bool,
-    /// In that line another run begins, which is not looked at.
-    pub(super) second: Option<u64>,
+    /// Whether the last scan reached the end of the log.
+    pub(super) at_end: bool,
+    /// Whether the last line is incomplete.
+    pub(super) truncated: bool,
+    /// The line where a second run starts. The scan stops there.
+    pub(super) second_run_line: Option<u64>,
 }
 
 impl Scan {
     pub(super) fn new(source: Source) -> Self {
         Self {
-            lines: Lines::new(source, 0, CHUNK),
+            lines: Lines::new(source, 0, CHUNK_BYTES),
             line: 0,
             events: 0,
             ms: 0,
             state: RunState::default(),
-            said: Vec::new(),
+            output_offsets: Vec::new(),
             snapshots: Vec::new(),
-            chapters: Chapters::default(),
+            chapters: ChapterBuilder::default(),
             gaps: Vec::new(),
-            bad: None,
-            unknown: 0,
-            newer: None,
+            bad_lines: None,
+            unknown_events: 0,
+            newer_format: None,
             ended: None,
-            whole: false,
-            cut: false,
-            second: None,
+            at_end: false,
+            truncated: false,
+            second_run_line: None,
         }
     }
 
-    /// Reads what is there by now, but not more than so many events; gives whether anything was new.
-    pub(super) fn read_on(&mut self, most: usize) -> io::Result<bool> {
+    /// Indexes up to `max_events` more events, and returns whether there were any.
+    pub(super) fn advance(&mut self, max_events: usize) -> io::Result<bool> {
         let before = self.events;
-        self.whole = false;
-        while self.second.is_none() && !self.foreign() {
-            if self.events >= before.saturating_add(most) {
+        self.at_end = false;
+        while self.second_run_line.is_none() && !self.is_not_a_run_log() {
+            if self.events >= before.saturating_add(max_events) {
                 return Ok(true);
             }
             let Some(line) = self.lines.next()? else { break };
             self.line += 1;
-            let (offset, seen) = (line.offset, see(line.bytes, &self.state));
-            if self.newer.is_none() && self.state.started.is_none() {
-                let newer = read::format(line.bytes);
-                self.newer = newer.filter(|(format, _)| *format > event::FORMAT);
+            let (offset, parsed) = (line.offset, parse_line(line.bytes, &self.state));
+            if self.newer_format.is_none() && self.state.started.is_none() {
+                let newer_format = read::format(line.bytes);
+                self.newer_format = newer_format.filter(|(format, _)| *format > event::FORMAT);
             }
-            self.take(offset, seen);
+            self.record(offset, parsed);
         }
-        if self.second.is_none() && !self.foreign() {
+        if self.second_run_line.is_none() && !self.is_not_a_run_log() {
             self.read_tail();
         }
-        self.whole = true;
+        self.at_end = true;
         Ok(self.events > before)
     }
 
-    /// A line without its end is taken if it is whole all the same.
+    /// Accepts a last line without a newline if it is a complete event.
     fn read_tail(&mut self) {
         let tail = self.lines.tail();
-        let (offset, seen) = (tail.offset, see(tail.bytes, &self.state));
-        self.cut = matches!(seen, Seen::Bad);
-        if !self.cut && !matches!(seen, Seen::Nothing) {
-            self.lines.take_tail();
+        let (offset, parsed) = (tail.offset, parse_line(tail.bytes, &self.state));
+        self.truncated = matches!(parsed, ParsedLine::Invalid);
+        if !self.truncated && !matches!(parsed, ParsedLine::Blank) {
+            self.lines.consume_tail();
             self.line += 1;
-            self.take(offset, seen);
+            self.record(offset, parsed);
         }
     }
 
-    /// Whether so much was read that this cannot be a run log.
-    fn foreign(&self) -> bool {
-        self.state.started.is_none() && self.line >= BEGINS_WITHIN
+    /// Whether too many lines have passed without a start event.
+    fn is_not_a_run_log(&self) -> bool {
+        self.state.started.is_none() && self.line >= MAX_LINES_BEFORE_START
     }
 
-    fn take(&mut self, offset: u64, seen: Seen) {
-        let bad = |bad: Option<(u64, u64)>, line| {
-            bad.map_or(Some((1, line)), |(count, first)| Some((count + 1, first)))
+    fn record(&mut self, offset: u64, parsed: ParsedLine) {
+        let count_bad = |bad_lines: Option<(u64, u64)>, line| {
+            bad_lines.map_or(Some((1, line)), |(count, first)| Some((count + 1, first)))
         };
-        match seen {
-            Seen::Nothing => return,
-            Seen::Bad => return self.bad = bad(self.bad, self.line),
-            Seen::Said { ms, node } => {
-                self.passes(ms);
-                if let Some(said) = self.said.get_mut(node) {
-                    said.push(offset);
+        match parsed {
+            ParsedLine::Blank => return,
+            ParsedLine::Invalid => return self.bad_lines = count_bad(self.bad_lines, self.line),
+            ParsedLine::Output { ms, node } => {
+                self.advance_clock(ms);
+                if let Some(output_offsets) = self.output_offsets.get_mut(node) {
+                    output_offsets.push(offset);
                 }
             }
-            Seen::Event(stamped) => {
-                let starts = matches!(stamped.event, RunEvent::RunStarted(_));
-                match (starts, self.state.started.is_some()) {
-                    (true, true) => return self.second = Some(self.line),
-                    // Nobody knows yet whom this is about.
-                    (false, false) => return self.bad = bad(self.bad, self.line),
+            ParsedLine::Event(stamped) => {
+                let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
+                match (is_start, self.state.started.is_some()) {
+                    (true, true) => return self.second_run_line = Some(self.line),
+                    // Before the start event, there are no nodes to apply an event to.
+                    (false, false) => return self.bad_lines = count_bad(self.bad_lines, self.line),
                     _ => {}
                 }
-                self.passes(stamped.ms);
-                self.unknown += u64::from(stamped.event == RunEvent::Unknown);
-                self.chapters.look(self.ms, &stamped.event);
+                self.advance_clock(stamped.ms);
+                self.unknown_events += u64::from(stamped.event == RunEvent::Unknown);
+                self.chapters.apply(self.ms, &stamped.event);
                 if let RunEvent::RunEnded { ended } = &stamped.event {
                     self.ended = Some(*ended);
                 }
                 self.state.apply(self.ms, &stamped.event);
-                self.said.resize_with(self.state.nodes.len(), Vec::new);
-                set_aside(&mut self.state, &mut self.said, offset);
+                self.output_offsets.resize_with(self.state.nodes.len(), Vec::new);
+                defer_output(&mut self.state, &mut self.output_offsets, offset);
             }
         }
         self.state.ms = self.ms;
         self.events += 1;
-        if self.events.is_multiple_of(EVERY) || self.events == 1 {
+        if self.events.is_multiple_of(EVENTS_PER_SNAPSHOT) || self.events == 1 {
             self.snapshots.push(Snapshot {
                 offset: self.lines.offset(),
                 ms: self.ms,
                 state: self.state.clone(),
-                said: self.said.iter().map(Vec::len).collect(),
+                output_counts: self.output_offsets.iter().map(Vec::len).collect(),
             });
         }
     }
 
-    /// Time never goes back, whatever a log says.
-    fn passes(&mut self, ms: u64) {
-        if self.events > 0 && ms > self.ms + PAUSE {
-            self.gaps.push(Gap { ms: self.ms, lasts: ms - self.ms });
+    /// Records gaps, and keeps time monotonic even if the log's timestamps are not.
+    fn advance_clock(&mut self, ms: u64) {
+        if self.events > 0 && ms > self.ms + MIN_GAP_MS {
+            self.gaps.push(Gap { ms: self.ms, duration_ms: ms - self.ms });
         }
         self.ms = self.ms.max(ms);
     }
 }
 
-/// The event that stands there has put something into logs: they are filled later, and only that is
-/// noted.
-pub(super) fn set_aside(state: &mut RunState, said: &mut [Vec<u64>], offset: u64) {
-    for (node, said) in state.nodes.iter_mut().zip(said).filter(|(n, _)| !n.log.is_empty()) {
+/// Clears the node logs that the event at `offset` wrote to, and records the offset so that they
+/// can be rebuilt later.
+pub(super) fn defer_output(state: &mut RunState, output_offsets: &mut [Vec<u64>], offset: u64) {
+    for (node, output_offsets) in
+        state.nodes.iter_mut().zip(output_offsets).filter(|(n, _)| !n.log.is_empty())
+    {
         node.log.clear();
-        said.push(offset);
+        output_offsets.push(offset);
     }
 }
 
-/// What a line is.
-enum Seen {
-    Nothing,
-    /// Output of that node of the run; not parsed.
-    Said {
+enum ParsedLine {
+    Blank,
+    /// Output from the node with this index. The text is not kept.
+    Output {
         ms: u64,
         node: usize,
     },
     Event(Box<Stamped>),
-    Bad,
+    Invalid,
 }
 
-fn see(line: &[u8], state: &RunState) -> Seen {
+fn parse_line(line: &[u8], state: &RunState) -> ParsedLine {
     if line.trim_ascii().is_empty() {
-        return Seen::Nothing;
+        return ParsedLine::Blank;
     }
-    if let Some((ms, name)) = said(line) {
+    if let Some((ms, name)) = parse_output_prefix(line) {
         let node = state.nodes.iter().position(|n| n.plan.name.as_str().as_bytes() == name);
         if let Some(node) = node {
-            return Seen::Said { ms, node };
+            return ParsedLine::Output { ms, node };
         }
     }
-    let Some(stamped) = read::event(line) else { return Seen::Bad };
-    // Output that another program has written anew is still output.
+    let Some(stamped) = read::event(line) else { return ParsedLine::Invalid };
+    // Output that another program has reformatted misses the fast path above.
     let node = match &stamped.event {
         RunEvent::Output { node, .. } => state.nodes.iter().position(|n| &n.plan.name == node),
         _ => None,
     };
     match node {
-        Some(node) => Seen::Said { ms: stamped.ms, node },
-        None => Seen::Event(Box::new(stamped)),
+        Some(node) => ParsedLine::Output { ms: stamped.ms, node },
+        None => ParsedLine::Event(Box::new(stamped)),
     }
 }
 
-/// When and by whom, if the line is output as this program writes it.
-fn said(line: &[u8]) -> Option<(u64, &[u8])> {
+/// The fast path: extracts the time and node name from an output event in quorate's exact layout.
+fn parse_output_prefix(line: &[u8]) -> Option<(u64, &[u8])> {
     let text = std::str::from_utf8(line).ok().filter(|text| text.ends_with("}}"))?;
     let rest = line.strip_prefix(b"{\"ms\":")?;
     let digits = rest.iter().take_while(|b| b.is_ascii_digit()).count();
     let (ms, rest) = rest.split_at_checked(digits)?;
     let rest = rest.strip_prefix(b",\"event\":{\"is\":\"output\",\"node\":\"")?;
     let name = rest.get(..memchr::memchr(b'"', rest)?)?;
-    // What is skipped is not read, but it must be an event.
+    // The rest of the line is skipped, but must still be valid JSON.
     serde_json::from_str::<serde::de::IgnoredAny>(text).ok()?;
     let ms = std::str::from_utf8(ms).ok()?.parse().ok()?;
-    read::can_be(ms).then_some((ms, name))
+    read::is_plausible_time(ms).then_some((ms, name))
 }

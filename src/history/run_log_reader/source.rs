@@ -1,13 +1,13 @@
-//! Where a log's bytes come from, and its lines, one by one, wherever the reading begins.
+//! Reads a log line by line from any byte offset.
 
 use std::{fs::File, io, os::unix::fs::FileExt, sync::Arc};
 
-/// A longer line is none that quorate wrote.
-const LONGEST: usize = 8 << 20;
-/// Stands for it, and is no event.
+/// quorate never writes a longer line.
+const MAX_LINE_BYTES: usize = 8 << 20;
+/// The placeholder for an oversized line. It does not parse as an event.
 const TOO_LONG: &[u8] = b"too long";
 
-/// A file, or bytes that are part of the program.
+/// A file, or bytes embedded in the binary.
 #[derive(Clone, Debug)]
 pub(super) enum Source {
     File(Arc<File>),
@@ -15,10 +15,10 @@ pub(super) enum Source {
 }
 
 impl Source {
-    fn read_at(&self, into: &mut [u8], offset: u64) -> io::Result<usize> {
+    fn read_at(&self, dest: &mut [u8], offset: u64) -> io::Result<usize> {
         match self {
             Self::File(file) => loop {
-                match file.read_at(into, offset) {
+                match file.read_at(dest, offset) {
                     Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                     other => return other,
                 }
@@ -26,9 +26,9 @@ impl Source {
             Self::Bytes(bytes) => {
                 let from = usize::try_from(offset).unwrap_or(usize::MAX);
                 let rest = bytes.get(from..).unwrap_or_default();
-                let count = rest.len().min(into.len());
-                if let (Some(into), Some(rest)) = (into.get_mut(..count), rest.get(..count)) {
-                    into.copy_from_slice(rest);
+                let count = rest.len().min(dest.len());
+                if let (Some(dest), Some(rest)) = (dest.get_mut(..count), rest.get(..count)) {
+                    dest.copy_from_slice(rest);
                 }
                 Ok(count)
             }
@@ -36,89 +36,90 @@ impl Source {
     }
 }
 
-/// A line, and where it begins.
+/// A line and its byte offset in the source.
 pub(super) struct Line<'l> {
     pub(super) offset: u64,
     pub(super) bytes: &'l [u8],
 }
 
-/// Reads lines on from some offset. What is appended meanwhile is read when it is asked again.
+/// A seekable line reader that also picks up appended data.
 #[derive(Debug)]
 pub(super) struct Lines {
     source: Source,
-    /// Bytes read at once.
+    /// The read size in bytes.
     chunk: usize,
     /// Where `buf` begins in the source.
     start: u64,
     buf: Vec<u8>,
     /// Where the next line begins in `buf`.
-    at: usize,
+    position: usize,
 }
 
 impl Lines {
     pub(super) fn new(source: Source, offset: u64, chunk: usize) -> Self {
-        Self { source, chunk, start: offset, buf: Vec::new(), at: 0 }
+        Self { source, chunk, start: offset, buf: Vec::new(), position: 0 }
     }
 
-    /// Where the next line begins.
+    /// The byte offset of the next line.
     pub(super) fn offset(&self) -> u64 {
-        self.start + self.at as u64
+        self.start + self.position as u64
     }
 
-    /// Goes on at another offset.
-    pub(super) fn go_to(&mut self, offset: u64) {
-        let within = offset.checked_sub(self.start).and_then(|at| usize::try_from(at).ok());
-        if let Some(at) = within.filter(|at| *at <= self.buf.len()) {
-            self.at = at;
+    /// Moves to `offset`, reusing the buffer if possible.
+    pub(super) fn seek(&mut self, offset: u64) {
+        let relative =
+            offset.checked_sub(self.start).and_then(|position| usize::try_from(position).ok());
+        if let Some(position) = relative.filter(|position| *position <= self.buf.len()) {
+            self.position = position;
         } else {
             self.buf.clear();
-            (self.start, self.at) = (offset, 0);
+            (self.start, self.position) = (offset, 0);
         }
     }
 
-    /// The next line that is whole; one that is too long comes as [`TOO_LONG`].
+    /// Returns the next complete line. An oversized line is replaced with [`TOO_LONG`].
     pub(super) fn next(&mut self) -> io::Result<Option<Line<'_>>> {
         let offset = self.offset();
-        let (mut searched, mut too_long) = (self.at, false);
+        let (mut searched, mut too_long) = (self.position, false);
         let (from, to) = loop {
             let unread = self.buf.get(searched..).unwrap_or_default();
             if let Some(end) = memchr::memchr(b'\n', unread) {
-                let line = (self.at, searched + end);
-                self.at = searched + end + 1;
+                let line = (self.position, searched + end);
+                self.position = searched + end + 1;
                 break line;
             }
-            if self.buf.len() - self.at > LONGEST {
-                (too_long, self.at) = (true, self.buf.len());
+            if self.buf.len() - self.position > MAX_LINE_BYTES {
+                (too_long, self.position) = (true, self.buf.len());
             }
-            let known = self.buf.len() - self.at;
+            let buffered = self.buf.len() - self.position;
             if !self.read_more()? {
                 return Ok(None);
             }
-            searched = self.at + known;
+            searched = self.position + buffered;
         };
         let bytes = self.buf.get(from..to).unwrap_or_default();
         Ok(Some(Line { offset, bytes: if too_long { TOO_LONG } else { bytes } }))
     }
 
-    /// What stands behind the last whole line, once [`Lines::next`] gave nothing.
+    /// Returns the bytes after the last newline. Valid once [`Lines::next`] has returned `None`.
     pub(super) fn tail(&self) -> Line<'_> {
-        Line { offset: self.offset(), bytes: self.buf.get(self.at..).unwrap_or_default() }
+        Line { offset: self.offset(), bytes: self.buf.get(self.position..).unwrap_or_default() }
     }
 
-    /// The tail was a line as well.
-    pub(super) fn take_tail(&mut self) {
-        self.at = self.buf.len();
+    /// Skips the tail, after the caller has accepted it as a line.
+    pub(super) fn consume_tail(&mut self) {
+        self.position = self.buf.len();
     }
 
     fn read_more(&mut self) -> io::Result<bool> {
-        self.buf.drain(..self.at);
-        self.start += self.at as u64;
-        self.at = 0;
-        let had = self.buf.len();
-        self.buf.resize(had + self.chunk, 0);
-        let into = self.buf.get_mut(had..).unwrap_or_default();
-        let read = self.source.read_at(into, self.start + had as u64);
-        self.buf.truncate(had + *read.as_ref().unwrap_or(&0));
+        self.buf.drain(..self.position);
+        self.start += self.position as u64;
+        self.position = 0;
+        let old_len = self.buf.len();
+        self.buf.resize(old_len + self.chunk, 0);
+        let dest = self.buf.get_mut(old_len..).unwrap_or_default();
+        let read = self.source.read_at(dest, self.start + old_len as u64);
+        self.buf.truncate(old_len + *read.as_ref().unwrap_or(&0));
         read.map(|count| count > 0)
     }
 }
@@ -127,7 +128,7 @@ impl Lines {
 mod tests {
     use super::*;
 
-    fn all(text: &'static str, offset: u64, chunk: usize) -> (Vec<String>, String) {
+    fn read_all(text: &'static str, offset: u64, chunk: usize) -> (Vec<String>, String) {
         let mut lines = Lines::new(Source::Bytes(text.as_bytes()), offset, chunk);
         let mut found = Vec::new();
         while let Some(line) = lines.next().unwrap() {
@@ -141,16 +142,19 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_the_same_in_pieces_of_any_size() {
+    fn chunk_size_does_not_affect_lines() {
         let text = "one\n\ntwo and more\nthree";
         for chunk in 1..30 {
-            assert_eq!(all(text, 0, chunk).0, ["one", "", "two and more"], "{chunk}");
-            assert_eq!(all(text, 5, chunk), (vec!["two and more".to_owned()], "three".to_owned()));
+            assert_eq!(read_all(text, 0, chunk).0, ["one", "", "two and more"], "{chunk}");
+            assert_eq!(
+                read_all(text, 5, chunk),
+                (vec!["two and more".to_owned()], "three".to_owned())
+            );
         }
     }
 
     #[test]
-    fn what_is_appended_is_read_when_it_is_asked_again() {
+    fn appended_data_is_read_on_the_next_call() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), "one\ntw").unwrap();
         let source = Source::File(Arc::new(File::open(file.path()).unwrap()));

@@ -11,15 +11,14 @@ const LOGS: [&str; 4] = [
     include_str!("../../../tests/screens/agrees.ndjson"),
 ];
 
-/// Opens a log with that content.
 fn open_log(bytes: &[u8]) -> Result<RunLogReader, RunLogError> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), bytes).unwrap();
     RunLogReader::open(file.path())
 }
 
-/// The state by folding all events until then, one by one.
-fn played(log: &str, ms: u64) -> RunState {
+/// The reference implementation: applies every event up to `ms`.
+fn replay_until(log: &str, ms: u64) -> RunState {
     let mut state = RunState::default();
     for line in log.lines() {
         let stamped: Stamped = serde_json::from_str(line).unwrap();
@@ -35,20 +34,20 @@ fn write(events: &[Stamped]) -> String {
 }
 
 #[test]
-fn seeking_is_playing_at_every_moment_of_real_runs() {
+fn seeking_matches_replay_for_real_runs() {
     for log in LOGS {
         let reader = open_log(log.as_bytes()).unwrap();
         let end = reader.end_ms();
         for ms in (0..=end + 40).step_by(usize::try_from(end / 97).unwrap().max(1)) {
-            assert!(reader.state_at(ms) == played(log, ms), "at {ms}");
+            assert!(reader.state_at(ms) == replay_until(log, ms), "at {ms}");
         }
-        assert!(reader.state_at(u64::MAX) == played(log, u64::MAX));
+        assert!(reader.state_at(u64::MAX) == replay_until(log, u64::MAX));
         assert!(reader.notes().is_empty(), "{:?}", reader.notes());
     }
 }
 
 #[test]
-fn output_whose_field_is_no_text_is_no_event() {
+fn output_with_invalid_utf8_is_skipped() {
     let mut lines: Vec<Vec<u8>> = HEALTHY.lines().map(|line| line.as_bytes().to_vec()).collect();
     let output = |line: &str| line.contains("\"is\":\"output\"");
     let line = HEALTHY.lines().position(output).unwrap();
@@ -60,7 +59,7 @@ fn output_whose_field_is_no_text_is_no_event() {
 }
 
 #[test]
-fn a_log_is_read_whole_and_from_any_moment_on() {
+fn events_can_be_read_from_any_time() {
     let reader = open_log(HEALTHY.as_bytes()).unwrap();
     let all: Vec<_> = reader.events(0).map(Result::unwrap).collect();
     let parsed: Vec<Stamped> = HEALTHY.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
@@ -74,32 +73,36 @@ fn a_log_is_read_whole_and_from_any_moment_on() {
 
 #[test]
 fn chapters_are_steps_findings_marks_and_the_end() {
-    let of = |log: &str| {
+    let chapter_keys = |log: &str| {
         let reader = open_log(log.as_bytes()).unwrap();
         reader.chapters().iter().map(|c| c.key.clone()).collect::<Vec<_>>()
     };
     assert_eq!(
-        of(HEALTHY),
+        chapter_keys(HEALTHY),
         ["preflight", "ready", "certificates", "install", "configure", "start", "verify", "end"]
     );
     let mut marked: Vec<_> = open_log(HEALTHY.as_bytes()).unwrap().events(0).flatten().collect();
     let text = "Look at this".to_owned();
     marked.insert(300, Stamped { ms: marked[300].ms, event: RunEvent::Marked { text } });
-    assert!(of(&write(&marked)).contains(&"Look at this".to_owned()));
-    assert!(of(LOGS[2]).contains(&"foreign-data".to_owned()), "{:?}", of(LOGS[2]));
+    assert!(chapter_keys(&write(&marked)).contains(&"Look at this".to_owned()));
+    assert!(
+        chapter_keys(LOGS[2]).contains(&"foreign-data".to_owned()),
+        "{:?}",
+        chapter_keys(LOGS[2])
+    );
 }
 
 #[test]
-fn what_is_damaged_is_named_and_the_rest_is_played() {
+fn damage_is_reported_and_skipped() {
     let lines: Vec<_> = HEALTHY.lines().collect();
     let notes = |text: &str| open_log(text.as_bytes()).unwrap().notes().join(" ");
 
-    let cut = &HEALTHY[..HEALTHY.len() / 2];
-    let opened = open_log(cut.as_bytes()).unwrap();
+    let truncated = &HEALTHY[..HEALTHY.len() / 2];
+    let opened = open_log(truncated.as_bytes()).unwrap();
     assert!(opened.notes().join(" ").contains("Skipped the last line"), "{:?}", opened.notes());
     assert!(opened.notes().join(" ").contains("ends before the run does"));
-    let whole = &cut[..=cut.rfind('\n').unwrap()];
-    assert!(opened.state_at(u64::MAX) == played(whole, u64::MAX));
+    let whole = &truncated[..=truncated.rfind('\n').unwrap()];
+    assert!(opened.state_at(u64::MAX) == replay_until(whole, u64::MAX));
 
     let mut some = lines.clone();
     some.insert(7, "Killed");
@@ -107,7 +110,7 @@ fn what_is_damaged_is_named_and_the_rest_is_played() {
     let damaged = some.join("\n");
     assert!(notes(&damaged).contains("2 lines that cannot be read, from line 8"), "{damaged}");
     let damaged = open_log(damaged.as_bytes()).unwrap();
-    assert!(damaged.state_at(u64::MAX) == played(HEALTHY, u64::MAX));
+    assert!(damaged.state_at(u64::MAX) == replay_until(HEALTHY, u64::MAX));
 
     let twice = format!("{HEALTHY}{HEALTHY}");
     assert!(notes(&twice).contains("Another run starts"), "{}", notes(&twice));
@@ -120,9 +123,9 @@ fn what_is_damaged_is_named_and_the_rest_is_played() {
     assert!(matches!(RunLogReader::open(Path::new("/")), Err(RunLogError::Io(_))));
 }
 
-/// A log as a later version may write it: written here by hand, no version does yet.
+/// The log is synthetic, because no version writes format 2 yet.
 #[test]
-fn a_log_of_a_later_version_says_so_and_is_played() {
+fn a_newer_format_is_reported_and_still_read() {
     let later = HEALTHY.replacen("\"format\":1", "\"format\":2", 1);
     let later =
         later.replacen('\n', "\n{\"ms\":1,\"event\":{\"is\":\"danced\",\"with\":\"me\"}}\n", 3);
@@ -135,11 +138,11 @@ fn a_log_of_a_later_version_says_so_and_is_played() {
     assert!(reader.notes().join(" ").contains("3 so far"), "{:?}", reader.notes());
     let mut state = reader.state_at(u64::MAX);
     state.started.as_mut().unwrap().format = 1;
-    assert!(state == played(HEALTHY, u64::MAX));
+    assert!(state == replay_until(HEALTHY, u64::MAX));
 }
 
 #[test]
-fn a_log_that_grows_is_read_on() {
+fn appended_events_are_picked_up() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let first = HEALTHY.find('\n').unwrap() + 1;
     std::fs::write(file.path(), &HEALTHY[..first + 10]).unwrap();
@@ -156,13 +159,13 @@ fn a_log_that_grows_is_read_on() {
     }
     assert!(!reader.grow().unwrap(), "nothing was appended");
     assert_eq!(reader.ended(), Some(Ended::Well));
-    assert!(reader.state_at(3000) == played(HEALTHY, 3000));
+    assert!(reader.state_at(3000) == replay_until(HEALTHY, 3000));
     assert_eq!(reader.notes(), Vec::<String>::new());
 }
 
-/// Cut anywhere, the short log at every 97th byte: what is left is read, and nothing panics.
+/// Truncates each log at regular intervals, the short one at every 97th byte.
 #[test]
-fn no_damage_breaks_the_reader() {
+fn truncation_never_panics() {
     for (log, step) in LOGS.into_iter().zip([97 * 23, 97 * 23, 97, 97 * 5]) {
         for end in (0..log.len()).step_by(step) {
             if let Ok(reader) = open_log(&log.as_bytes()[..end]) {
@@ -195,18 +198,17 @@ fn event() -> impl Strategy<Value = RunEvent> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Seeking to a moment equals playing to it.
     #[test]
-    fn seeking_is_playing(
+    fn seeking_matches_replay(
         steps in prop::collection::vec((0..3_u64, event()), 1..250),
         times in 1..80_usize,
         at in 0.0..1.1_f64,
     ) {
         let mut events: Vec<Stamped> = HEALTHY.lines().take(1).map(|l| serde_json::from_str(l).unwrap()).collect();
         let mut ms = 0;
-        // Long enough for several snapshots, now and then.
-        for (more, event) in steps.iter().cycle().take(steps.len() * times) {
-            ms += more;
+        // Repeat the steps, so that some cases span several snapshots.
+        for (delay, event) in steps.iter().cycle().take(steps.len() * times) {
+            ms += delay;
             events.push(Stamped { ms, event: event.clone() });
         }
         let log = write(&events);
@@ -214,19 +216,19 @@ proptest! {
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, clippy::cast_precision_loss, reason = "any moment will do")]
         let at = (ms as f64 * at) as u64;
         prop_assert_eq!(reader.len(), events.len());
-        prop_assert!(reader.state_at(at) == played(&log, at));
+        prop_assert!(reader.state_at(at) == replay_until(&log, at));
         let (_, rest) = reader.seek(at);
         prop_assert_eq!(rest.count(), events.iter().filter(|e| e.ms > at).count());
         prop_assert_eq!(reader.events(at).count(), events.iter().filter(|e| e.ms >= at).count());
     }
 
     #[test]
-    fn flipped_bytes_break_nothing(flips in prop::collection::vec((0.0..1.0_f64, any::<u8>()), 1..60), which in 0..4_usize) {
-        let mut bytes = LOGS[which].as_bytes().to_vec();
-        for (at, with) in flips {
+    fn flipped_bytes_break_nothing(flips in prop::collection::vec((0.0..1.0_f64, any::<u8>()), 1..60), log_index in 0..4_usize) {
+        let mut bytes = LOGS[log_index].as_bytes().to_vec();
+        for (at, mask) in flips {
             #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, clippy::cast_precision_loss, reason = "any place will do")]
             let at = (bytes.len() as f64 * at) as usize;
-            bytes[at] ^= with;
+            bytes[at] ^= mask;
         }
         if let Ok(reader) = open_log(&bytes) {
             let _ = (reader.notes(), reader.state_at(u64::MAX), reader.events(0).count());
@@ -238,7 +240,7 @@ proptest! {
         let text = if after { format!("{HEALTHY}{text}") } else { text };
         if let Ok(reader) = open_log(text.as_bytes()) {
             prop_assert!(after);
-            prop_assert!(reader.state_at(u64::MAX) == played(HEALTHY, u64::MAX));
+            prop_assert!(reader.state_at(u64::MAX) == replay_until(HEALTHY, u64::MAX));
         }
     }
 }
