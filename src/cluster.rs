@@ -1,7 +1,7 @@
-//! What shall exist: a cluster, its members, and everything that follows from them.
+//! The desired state: a cluster, its members, and the values derived from them.
 //!
-//! Pure: nothing here reads a file, a clock or the network. What a person wrote is parsed once,
-//! at the edge ([`mod@file`]), into types that cannot be wrong.
+//! This module is pure: it reads no file, clock or network. [`mod@file`] parses user input once,
+//! into types that are valid by construction.
 
 pub mod address;
 pub mod digest;
@@ -36,45 +36,42 @@ pub const CLIENT_PORT: u16 = 2379;
 /// etcd's port for its peers (IANA `etcd-server`).
 pub const PEER_PORT: u16 = 2380;
 
-/// A cluster as it shall be. Members are in the order of the file, at least one, and no two share
-/// a name or an address.
+/// The desired cluster. It has at least one member, and no two members share a name or an address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cluster {
-    /// What people call it.
     pub name: ClusterName,
     /// etcd's `--initial-cluster-token`.
     pub token: Token,
-    /// How to reach the nodes, where a member says nothing else.
+    /// The default SSH settings; a member can override them.
     pub login: Login,
     /// The certificate files on this computer.
     pub tls: TlsPaths,
     /// etcd's data directory on the nodes, absolute.
     pub data_dir: PathBuf,
-    /// The members, in the order of the file.
+    /// In cluster file order.
     pub members: Vec<Member>,
 }
 
 impl Cluster {
-    /// The member of that name.
     #[must_use]
     pub fn member(&self, name: &MemberName) -> Option<&Member> {
         self.members.iter().find(|m| &m.name == name)
     }
 
-    /// How many members must live for the cluster to accept writes: more than half.
+    /// The number of members that must be up for the cluster to accept writes: more than half.
     #[must_use]
     pub fn quorum(&self) -> usize {
         self.members.len() / 2 + 1
     }
 
-    /// How many members may fail while writes go on.
+    /// The number of members that can fail without blocking writes.
     #[must_use]
     pub fn tolerates(&self) -> usize {
         self.members.len() - self.quorum()
     }
 
-    /// The member whom each other asks first, before it starts, whether the cluster is there already:
-    /// the one whose peer URL sorts first (etcd `server/etcdserver/cluster_util.go`,
+    /// The member that the others contact first at startup, to check whether the cluster already
+    /// exists. Its peer URL sorts first (etcd `server/etcdserver/cluster_util.go`,
     /// `getRemotePeerURLs`).
     #[must_use]
     pub fn asked_first(&self) -> Option<&Member> {

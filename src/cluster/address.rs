@@ -1,4 +1,4 @@
-//! The address of a member: what its peers and clients call.
+//! The IP address on which peers and clients reach a member.
 
 use std::{fmt, net::IpAddr, str::FromStr};
 
@@ -8,79 +8,65 @@ use super::{CLIENT_PORT, PEER_PORT};
 
 /// An IP address of a member.
 ///
-/// Not a name: etcd binds its listeners to it, and refuses names there ("expected IP in URL for
-/// binding").
+/// Host names are not allowed: etcd binds its listeners to the address, and rejects a name
+/// ("expected IP in URL for binding").
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Address(IpAddr);
 
-/// Why a text is no member's address. Reads on from "the address ".
+/// An invalid member address. The message follows the words "the address ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
-    /// Nothing at all.
     #[error("is empty; use an IP address such as 192.0.2.32")]
     Empty,
     /// A host name.
     #[error("{0:?} is a name; etcd needs an IP address to listen on")]
     Name(String),
-    /// The lab's own typo: address and port run together.
+    /// The address and the port run together, a typo from the original lab. `address` and `port`
+    /// are the likely split.
     #[error("{text:?} is not an IP address; is the ':' missing in {address}:{port}?")]
-    MissingColon {
-        /// As written.
-        text: String,
-        /// What the address probably is.
-        address: IpAddr,
-        /// What the port probably is.
-        port: u16,
-    },
+    MissingColon { text: String, address: IpAddr, port: u16 },
     /// An address with its port.
     #[error("{text:?} has a port; write only {address}, quorate adds etcd's ports")]
-    HasPort {
-        /// As written.
-        text: String,
-        /// The address alone.
-        address: IpAddr,
-    },
-    /// An address no peer can call.
+    HasPort { text: String, address: IpAddr },
+    /// An unspecified or multicast address, which no peer can connect to.
     #[error("{0} cannot be reached from other machines")]
     NotCallable(IpAddr),
-    /// Anything else.
     #[error("{0:?} is not an IP address; use one such as 192.0.2.32 or 2001:db8::32")]
     Malformed(String),
 }
 
 impl Address {
-    /// The address itself.
     #[must_use]
     pub fn ip(self) -> IpAddr {
         self.0
     }
 
-    /// The address in a member's URL, if others can call it there.
+    /// Extracts the address from a member's URL, unless other machines cannot reach it.
     pub(crate) fn in_url(url: &str) -> Option<Self> {
         let (host, _) = url.split_once("://")?.1.rsplit_once(':')?;
         host.parse().ok().filter(|address: &Self| !address.0.is_loopback())
     }
 
-    /// Where clients call: `https://ADDRESS:2379`.
+    /// Returns `https://ADDRESS:2379`.
     #[must_use]
     pub fn client_url(self) -> String {
         format!("https://{}", self.client())
     }
 
-    /// Where peers call: `https://ADDRESS:2380`.
+    /// Returns `https://ADDRESS:2380`.
     #[must_use]
     pub fn peer_url(self) -> String {
         format!("https://{}", self.with_port(PEER_PORT))
     }
 
-    /// `ADDRESS:2379`, an IPv6 address in brackets.
+    /// Returns `ADDRESS:2379`, with an IPv6 address in brackets.
     #[must_use]
     pub fn client(self) -> String {
         self.with_port(CLIENT_PORT)
     }
 
-    /// `ADDRESS:PORT`, an IPv6 address in brackets.
+    /// Returns `ADDRESS:PORT`, with an IPv6 address in brackets.
     #[must_use]
     pub fn with_port(self, port: u16) -> String {
         std::net::SocketAddr::new(self.0, port).to_string()
@@ -100,12 +86,12 @@ impl FromStr for Address {
                 Err(AddressError::NotCallable(ip))
             }
             Ok(ip) => Ok(Self(ip)),
-            Err(_) => Err(explain(text)),
+            Err(_) => Err(classify_error(text)),
         }
     }
 }
 
-fn explain(text: &str) -> AddressError {
+fn classify_error(text: &str) -> AddressError {
     let owned = text.to_owned();
     if let Ok(socket) = text.parse::<std::net::SocketAddr>() {
         return AddressError::HasPort { text: owned, address: socket.ip() };
@@ -116,9 +102,13 @@ fn explain(text: &str) -> AddressError {
             return AddressError::MissingColon { text: owned, address, port };
         }
     }
-    let letters = text.chars().any(|c| c.is_ascii_alphabetic());
+    let has_letters = text.chars().any(|c| c.is_ascii_alphabetic());
     let name_like = text.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_'));
-    if letters && name_like { AddressError::Name(owned) } else { AddressError::Malformed(owned) }
+    if has_letters && name_like {
+        AddressError::Name(owned)
+    } else {
+        AddressError::Malformed(owned)
+    }
 }
 
 impl TryFrom<String> for Address {
@@ -146,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn says_what_is_wrong_and_what_would_be_right() {
+    fn errors_name_the_problem_and_the_fix() {
         let cases = [
             ("", "is empty; use an IP address such as 192.0.2.32"),
             (

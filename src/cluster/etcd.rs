@@ -1,30 +1,29 @@
-//! Which etcd the members run, and how: what the cluster file says beyond [`Cluster`](super::Cluster).
+//! The etcd release and settings: the part of the cluster file outside [`Cluster`](super::Cluster).
 
 use std::{collections::BTreeMap, path::PathBuf, str::FromStr};
 
 use super::EtcdVersion;
 
-/// Where the certificate is on a node with which it connects, if clients have a CA of their own.
+/// The path of a node's client certificate, used when clients have a separate CA.
 pub const CLIENT_CERT: &str = "/etc/etcd/client.pem";
-/// Where its key is.
+/// The path of the private key for [`CLIENT_CERT`].
 pub const CLIENT_KEY: &str = "/etc/etcd/client-key.pem";
-/// Then, etcd's JSON gateway connects to etcd with it.
-const CLIENT: [(&str, &str); 2] =
+/// With a separate client CA, these flags give etcd's JSON gateway its certificate for connecting
+/// to etcd.
+const CLIENT_CERT_FLAGS: [(&str, &str); 2] =
     [("client-cert-file", CLIENT_CERT), ("client-key-file", CLIENT_KEY)];
 
-/// An upstream release, its settings, and who may connect as a client. By default: the
-/// distribution's package, with the settings that every cluster gets.
+/// The etcd release, its settings and the client CA. The default is the distribution's package with
+/// quorate's standard settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Etcd {
-    /// The upstream release to install. Without one, it is the distribution's package.
+    /// The upstream release to install; `None` installs the distribution's package.
     pub version: Option<EtcdVersion>,
-    /// Where that release comes from.
     pub source: Source,
     /// etcd's own flags, such as `quota-backend-bytes`, with their values.
     pub settings: BTreeMap<String, String>,
-    /// The CA whose certificates may connect as clients, on this computer. Without one, it is the
-    /// members' own CA.
+    /// The local path of the CA that signs client certificates; `None` uses the members' CA.
     pub client_ca: Option<PathBuf>,
 }
 
@@ -36,31 +35,32 @@ pub enum Source {
     Upstream,
     /// A mirror; the nodes download from it. The address can contain `{version}` and `{arch}`.
     Mirror(String),
-    /// A folder on this computer, which sends the archive to the nodes.
+    /// A local folder; quorate uploads the archive to the nodes.
     Folder(PathBuf),
 }
 
 impl Etcd {
-    /// The settings as etcd reads them from its environment: `ETCD_QUOTA_BACKEND_BYTES`.
+    /// The settings as environment variables, such as `ETCD_QUOTA_BACKEND_BYTES`.
     pub fn variables(&self) -> impl Iterator<Item = (String, &str)> {
-        let apart = self.client_ca.is_some();
+        let has_client_ca = self.client_ca.is_some();
         let settings = self.settings.iter().map(|(flag, value)| (flag.as_str(), value.as_str()));
-        let settings =
-            settings.filter(move |(flag, _)| !apart || CLIENT.iter().all(|(own, _)| own != flag));
-        let client = CLIENT.into_iter().filter(move |_| apart);
+        let settings = settings.filter(move |(flag, _)| {
+            !has_client_ca || CLIENT_CERT_FLAGS.iter().all(|(own, _)| own != flag)
+        });
+        let client = CLIENT_CERT_FLAGS.into_iter().filter(move |_| has_client_ca);
         client.chain(settings).map(|(flag, value)| (variable(flag), value))
     }
 }
 
-/// A text that is no release of etcd.
+/// An invalid etcd release number.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not an etcd release; use one such as \"3.6.17\"")]
 pub struct ReleaseError(String);
 
-/// A release as upstream names it: exactly three numbers, with or without a `v` before them.
+/// Parses an upstream release number: exactly three numbers, with an optional leading `v`.
 ///
 /// # Errors
-/// Anything else, such as the version of a package.
+/// If `text` has any other form, such as a package version.
 pub fn release(text: &str) -> Result<EtcdVersion, ReleaseError> {
     let plain = text.strip_prefix('v').unwrap_or(text);
     match plain.parse::<EtcdVersion>() {
@@ -69,7 +69,7 @@ pub fn release(text: &str) -> Result<EtcdVersion, ReleaseError> {
     }
 }
 
-/// A text that is neither a folder nor an address to download from.
+/// A source that is neither a folder nor a valid download URL.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the source {0:?} is not a folder or a web address; use one such as \"releases/\" or \
@@ -80,16 +80,16 @@ pub struct SourceError(String);
 impl FromStr for Source {
     type Err = SourceError;
 
-    /// What is no address is a folder, as it is written.
+    /// Anything other than a URL is taken verbatim as a folder path.
     fn from_str(text: &str) -> Result<Self, SourceError> {
         if !text.contains("://") {
             return Ok(Self::Folder(text.into()));
         }
-        // It goes into scripts: what a shell could take for something else is refused, not escaped.
-        let fits = |c: char| c.is_ascii_alphanumeric() || "-._~:/?@!&=+,%[]{}".contains(c);
-        let blank = text.replace("{version}", "").replace("{arch}", "");
+        // The URL ends up in scripts, so unsafe characters are rejected rather than escaped.
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._~:/?@!&=+,%[]{}".contains(c);
+        let without_placeholders = text.replace("{version}", "").replace("{arch}", "");
         let http = text.starts_with("https://") || text.starts_with("http://");
-        if !http || !text.chars().all(fits) || blank.contains(['{', '}']) {
+        if !http || !text.chars().all(is_allowed) || without_placeholders.contains(['{', '}']) {
             return Err(SourceError(text.to_owned()));
         }
         Ok(Self::Mirror(text.to_owned()))

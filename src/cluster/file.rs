@@ -1,7 +1,7 @@
-//! `cluster.toml`: what a person writes, read into types that cannot be wrong, and written back.
+//! Parses and writes `cluster.toml`.
 //!
-//! Pure: the text comes in as data, and no path in it is looked at. Bad input gets one sentence:
-//! the line, what is wrong, what would be right. The caller names the file.
+//! This module is pure: the caller passes the file's content, and no path in it is accessed. An
+//! error is one sentence with the line, the problem and the fix. The caller adds the file name.
 
 mod error;
 mod etcd;
@@ -29,47 +29,46 @@ use super::{Cluster, Etcd, Login, Member, MemberName, TlsPaths};
 /// The version of the format that this program reads and writes.
 pub const VERSION: i64 = 1;
 
-/// A cluster file that was understood.
+/// A parsed and validated cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Read {
-    /// What it says.
     pub cluster: Cluster,
-    /// What is allowed but unwise, a sentence each.
+    /// One sentence for each setting that is valid but inadvisable.
     pub warnings: Vec<String>,
 }
 
-/// Where relative paths and `~/` lead.
+/// The base directories for relative paths and `~/`.
 struct Places<'a> {
     dir: &'a Path,
     home: Option<&'a Path>,
 }
 
-/// Reads a cluster file. Relative paths are taken from `dir`, `~/` from `home`.
+/// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
 ///
 /// # Errors
-/// The first thing that is wrong, with its line and what would be right.
+/// The first problem in the file, with its line and a suggested fix.
 pub fn read(text: &str, dir: &Path, home: Option<&Path>) -> Result<Read, FileError> {
     read_all(text, dir, home).map(|(read, _)| read)
 }
 
-/// The same, with what the file says about etcd itself.
+/// Like [`read`], but also returns the etcd release and settings.
 ///
 /// # Errors
-/// As [`read`].
+/// See [`read`].
 pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Etcd), FileError> {
     let document = parse(text)?;
     let root = Table::root(text, &document);
-    // The version first: a file of another version may rightly have other keys.
-    let version = root.needed("version", Table::integer)?;
+    // Check the version first: other format versions can have other keys.
+    let version = root.required("version", Table::integer)?;
     if version.value != VERSION {
         return Err(bad(version.line, Problem::Version(version.value)));
     }
-    root.only(&["version", "name", "token", "ssh", "tls", "etcd", "members"])?;
+    root.reject_unknown_keys(&["version", "name", "token", "ssh", "tls", "etcd", "members"])?;
     let places = Places { dir, home };
     let table = root.table("etcd", "in [etcd]")?;
     let cluster = Cluster {
-        name: root.parsed("name", "the name")?.value,
-        token: root.parsed("token", "the token")?.value,
+        name: root.name("name", "the name")?.value,
+        token: root.name("token", "the token")?.value,
         login: ssh(&root, &places)?,
         tls: tls(&root, &places)?,
         data_dir: etcd::data_dir(table.as_ref())?.into(),
@@ -77,7 +76,7 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
     };
     let mut etcd = Etcd { client_ca: client_ca(&root, &places)?, ..Etcd::default() };
     if let Some(table) = table {
-        table.only(&["version", "source", "data_dir", "settings"])?;
+        table.reject_unknown_keys(&["version", "source", "data_dir", "settings"])?;
         etcd.version = etcd::version(&table)?;
         etcd.source = etcd::source(&table, &places)?;
         etcd.settings = etcd::settings(&table)?;
@@ -88,18 +87,18 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
 
 fn ssh(root: &Table<'_>, places: &Places<'_>) -> Result<Login, FileError> {
     let Some(ssh) = root.table("ssh", "in [ssh]")? else { return Ok(Login::default()) };
-    ssh.only(&["user", "port", "identity", "known_hosts"])?;
+    ssh.reject_unknown_keys(&["user", "port", "identity", "known_hosts"])?;
     login(&ssh, places, ["user", "port", "identity", "known_hosts"])
 }
 
-/// The same four settings, under the names they have in this table.
+/// Parses the four SSH settings, given their key names in `table`.
 fn login(
     table: &Table<'_>,
     places: &Places<'_>,
     [user, port, identity, known_hosts]: [&'static str; 4],
 ) -> Result<Login, FileError> {
     Ok(Login {
-        user: table.word(user, "the user", "@+")?,
+        user: table.ssh_name(user, "the user", "@+")?,
         port: table.port(port)?,
         identity: table.path(identity, places.dir, places.home)?,
         known_hosts: table.path(known_hosts, places.dir, places.home)?,
@@ -107,9 +106,9 @@ fn login(
 }
 
 fn tls(root: &Table<'_>, places: &Places<'_>) -> Result<TlsPaths, FileError> {
-    let tls = root.needed("tls", |root, _| root.table("tls", "in [tls]"))?;
-    tls.only(&["ca", "cert", "key", "client_ca"])?;
-    let path = |key| tls.needed(key, |tls, key| tls.path(key, places.dir, places.home));
+    let tls = root.required("tls", |root, _| root.table("tls", "in [tls]"))?;
+    tls.reject_unknown_keys(&["ca", "cert", "key", "client_ca"])?;
+    let path = |key| tls.required(key, |tls, key| tls.path(key, places.dir, places.home));
     if let Some(ca) = tls.text("ca")?.filter(|ca| ca.value.contains("{member}")) {
         return Err(bad(ca.line, Problem::CaPerMember));
     }
@@ -122,12 +121,12 @@ fn client_ca(root: &Table<'_>, places: &Places<'_>) -> Result<Option<PathBuf>, F
 }
 
 fn members(root: &Table<'_>, places: &Places<'_>) -> Result<Vec<Member>, FileError> {
-    let tables = root.needed("members", |root, key| root.tables(key, "in [[members]]"))?;
+    let tables = root.required("members", |root, key| root.tables(key, "in [[members]]"))?;
     let mut names = BTreeMap::new();
     let mut addresses = BTreeMap::new();
     let mut members = Vec::new();
     for table in tables {
-        table.only(&[
+        table.reject_unknown_keys(&[
             "name",
             "address",
             "ssh_host",
@@ -136,13 +135,13 @@ fn members(root: &Table<'_>, places: &Places<'_>) -> Result<Vec<Member>, FileErr
             "ssh_identity",
             "ssh_known_hosts",
         ])?;
-        let name: Located<MemberName> = table.parsed("name", "the name")?;
+        let name: Located<MemberName> = table.name("name", "the name")?;
         let address = table.address()?;
         if let Some(first) = names.insert(name.value.to_string(), name.line) {
-            return Err(twice("name", &name, first));
+            return Err(duplicate_error("name", &name, first));
         }
         if let Some(first) = addresses.insert(address.value, address.line) {
-            return Err(twice("address", &address, first));
+            return Err(duplicate_error("address", &address, first));
         }
         members.push(Member {
             name: name.value,
@@ -152,7 +151,7 @@ fn members(root: &Table<'_>, places: &Places<'_>) -> Result<Vec<Member>, FileErr
                 places,
                 ["ssh_user", "ssh_port", "ssh_identity", "ssh_known_hosts"],
             )?,
-            ssh_host: table.word("ssh_host", "the host", ":")?,
+            ssh_host: table.ssh_name("ssh_host", "the host", ":")?,
         });
     }
     if members.is_empty() {
@@ -161,15 +160,19 @@ fn members(root: &Table<'_>, places: &Places<'_>) -> Result<Vec<Member>, FileErr
     Ok(members)
 }
 
-fn twice(what: &'static str, again: &Located<impl ToString>, first: usize) -> FileError {
-    bad(again.line, Problem::Twice { what, text: again.value.to_string(), first })
+fn duplicate_error(
+    what: &'static str,
+    duplicate: &Located<impl ToString>,
+    first: usize,
+) -> FileError {
+    bad(duplicate.line, Problem::Twice { what, text: duplicate.value.to_string(), first })
 }
 
-/// Sizes that etcd runs with, but that a person would hardly choose if they knew (etcd's FAQ, "Why
-/// an odd number of cluster members?" and "What is maximum cluster size?").
+/// Warns about cluster sizes that work but are a poor choice (etcd's FAQ, "Why an odd number of
+/// cluster members?" and "What is maximum cluster size?").
 fn warnings(cluster: &Cluster) -> Vec<String> {
     let size = cluster.members.len();
-    let lost = |size: usize| size - (size / 2 + 1);
+    let tolerated_failures = |size: usize| size - (size / 2 + 1);
     let mut warnings = Vec::new();
     match size {
         1 => warnings.push(
@@ -181,10 +184,10 @@ fn warnings(cluster: &Cluster) -> Vec<String> {
             .push("two members cannot lose any, just like one; three can lose one".to_owned()),
         _ if size.is_multiple_of(2) => warnings.push(format!(
             "{size} members can lose {}, the same as {}; {} can lose {}",
-            lost(size),
+            tolerated_failures(size),
             size - 1,
             size + 1,
-            lost(size + 1)
+            tolerated_failures(size + 1)
         )),
         _ => {}
     }

@@ -1,8 +1,8 @@
-//! The IDs etcd will compute, computed before anything starts.
+//! Predicts the member and cluster IDs that etcd will compute.
 //!
-//! A member's ID is the first 8 bytes of SHA-1 over its peer URL and the token; the cluster's the
-//! same over the sorted member IDs (etcd `server/etcdserver/api/membership/{member,cluster}.go`,
-//! unchanged from 3.2 to 3.6).
+//! A member ID is the first 8 bytes of the SHA-1 of the peer URL and the token. The cluster ID is
+//! the same hash of the sorted member IDs (etcd
+//! `server/etcdserver/api/membership/{member,cluster}.go`, unchanged from 3.2 to 3.6).
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
@@ -61,27 +61,25 @@ impl MemberId {
     pub const NONE: Self = Self(0);
 }
 
-/// Who everybody will be.
+/// The IDs of a cluster and its members.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// The cluster's ID.
     pub cluster: ClusterId,
-    /// Each member's ID.
     pub members: BTreeMap<MemberName, MemberId>,
 }
 
 impl Identity {
-    /// What etcd will compute for this cluster.
+    /// Computes the IDs that etcd will assign when it bootstraps `cluster`.
     #[must_use]
     pub fn predict(cluster: &Cluster) -> Self {
         let members = cluster.members.iter().map(|m| (m.name.clone(), m.address));
         Self::of(&cluster.token, members)
     }
 
-    /// What etcd will compute from that token, for members of those names and addresses.
+    /// Computes the IDs that etcd will derive from `token` and the members' addresses.
     #[must_use]
     pub fn of(token: &Token, members: impl IntoIterator<Item = (MemberName, Address)>) -> Self {
-        let id = |text: &str| MemberId(first_eight(text.as_bytes()));
+        let id = |text: &str| MemberId(sha1_prefix(text.as_bytes()));
         let members: BTreeMap<_, _> = members
             .into_iter()
             .map(|(name, address)| (name, id(&format!("{}{token}", address.peer_url()))))
@@ -89,11 +87,11 @@ impl Identity {
         let mut ids: Vec<u64> = members.values().map(|id| id.0).collect();
         ids.sort_unstable();
         let bytes: Vec<u8> = ids.iter().flat_map(|id| id.to_be_bytes()).collect();
-        Self { cluster: ClusterId(first_eight(&bytes)), members }
+        Self { cluster: ClusterId(sha1_prefix(&bytes)), members }
     }
 }
 
-fn first_eight(bytes: &[u8]) -> u64 {
+fn sha1_prefix(bytes: &[u8]) -> u64 {
     let hash = openssl::sha::sha1(bytes);
     hash.iter().take(8).fold(0, |id, byte| id << 8 | u64::from(*byte))
 }
@@ -104,7 +102,7 @@ mod tests {
     use crate::cluster::file::tests::lab;
 
     #[test]
-    fn the_labs_own_table_is_reproduced() {
+    fn predicted_ids_match_the_original_lab() {
         let identity = Identity::predict(&lab());
         let ids: Vec<_> = identity.members.values().map(ToString::to_string).collect();
         assert_eq!(
@@ -121,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_asked_first_goes_by_the_text_of_the_url() {
+    fn peer_urls_sort_as_strings() {
         let mut cluster = lab();
         assert_eq!(cluster.asked_first().unwrap().name.as_str(), "icc-etcd-1");
         cluster.members[4].address = "141.22.30.100".parse().unwrap();

@@ -1,4 +1,4 @@
-//! A member, and how to log in to the machine it runs on.
+//! A member and the SSH settings for its node.
 
 use std::path::PathBuf;
 
@@ -6,54 +6,53 @@ use serde::{Deserialize, Serialize};
 
 use super::{Address, MemberName};
 
-/// One etcd of the cluster.
+/// One etcd instance in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its name: also `hostname -s` of its node.
+    /// Matches `hostname -s` on the member's node.
     pub name: MemberName,
-    /// What peers and clients call.
+    /// The address that peers and clients connect to.
     pub address: Address,
-    /// How to log in, where it differs from the cluster's way.
+    /// Overrides for the cluster's SSH settings.
     pub login: Login,
-    /// What SSH calls, if it is not the address: a name, an alias of `~/.ssh/config`, an IP.
+    /// The SSH destination, if it differs from `address`: a host name, a `~/.ssh/config` alias or
+    /// an IP address.
     pub ssh_host: Option<String>,
 }
 
 impl Member {
-    /// What SSH is asked for: `ssh_host`, else the address.
+    /// The SSH destination: `ssh_host` if set, otherwise the address.
     #[must_use]
     pub fn host(&self) -> String {
         self.ssh_host.clone().unwrap_or_else(|| self.address.to_string())
     }
 }
 
-/// How to log in. What is `None` is left to `~/.ssh/config`, the agent and ssh's defaults.
+/// SSH settings. Unset fields fall back to `~/.ssh/config`, the agent and ssh's defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Login {
-    /// The user to log in as.
     pub user: Option<String>,
     /// The TCP port of sshd.
     pub port: Option<u16>,
     /// A private key file.
     pub identity: Option<PathBuf>,
-    /// A `known_hosts` file.
     pub known_hosts: Option<PathBuf>,
 }
 
 impl Login {
-    /// As that user; an empty text leaves it to ssh.
+    /// Creates a login for `user`. An empty string leaves the choice to ssh.
     ///
     /// # Errors
-    /// Why nobody is called that; reads on from "the user ".
+    /// If the user name is invalid. The message follows the words "the user ".
     pub fn of(user: &str) -> Result<Self, String> {
         if user.is_empty() {
             return Ok(Self::default());
         }
-        plain(user, "@+").map_err(|why| format!("{user:?} {why}"))?;
+        check_ssh_name(user, "@+").map_err(|why| format!("{user:?} {why}"))?;
         Ok(Self { user: Some(user.to_owned()), ..Self::default() })
     }
 
-    /// This one, with what it leaves open taken from `other`.
+    /// Fills unset fields from `other`.
     #[must_use]
     pub fn or(&self, other: &Self) -> Self {
         Self {
@@ -65,15 +64,17 @@ impl Login {
     }
 }
 
-/// Whether it is no option, and has nothing a shell reads as anything else. `more` may also occur.
-pub(super) fn plain(word: &str, more: &str) -> Result<(), String> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c) || more.contains(c);
-    if word.starts_with('-') {
+/// Rejects a user or host name that looks like an option or contains shell syntax. `extra_chars`
+/// are also allowed.
+pub(super) fn check_ssh_name(name: &str, extra_chars: &str) -> Result<(), String> {
+    let is_allowed =
+        |c: char| c.is_ascii_alphanumeric() || "._-".contains(c) || extra_chars.contains(c);
+    if name.starts_with('-') {
         return Err(
             "starts with '-', which ssh would take as an option; start with a letter".to_owned()
         );
     }
-    match word.chars().find(|c| !fits(*c)) {
+    match name.chars().find(|c| !is_allowed(*c)) {
         Some(ch) => Err(format!("contains {ch:?}; use letters, digits and '.', '_', '-'")),
         None => Ok(()),
     }

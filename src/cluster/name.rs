@@ -1,4 +1,4 @@
-//! Names: of a member, of a cluster, and the token that tells clusters apart.
+//! Validated member names, cluster names and cluster tokens.
 
 use std::{fmt, str::FromStr};
 
@@ -11,53 +11,50 @@ use serde::{Deserialize, Serialize};
 #[serde(try_from = "String", into = "String")]
 pub struct MemberName(String);
 
-/// What people call a cluster: also a DNS label, since it names files and is typed to confirm.
+/// A cluster's name. It must be a DNS label, because it appears in file names and is typed to
+/// confirm.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ClusterName(String);
 
 /// etcd's `--initial-cluster-token`: 1 to 128 letters, digits and `-_.`.
 ///
-/// It is mixed into every member's ID, so that two clusters never take each other's members for
+/// The token is hashed into every member ID, so two clusters never mistake each other's members for
 /// their own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Token(String);
 
-/// Longest DNS label, in characters.
-const LABEL: usize = 63;
-/// Longest token, in characters; etcd sets no bound, a line on the screen does.
-const TOKEN: usize = 128;
+/// The limit for a DNS label, in characters.
+const MAX_LABEL_LEN: usize = 63;
+/// In characters. etcd has no limit, but the token has to fit on a screen line.
+const MAX_TOKEN_LEN: usize = 128;
 
-/// Why a text is no name. Reads on from "the name ".
+/// An invalid name or token. The message follows the words "the name ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
-    /// Nothing at all.
     #[error("is empty")]
     Empty,
-    /// Longer than its kind may be.
     #[error("has {len} characters; the limit is {most}")]
     TooLong {
-        /// How long it is.
         len: usize,
-        /// How long it may be.
+        /// The maximum length.
         most: usize,
     },
-    /// A character its kind does not have.
     #[error("contains {ch:?}; use {allowed}")]
     BadChar {
-        /// The first wrong one.
+        /// The first invalid character.
         ch: char,
-        /// What would be right, in words.
+        /// A description of the valid characters.
         allowed: &'static str,
     },
-    /// A hyphen first or last.
+    /// A leading or trailing hyphen.
     #[error("starts or ends with '-'")]
     EdgeHyphen,
 }
 
 fn check_label(text: &str) -> Result<(), NameError> {
-    check(text, LABEL, "a-z, 0-9 and '-'", |c| matches!(c, 'a'..='z' | '0'..='9' | '-'))?;
+    check(text, MAX_LABEL_LEN, "a-z, 0-9 and '-'", |c| matches!(c, 'a'..='z' | '0'..='9' | '-'))?;
     if text.starts_with('-') || text.ends_with('-') {
         return Err(NameError::EdgeHyphen);
     }
@@ -65,25 +62,25 @@ fn check_label(text: &str) -> Result<(), NameError> {
 }
 
 fn check_token(text: &str) -> Result<(), NameError> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    check(text, TOKEN, "letters, digits and '-', '_', '.'", fits)
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
+    check(text, MAX_TOKEN_LEN, "letters, digits and '-', '_', '.'", is_allowed)
 }
 
 fn check(
     text: &str,
-    most: usize,
+    max_len: usize,
     allowed: &'static str,
-    fits: impl Fn(char) -> bool,
+    is_allowed: impl Fn(char) -> bool,
 ) -> Result<(), NameError> {
     if text.is_empty() {
         return Err(NameError::Empty);
     }
-    if let Some(ch) = text.chars().find(|c| !fits(*c)) {
+    if let Some(ch) = text.chars().find(|c| !is_allowed(*c)) {
         return Err(NameError::BadChar { ch, allowed });
     }
-    // All are ASCII by now, so bytes are characters.
-    if text.len() > most {
-        return Err(NameError::TooLong { len: text.len(), most });
+    // Only ASCII gets this far, so the byte length equals the character count.
+    if text.len() > max_len {
+        return Err(NameError::TooLong { len: text.len(), most: max_len });
     }
     Ok(())
 }
@@ -91,7 +88,6 @@ fn check(
 macro_rules! name {
     ($type:ident, $check:ident) => {
         impl $type {
-            /// The text itself.
             #[must_use]
             pub fn as_str(&self) -> &str {
                 &self.0
@@ -138,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn says_what_is_wrong_and_what_would_be_right() {
+    fn errors_name_the_problem_and_the_fix() {
         let long = "a".repeat(64);
         let cases = [
             ("", "is empty"),

@@ -1,4 +1,4 @@
-//! Bytes that must not be seen: private keys, passphrases, passwords.
+//! A wrapper that keeps private keys, passphrases and passwords out of all output.
 
 use zeroize::Zeroizing;
 
@@ -16,13 +16,12 @@ use zeroize::Zeroizing;
 pub struct Secret(Zeroizing<Vec<u8>>);
 
 impl Secret {
-    /// Takes the bytes over.
     #[must_use]
     pub fn new(bytes: Vec<u8>) -> Self {
         Self(Zeroizing::new(bytes))
     }
 
-    /// The bytes, for the one place that needs them. Never log or store what this gives.
+    /// Exposes the bytes at their point of use. Never log or store the result.
     #[must_use]
     pub fn reveal(&self) -> &[u8] {
         &self.0

@@ -1,4 +1,4 @@
-//! Where the cluster's certificates are on this computer, and what they are called on a node.
+//! The local paths of a cluster's certificates and keys.
 
 use std::path::{Path, PathBuf};
 
@@ -6,46 +6,46 @@ use serde::{Deserialize, Serialize};
 
 use super::MemberName;
 
-/// Where the TLS files of a cluster are, on this computer.
+/// The local paths of a cluster's TLS files.
 ///
-/// `cert` and `key` may hold `{member}`: one pair for each member instead of one for all.
+/// `cert` and `key` can contain `{member}`, which gives each member its own pair.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TlsPaths {
-    /// The CA certificate (a bundle may hold several).
+    /// The CA certificate, or a bundle of several.
     pub ca: PathBuf,
     /// The members' certificate, leaf first.
     pub cert: PathBuf,
-    /// Its private key.
+    /// The private key for `cert`.
     pub key: PathBuf,
 }
 
 impl TlsPaths {
-    /// The certificate of that member.
+    /// The certificate path, with `{member}` expanded.
     #[must_use]
     pub fn cert_of(&self, member: &MemberName) -> PathBuf {
-        filled(&self.cert, member)
+        expand_member(&self.cert, member)
     }
 
-    /// The private key of that member.
+    /// The private key path, with `{member}` expanded.
     #[must_use]
     pub fn key_of(&self, member: &MemberName) -> PathBuf {
-        filled(&self.key, member)
+        expand_member(&self.key, member)
     }
 
-    /// The same files, where relative paths begin in that folder.
+    /// Resolves relative paths against `folder`.
     #[must_use]
     pub fn under(&self, folder: &Path) -> Self {
         let [ca, cert, key] = [&self.ca, &self.cert, &self.key].map(|path| folder.join(path));
         Self { ca, cert, key }
     }
 
-    /// One pair for each member, rather than the lab's one for all.
+    /// Whether each member has its own pair. In the original lab, all members share one.
     #[must_use]
     pub fn per_member(&self) -> bool {
         [&self.cert, &self.key].iter().any(|p| p.to_string_lossy().contains("{member}"))
     }
 }
 
-fn filled(path: &Path, member: &MemberName) -> PathBuf {
+fn expand_member(path: &Path, member: &MemberName) -> PathBuf {
     PathBuf::from(path.to_string_lossy().replace("{member}", member.as_str()))
 }

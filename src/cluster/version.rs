@@ -1,4 +1,4 @@
-//! Versions of etcd, and the releases of Debian and Ubuntu that carry them.
+//! etcd versions, and the distribution releases that package them.
 
 use std::{fmt, str::FromStr};
 
@@ -10,19 +10,18 @@ use serde::{Deserialize, Serialize};
 pub struct EtcdVersion {
     /// Always 3, so far.
     pub major: u16,
-    /// The minor: features come and go with it.
+    /// Features are added and removed in minor versions.
     pub minor: u16,
-    /// The patch.
     pub patch: u16,
 }
 
-/// A text that does not begin with `MAJOR.MINOR.PATCH`. Reads on from "the version ".
+/// A string that does not start with `MAJOR.MINOR.PATCH`. The message follows the words "the
+/// version ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a version; it looks like 3.4.23")]
 pub struct VersionError(String);
 
 impl EtcdVersion {
-    /// A version from its numbers.
     #[must_use]
     pub const fn new(major: u16, minor: u16, patch: u16) -> Self {
         Self { major, minor, patch }
@@ -49,7 +48,7 @@ impl EtcdVersion {
 impl FromStr for EtcdVersion {
     type Err = VersionError;
 
-    /// Also takes a Debian version, `3.4.23-4+b4`, and an epoch before it.
+    /// Also accepts a Debian package version such as `3.4.23-4+b4`, with an optional epoch.
     fn from_str(text: &str) -> Result<Self, VersionError> {
         let error = || VersionError(text.to_owned());
         let upstream = text.split_once(':').map_or(text, |(_, rest)| rest);
@@ -81,8 +80,8 @@ impl From<EtcdVersion> for String {
     }
 }
 
-/// A release of Debian whose packages are known: what practice machines run, and what `plan`
-/// assumes of nodes it has not asked.
+/// A Debian release with known packages. Practice machines run one, and `plan` assumes one for
+/// nodes that it has not surveyed.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, clap::ValueEnum,
 )]
@@ -98,10 +97,10 @@ pub enum Release {
 }
 
 impl Release {
-    /// All of them, oldest first.
+    /// All releases, oldest first.
     pub const ALL: [Self; 3] = [Self::Bullseye, Self::Bookworm, Self::Trixie];
 
-    /// `bookworm`.
+    /// For example `bookworm`.
     #[must_use]
     pub fn code_name(self) -> &'static str {
         match self {
@@ -111,7 +110,7 @@ impl Release {
         }
     }
 
-    /// `Debian 12`.
+    /// For example `Debian 12`.
     #[must_use]
     pub fn title(self) -> &'static str {
         match self {
@@ -121,7 +120,7 @@ impl Release {
         }
     }
 
-    /// The etcd in its packages (packages.debian.org).
+    /// The etcd version that the release packages (packages.debian.org).
     #[must_use]
     pub fn etcd(self) -> EtcdVersion {
         match self {

@@ -1,4 +1,4 @@
-//! What can be wrong with a cluster file, in one sentence each.
+//! Cluster file errors. Each message is one sentence.
 
 use std::fmt;
 
@@ -8,12 +8,11 @@ use crate::cluster::{
     name::NameError,
 };
 
-/// Why a cluster file was not understood, and where.
+/// A problem in a cluster file, with its location.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct FileError {
-    /// The line, counted from 1; none if the whole file is meant.
+    /// The 1-based line number; `None` if the problem concerns the whole file.
     pub line: Option<usize>,
-    /// What is wrong, and what would be right.
     pub problem: Problem,
 }
 
@@ -26,63 +25,55 @@ impl fmt::Display for FileError {
     }
 }
 
-/// What is wrong, and what would be right.
+/// A validation failure. The message includes a suggested fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
-    /// No TOML at all; the parser's own words.
+    /// Invalid TOML, with the parser's message.
     #[error("not valid TOML: {0}")]
     Syntax(String),
-    /// A version that this program does not know.
+    /// An unsupported format version.
     #[error("this quorate does not know version {0}; use version = 1, or a newer quorate")]
     Version(i64),
-    /// A key nobody asked for, probably a slip.
+    /// An unknown key, probably a typo.
     #[error("unknown key {key:?} {place}; {}", .nearest.map_or_else(
         || format!("use one of {}", .known.join(", ")),
         |nearest| format!("did you mean {nearest:?}?")
     ))]
     UnknownKey {
-        /// As written.
         key: String,
-        /// In which table.
+        /// The enclosing table, as a phrase: `in [ssh]`.
         place: &'static str,
-        /// The known key that is most like it, if one is.
+        /// The most similar valid key, if any is close.
         nearest: Option<&'static str>,
-        /// All that are known there.
+        /// All valid keys of the table.
         known: &'static [&'static str],
     },
-    /// A key that must be there.
+    /// A required key or table is missing.
     #[error("{key} is missing {place}; add {example}")]
     Missing {
-        /// The key or table.
         key: &'static str,
-        /// In which table.
+        /// The enclosing table, as a phrase: `in [tls]`.
         place: &'static str,
-        /// A line that would do.
+        /// A valid line to add.
         example: &'static str,
     },
-    /// A number where a text should be, or the like.
+    /// A value of the wrong TOML type, such as a number instead of a string.
     #[error("{key} {place} is {found}; it must be {wanted}")]
     WrongType {
-        /// The key.
         key: &'static str,
-        /// In which table.
+        /// The enclosing table, as a phrase: `in [ssh]`.
         place: &'static str,
-        /// What is there.
         found: &'static str,
-        /// What should be there.
         wanted: &'static str,
     },
-    /// A text that is no name or token.
+    /// An invalid name or token.
     #[error("{what} {text:?} {why}")]
     Name {
-        /// Of what.
+        /// "the name" or "the token".
         what: &'static str,
-        /// As written.
         text: String,
-        /// What is wrong with it.
         why: NameError,
     },
-    /// A text that is no address.
     #[error("the address {0}")]
     Address(AddressError),
     /// Two members with the same name or address.
@@ -90,84 +81,71 @@ pub enum Problem {
     Twice {
         /// "name" or "address".
         what: &'static str,
-        /// As written.
         text: String,
-        /// The line that has it first.
+        /// The line of the first occurrence.
         first: usize,
     },
     /// `members = []`.
     #[error("no members; add at least three [[members]] tables, or better five")]
     NoMembers,
-    /// A user or host with a character that ssh or a shell could take for something else.
+    /// A user or host name that ssh or a shell could misinterpret.
     #[error("{what} {text:?} {why}")]
     Word {
-        /// Of what.
+        /// "the user" or "the host".
         what: &'static str,
-        /// As written.
         text: String,
-        /// What is wrong, and what would be right.
+        /// The problem and its fix, as a clause.
         why: String,
     },
-    /// No TCP port.
+    /// A number outside the TCP port range.
     #[error("{0} is not a port; use a number from 1 to 65535")]
     Port(i64),
-    /// A path that leads nowhere.
+    /// A path that cannot be resolved.
     #[error("the path {text:?} {why}")]
     Path {
-        /// As written.
         text: String,
-        /// What is wrong, and what would be right.
+        /// The problem and its fix, as a clause.
         why: &'static str,
     },
-    /// A CA for each member: then they would not trust each other.
+    /// A separate CA for each member, which would keep the members from trusting each other.
     #[error("ca must be the same for all members; {{member}} works only in cert and key")]
     CaPerMember,
     /// A data directory that is not absolute, or not a plain path.
     #[error("the data directory {0:?} is not an absolute path; use one such as \"/var/lib/etcd\"")]
     DataDir(String),
-    /// No release of etcd.
     #[error("{0}")]
     Release(ReleaseError),
-    /// No address that a node could download from.
     #[error("{0}")]
     Source(SourceError),
     /// One of etcd's flags that quorate sets itself.
     #[error("{key} cannot be set in [etcd.settings]; {instead}")]
     OwnSetting {
-        /// As written.
         key: String,
-        /// Where the same is said.
+        /// Advice on where to configure the value instead.
         instead: &'static str,
     },
-    /// No flag, or no value for one.
+    /// An invalid flag name or value.
     #[error("{key} in [etcd.settings] {why}")]
-    Setting {
-        /// As written.
-        key: String,
-        /// What is wrong.
-        why: &'static str,
-    },
+    Setting { key: String, why: &'static str },
     /// A list or a table where etcd takes one value.
     #[error("{key} in [etcd.settings] is {found}; it must be a text, a number, or true or false")]
     SettingType {
-        /// As written.
         key: String,
-        /// What is there.
+        /// The value's TOML type.
         found: &'static str,
     },
-    /// A data directory that an environment file could not hold as it is.
+    /// A data directory that would need escaping in an environment file.
     #[error(
         "the data directory {text:?} contains {ch:?}; use letters, digits and '/', '.', '_', '-'"
     )]
     DataDirChar {
-        /// As written.
         text: String,
-        /// The first wrong one.
+        /// The first invalid character.
         ch: char,
     },
 }
 
-/// The problem, at that line.
+/// Creates an error for `problem` at `line`.
 pub(super) fn bad(line: usize, problem: Problem) -> FileError {
     FileError { line: Some(line), problem }
 }

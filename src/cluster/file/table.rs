@@ -1,6 +1,6 @@
-//! One table of a TOML file, asked for typed values; every refusal knows its line.
+//! Typed access to a TOML table, with a line number in every error.
 //!
-//! It does not know which keys a cluster file has, only how to ask for one.
+//! The caller decides which keys a cluster file has.
 
 use std::{
     ops::Range,
@@ -14,7 +14,7 @@ use toml::{
 };
 
 use super::error::{FileError, Problem, bad};
-use crate::cluster::{Address, member::plain, name::NameError};
+use crate::cluster::{Address, member::check_ssh_name, name::NameError};
 
 /// A value and the line it is on.
 pub(super) struct Located<T> {
@@ -22,7 +22,7 @@ pub(super) struct Located<T> {
     pub(super) line: usize,
 }
 
-/// A table, the name a person knows it by, and the text it is from.
+/// A TOML table, with its name for error messages and the source text for line numbers.
 pub(super) struct Table<'a> {
     text: &'a str,
     place: &'static str,
@@ -30,7 +30,7 @@ pub(super) struct Table<'a> {
     rows: &'a DeTable<'a>,
 }
 
-/// Reads the text as TOML; what the values mean is not asked yet.
+/// Parses the TOML syntax without validating the values.
 pub(super) fn parse(text: &str) -> Result<DeTable<'_>, FileError> {
     DeTable::parse(text).map(Spanned::into_inner).map_err(|error| FileError {
         line: error.span().map(|span| line_at(text, &span)),
@@ -43,7 +43,6 @@ fn line_at(text: &str, span: &Range<usize>) -> usize {
 }
 
 impl<'a> Table<'a> {
-    /// The whole file.
     pub(super) fn root(text: &'a str, rows: &'a DeTable<'a>) -> Self {
         Self { text, place: "at the top level", line: None, rows }
     }
@@ -52,20 +51,23 @@ impl<'a> Table<'a> {
         self.rows.get(key)
     }
 
-    /// The line of the key's value, or the table's own.
+    /// The line of the key's value, or of the table if the key is missing.
     pub(super) fn line_of(&self, key: &str) -> usize {
         self.get(key).map_or(self.line.unwrap_or(1), |value| line_at(self.text, &value.span()))
     }
 
-    /// Refuses the first key that is not in `known`.
-    pub(super) fn only(&self, known: &'static [&'static str]) -> Result<(), FileError> {
-        let stranger = self
+    /// Rejects the first key that is not in `known`.
+    pub(super) fn reject_unknown_keys(
+        &self,
+        known: &'static [&'static str],
+    ) -> Result<(), FileError> {
+        let unknown = self
             .rows
             .keys()
             .filter(|key| !known.contains(&key.get_ref().as_ref()))
             .min_by_key(|key| key.span().start);
-        let Some(stranger) = stranger else { return Ok(()) };
-        let key = stranger.get_ref().to_string();
+        let Some(unknown) = unknown else { return Ok(()) };
+        let key = unknown.get_ref().to_string();
         let nearest = known
             .iter()
             .copied()
@@ -74,32 +76,32 @@ impl<'a> Table<'a> {
             .min()
             .map(|(_, word)| word);
         let problem = Problem::UnknownKey { key, place: self.place, nearest, known };
-        Err(bad(line_at(self.text, &stranger.span()), problem))
+        Err(bad(line_at(self.text, &unknown.span()), problem))
     }
 
-    /// What `ask` finds under the key, which must be there.
-    pub(super) fn needed<T>(
+    /// Reads a required key with `getter`.
+    pub(super) fn required<T>(
         &self,
         key: &'static str,
-        ask: impl FnOnce(&Self, &'static str) -> Result<Option<T>, FileError>,
+        getter: impl FnOnce(&Self, &'static str) -> Result<Option<T>, FileError>,
     ) -> Result<T, FileError> {
-        ask(self, key)?.ok_or_else(|| FileError {
+        getter(self, key)?.ok_or_else(|| FileError {
             line: self.line,
             problem: Problem::Missing { key, place: self.place, example: example(key) },
         })
     }
 
-    /// The value under the key, if `pick` accepts its type.
+    /// Returns the key's value, or an error if `convert` rejects its type.
     fn typed<T>(
         &self,
         key: &'static str,
         wanted: &'static str,
-        pick: impl FnOnce(&'a DeValue<'a>) -> Option<T>,
+        convert: impl FnOnce(&'a DeValue<'a>) -> Option<T>,
     ) -> Result<Option<Located<T>>, FileError> {
         let Some(found) = self.get(key) else { return Ok(None) };
         let line = line_at(self.text, &found.span());
-        let Some(value) = pick(found.get_ref()) else {
-            let found = in_words(found.get_ref());
+        let Some(value) = convert(found.get_ref()) else {
+            let found = type_name(found.get_ref());
             return Err(bad(line, Problem::WrongType { key, place: self.place, found, wanted }));
         };
         Ok(Some(Located { value, line }))
@@ -122,7 +124,7 @@ impl<'a> Table<'a> {
         place: &'static str,
     ) -> Result<Option<Self>, FileError> {
         let found = self.typed(key, "a table", DeValue::as_table)?;
-        Ok(found.map(|found| self.inner(found.value, place, found.line)))
+        Ok(found.map(|found| self.child(found.value, place, found.line)))
     }
 
     pub(super) fn tables(
@@ -136,11 +138,11 @@ impl<'a> Table<'a> {
         })?;
         Ok(found.map(|Located { value, .. }: Located<Vec<_>>| {
             let rows = value.into_iter();
-            rows.map(|(table, span)| self.inner(table, place, line_at(self.text, &span))).collect()
+            rows.map(|(table, span)| self.child(table, place, line_at(self.text, &span))).collect()
         }))
     }
 
-    /// All keys, with their values as text: texts, numbers, and `true` or `false`.
+    /// Returns all keys with their values as strings. Accepts only strings, numbers and booleans.
     pub(super) fn scalars(&self) -> Result<Vec<Located<(String, String)>>, FileError> {
         let mut rows: Vec<_> = self.rows.iter().collect();
         rows.sort_by_key(|(key, _)| key.span().start);
@@ -149,14 +151,14 @@ impl<'a> Table<'a> {
             let key = key.get_ref().to_string();
             let value = match found.get_ref() {
                 DeValue::String(text) => text.to_string(),
-                DeValue::Boolean(yes) => yes.to_string(),
+                DeValue::Boolean(flag) => flag.to_string(),
                 DeValue::Integer(number) => {
                     let whole = i64::from_str_radix(number.as_str(), number.radix());
                     whole.map_or_else(|_| number.to_string(), |whole| whole.to_string())
                 }
                 DeValue::Float(number) => number.to_string(),
                 other => {
-                    let found = in_words(other);
+                    let found = type_name(other);
                     return Err(bad(line, Problem::SettingType { key, found }));
                 }
             };
@@ -165,42 +167,42 @@ impl<'a> Table<'a> {
         read.collect()
     }
 
-    fn inner(&self, rows: &'a DeTable<'a>, place: &'static str, line: usize) -> Self {
+    fn child(&self, rows: &'a DeTable<'a>, place: &'static str, line: usize) -> Self {
         Table { text: self.text, place, line: Some(line), rows }
     }
 
-    /// A name or token, by its own rules.
-    pub(super) fn parsed<T: FromStr<Err = NameError>>(
+    /// Reads and validates a required name or token.
+    pub(super) fn name<T: FromStr<Err = NameError>>(
         &self,
         key: &'static str,
         what: &'static str,
     ) -> Result<Located<T>, FileError> {
-        let Located { value: text, line } = self.needed(key, Self::text)?;
+        let Located { value: text, line } = self.required(key, Self::text)?;
         match text.parse() {
             Ok(value) => Ok(Located { value, line }),
             Err(why) => Err(bad(line, Problem::Name { what, text, why })),
         }
     }
 
-    /// The member's address.
     pub(super) fn address(&self) -> Result<Located<Address>, FileError> {
-        let Located { value, line } = self.needed("address", Self::text)?;
+        let Located { value, line } = self.required("address", Self::text)?;
         let value = value.parse().map_err(|why| bad(line, Problem::Address(why)))?;
         Ok(Located { value, line })
     }
 
-    /// A user or host: no option, nothing a shell reads as anything else. `more` may also occur.
-    pub(super) fn word(
+    /// Reads a user or host name that ssh and shells take literally. `extra_chars` are also
+    /// allowed.
+    pub(super) fn ssh_name(
         &self,
         key: &'static str,
         what: &'static str,
-        more: &str,
+        extra_chars: &str,
     ) -> Result<Option<String>, FileError> {
         let Some(Located { value: text, line }) = self.text(key)? else { return Ok(None) };
         let why = if text.is_empty() {
             Err("is empty; delete the line to use ssh's own setting".to_owned())
         } else {
-            plain(&text, more)
+            check_ssh_name(&text, extra_chars)
         };
         match why {
             Ok(()) => Ok(Some(text)),
@@ -208,14 +210,13 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// A TCP port.
     pub(super) fn port(&self, key: &'static str) -> Result<Option<u16>, FileError> {
         let Some(Located { value, line }) = self.integer(key)? else { return Ok(None) };
         let port = u16::try_from(value).ok().filter(|port| *port > 0);
         port.map(Some).ok_or_else(|| bad(line, Problem::Port(value)))
     }
 
-    /// A path on this computer: absolute, from `home` after `~/`, else from `dir`.
+    /// Reads a local path, resolving `~/` against `home` and a relative path against `dir`.
     pub(super) fn path(
         &self,
         key: &'static str,
@@ -241,7 +242,7 @@ impl<'a> Table<'a> {
     }
 }
 
-fn in_words(value: &DeValue<'_>) -> &'static str {
+fn type_name(value: &DeValue<'_>) -> &'static str {
     match value {
         DeValue::String(_) => "text",
         DeValue::Integer(_) => "a number",
@@ -253,7 +254,7 @@ fn in_words(value: &DeValue<'_>) -> &'static str {
     }
 }
 
-/// A line that would be right for a missing key.
+/// An example line to suggest for a missing key.
 fn example(key: &str) -> &'static str {
     match key {
         "version" => "version = 1",

@@ -1,4 +1,4 @@
-//! A cluster as a file that a person can read and change, and that reads back equal.
+//! Writes a cluster as an editable file that parses back to the same value.
 
 use std::path::Path;
 
@@ -7,14 +7,14 @@ use toml::Value;
 use super::VERSION;
 use crate::cluster::{Cluster, Etcd, Login, Member, etcd::Source};
 
-/// The cluster as a commented `cluster.toml`. Paths are written as they are, so absolute ones read
-/// back equal from any directory.
+/// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
+/// from any directory.
 #[must_use]
 pub fn write(cluster: &Cluster) -> String {
     write_all(cluster, &Etcd::default())
 }
 
-/// The same, with what the file says about etcd itself.
+/// Like [`write()`], but includes the etcd release and settings.
 #[must_use]
 pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
     let mut lines = vec![
@@ -40,8 +40,8 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
         path("key", &cluster.tls.key),
     ]);
     lines.extend(etcd.client_ca.iter().flat_map(|ca| {
-        let why = "# Only certificates of this CA can connect as clients.";
-        [why.to_owned(), path("client_ca", ca)]
+        let comment = "# Only certificates of this CA can connect as clients.";
+        [comment.to_owned(), path("client_ca", ca)]
     }));
     lines.extend([
         String::new(),
@@ -73,9 +73,9 @@ fn release(etcd: &Etcd) -> Vec<String> {
             "[etcd.settings]".to_owned(),
         ]);
         lines.extend(etcd.settings.iter().map(|(flag, value)| {
-            let plain = matches!(value.as_str(), "true" | "false")
+            let unquoted = matches!(value.as_str(), "true" | "false")
                 || value.parse::<i64>().is_ok_and(|number| number.to_string() == *value);
-            if plain { format!("{flag} = {value}") } else { line(flag, value) }
+            if unquoted { format!("{flag} = {value}") } else { line(flag, value) }
         }));
     }
     lines
@@ -94,11 +94,11 @@ fn member(member: &Member) -> Vec<String> {
 }
 
 fn login(login: &Login, prefix: &str) -> Vec<String> {
-    let named = |name: &str| format!("{prefix}{name}");
-    let user = login.user.iter().map(|user| line(&named("user"), user));
-    let port = login.port.iter().map(|port| format!("{} = {port}", named("port")));
-    let identity = login.identity.iter().map(|file| path(&named("identity"), file));
-    let known_hosts = login.known_hosts.iter().map(|file| path(&named("known_hosts"), file));
+    let prefixed = |name: &str| format!("{prefix}{name}");
+    let user = login.user.iter().map(|user| line(&prefixed("user"), user));
+    let port = login.port.iter().map(|port| format!("{} = {port}", prefixed("port")));
+    let identity = login.identity.iter().map(|file| path(&prefixed("identity"), file));
+    let known_hosts = login.known_hosts.iter().map(|file| path(&prefixed("known_hosts"), file));
     user.chain(port).chain(identity).chain(known_hosts).collect()
 }
 
