@@ -1,8 +1,8 @@
-//! What happens during a run, as data: the one stream that the screen, the plain lines, JSON, the
-//! run log and replay all read.
+//! The events of a run. The screen, plain output, JSON output, run log and replay all consume this
+//! one stream.
 //!
-//! Pure, and a file format: one JSON object a line. Variants and fields are added, never renamed;
-//! what a newer version wrote reads as [`RunEvent::Unknown`].
+//! This module is pure, and defines a file format: one JSON object per line. Variants and fields
+//! can be added, but never renamed. An event from a newer version parses as [`RunEvent::Unknown`].
 
 pub mod drill;
 pub mod finding;
@@ -31,276 +31,215 @@ use crate::cluster::MemberName;
 /// The version of the run log that this program writes.
 pub const FORMAT: u32 = 1;
 
-/// An event and when it was.
+/// An event with its timestamp.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Stamped {
     /// Milliseconds since the run began.
     pub ms: u64,
-    /// What happened.
     pub event: RunEvent,
 }
 
-/// What happened.
+/// One entry in the run log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
 pub enum RunEvent {
-    /// Always the first.
+    /// Always the first event.
     RunStarted(RunStarted),
-    /// A node is being called.
+    /// An SSH connection attempt started.
     Connecting {
-        /// Which.
         node: MemberName,
     },
-    /// Logged in.
+    /// The SSH login succeeded.
     Connected {
-        /// Where.
         node: MemberName,
-        /// As whom.
         user: String,
-        /// How root is had there: `root`, `sudo` or `sudo with a password`.
+        /// How scripts get root access: `root`, `sudo` or `sudo with a password`.
         root: String,
-        /// What SSH called.
+        /// The SSH destination.
         host: String,
-        /// How long it took, in milliseconds.
         took_ms: u64,
     },
-    /// The connection is gone; `again` says whether it is tried once more.
+    /// The connection to a node was lost.
     Lost {
-        /// Which.
         node: MemberName,
-        /// What was seen.
         reason: String,
-        /// Whether another try follows.
+        /// Whether quorate will try to reconnect.
         again: bool,
     },
-    /// Another run has the node; this one waits for it.
+    /// Waiting for another run to release the node's lock.
     Waiting {
-        /// Which.
         node: MemberName,
-        /// For whom, as words that follow the node's name.
+        /// A phrase about the lock's owner, shown after the node's name.
         doing: String,
     },
-    /// What will be done has that number, by which a review is held to it.
+    /// The plan was assigned its number, which ties a review to this exact plan.
     Numbered {
-        /// `7f3a-19c2`, as `quorate plan` gives it.
+        /// The number as `quorate plan` prints it: `7f3a-19c2`.
         plan: String,
-        /// The plan in words, for a ticket; empty in logs of before it was written down.
+        /// The plan as text, for a ticket. Empty in older logs.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         text: String,
-        /// What becomes of each file.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         files: Vec<FileChange>,
     },
-    /// The person may say go now: everything was looked at, nothing was changed.
+    /// All checks are done and nothing has changed yet. The run is ready for confirmation.
     Ready,
-    /// The person said go: from here on machines are changed.
+    /// The user confirmed the run. Changes to the nodes start here.
     Went,
-    /// A node entered a step.
     StepStarted {
-        /// Where.
         node: MemberName,
-        /// Which.
         step: Step,
     },
-    /// What the step consists of there, whether it already holds or not.
+    /// The tasks of a step on a node, including those that are already satisfied.
     Planned {
-        /// Where.
         node: MemberName,
-        /// Which step.
         step: Step,
-        /// Its tasks, in order.
+        /// In execution order.
         tasks: Vec<TaskPlan>,
     },
-    /// A task was looked at.
+    /// A task's probe ran.
     Probed {
-        /// Where.
         node: MemberName,
-        /// Which.
         task: TaskId,
-        /// Whether it already holds.
+        /// Whether the node is already in the desired state.
         holds: bool,
-        /// What differs, in the probe's words.
+        /// The differences that the probe printed.
         says: Vec<String>,
     },
-    /// A task's change began.
+    /// A task's change script started.
     TaskStarted {
-        /// Where.
         node: MemberName,
-        /// Which.
         task: TaskId,
     },
-    /// What a node said meanwhile.
+    /// Output from a running task.
     Output {
-        /// Where.
         node: MemberName,
-        /// During which task.
         task: TaskId,
-        /// The lines, made harmless.
+        /// Sanitized for display.
         lines: Vec<String>,
-        /// How many lines before these were left out.
+        /// The number of lines dropped before `lines`.
         #[serde(default, skip_serializing_if = "is_zero")]
         left_out: u64,
     },
-    /// How far a long task is.
+    /// Progress of a long-running task.
     Progress {
-        /// Where.
         node: MemberName,
-        /// Which.
         task: TaskId,
         /// 0 to 100.
         percent: u8,
-        /// With what it is busy.
+        /// A description of the current activity.
         doing: String,
     },
-    /// A task came to its end.
     TaskEnded {
-        /// Where.
         node: MemberName,
-        /// Which.
         task: TaskId,
-        /// How.
         outcome: TaskOutcome,
-        /// How long it took, in milliseconds.
         took_ms: u64,
     },
-    /// A node came to the end of a step.
     StepEnded {
-        /// Where.
         node: MemberName,
-        /// Which.
         step: Step,
-        /// How.
         outcome: StepOutcome,
-        /// How long it took, in milliseconds, waiting for others not counted.
+        /// Excludes time spent waiting for other nodes.
         took_ms: u64,
-        /// Who did it.
         #[serde(default, skip_serializing_if = "By::is_default")]
         by: By,
     },
-    /// A person does the step by hand, and its probes are looked at again and again.
+    /// The user is doing a step by hand, while quorate polls its probes.
     Watching {
-        /// Where.
         node: MemberName,
-        /// Which step.
         step: Step,
-        /// The read-only text that is run beside the tasks' probes.
+        /// A read-only script that runs alongside the tasks' probes.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         look: Option<String>,
     },
-    /// All probes of a watched step were looked at, just now. What changed in them came before.
+    /// A poll of a manual step finished. Events for changed probes precede this one.
     Watched {
-        /// Where.
         node: MemberName,
-        /// Which step.
         step: Step,
-        /// What is wrong now, in words; `None`: as at the last look.
+        /// The current problems; `None` if unchanged since the last poll.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         wrong: Option<Vec<Finding>>,
     },
-    /// A person's shell said something that is known.
+    /// Output in the user's shell matched a known error.
     Overheard {
-        /// What it means.
         finding: Finding,
     },
-    /// A person was helped along, as they asked.
+    /// The user asked for help with a task.
     Hinted {
-        /// Where.
         node: MemberName,
-        /// With which task.
         task: TaskId,
-        /// How far.
         hint: Hint,
     },
-    /// A node begins to be taken back to before that step.
+    /// A node started rolling back to its state before `step`.
     UndoStarted {
-        /// Where.
         node: MemberName,
-        /// Which.
         step: Step,
     },
-    /// A task was taken back.
     TaskUndone {
-        /// Where.
         node: MemberName,
-        /// Which.
         task: TaskId,
-        /// How that ended.
         outcome: TaskOutcome,
-        /// How long it took, in milliseconds.
         took_ms: u64,
     },
-    /// A node is back before that step.
+    /// A node is back in its state before `step`.
     StepUndone {
-        /// Where.
         node: MemberName,
-        /// Which.
         step: Step,
     },
-    /// Something is wrong, or to be looked at.
+    /// An error or a warning was found.
     Found {
-        /// What.
         finding: Finding,
     },
     /// A failed node was compared with the others.
     Compared {
-        /// Which.
         node: MemberName,
-        /// What tells it from them, a line each.
+        /// One line for each difference from the other nodes.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         unlike: Vec<String>,
-        /// What was looked at and is in order, in a few words each.
+        /// Short descriptions of the checks that found no problem.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         ruled_out: Vec<String>,
     },
-    /// Another node can donate what a failed node is missing.
+    /// Another node can supply the packages or file that the failed `node` is missing.
     Offered {
-        /// Which node.
         node: MemberName,
-        /// How.
         remedy: Remedy,
     },
-    /// Something was seen.
+    /// An observation about a node or the cluster.
     Seen {
-        /// What.
         what: Observation,
     },
-    /// The one event of the screen: what the presenter looked at.
+    /// The presenter changed the view. This is the only event that records screen state.
     Looked(Looked),
-    /// A mark the presenter set.
+    /// The presenter set a marker.
     Marked {
-        /// Its words.
         text: String,
     },
-    /// The person asked to stop.
+    /// The user asked to stop the run.
     StopAsked {
-        /// Without waiting for the running change.
+        /// Whether to stop without waiting for the running change.
         at_once: bool,
     },
-    /// Something happened in a drill.
     Drill {
-        /// What.
         what: drill::Drilled,
     },
-    /// A failed node is tried once more; what was wrong with it is not any more.
+    /// A failed node is being retried, which clears its earlier failure.
     Retried {
-        /// Which.
         node: MemberName,
-        /// The donation that the user accepted, if any.
+        /// The remedy that the user accepted, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         with: Option<Remedy>,
     },
-    /// All that was asked for came to its end so. The run stays open for more: whoever looks at it
-    /// may go on from here.
+    /// The requested work finished. The run stays open, so that the user can continue from here.
     Judged {
-        /// How.
         ended: Ended,
     },
-    /// Always the last, unless the program was killed.
+    /// Always the last event, unless the program was killed.
     RunEnded {
-        /// How.
         ended: Ended,
     },
-    /// An event of a newer version: kept readable, ignored by the fold.
+    /// An event from a newer version. It parses, but [`RunState`] ignores it.
     #[serde(other)]
     Unknown,
 }

@@ -1,6 +1,7 @@
-//! What happens in a drill: members are stopped on purpose, while one client writes and one reads.
+//! Events and state of a drill, which stops members on purpose while one client writes and another
+//! reads.
 //!
-//! Pure, and part of the file format.
+//! This module is pure, and part of the run log format.
 
 use std::collections::VecDeque;
 
@@ -8,110 +9,91 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::{MemberId, MemberName};
 
-/// Something that happened in a drill.
+/// An event in a drill.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Drilled {
-    /// It began: clients write and read.
+    /// The drill started, and both clients are running.
     Began {
-        /// On whose node the writer's connection begins.
+        /// The node that the write client connects from.
         writer: MemberName,
-        /// On whose node the reader's does.
+        /// The node that the read client connects from.
         reader: MemberName,
-        /// What all keys begin with that are written, and taken away at the end.
+        /// The prefix of the keys that the drill writes, and deletes at the end.
         prefix: String,
-        /// A timer on the node starts a stopped member after so many seconds.
+        /// Seconds until a timer on the node restarts a stopped member.
         back_s: u64,
     },
-    /// It was not done, and why.
+    /// A drill command was refused.
     Refused {
-        /// As a sentence.
+        /// The reason, as a sentence.
         says: String,
     },
     /// A member is being stopped.
     Stopping {
-        /// Which.
         node: MemberName,
-        /// Whether it led.
+        /// Whether the member was the leader.
         led: bool,
     },
-    /// It is stopped, and its timer runs.
-    Stopped {
-        /// Which.
-        node: MemberName,
-    },
-    /// What a member says of itself, when that has changed.
+    /// A member has stopped, and its restart timer is running.
+    Stopped { node: MemberName },
+    /// A member's reported status changed.
     Member {
-        /// Which.
         node: MemberName,
-        /// Whether it answers.
         up: bool,
-        /// Who leads, as it knows.
+        /// The leader according to this member.
         leader: Option<MemberId>,
-        /// Its term.
         term: u64,
     },
-    /// A quorum follows this leader now.
-    Leads {
-        /// Who.
-        node: MemberName,
-        /// Its term.
-        term: u64,
-        /// Who follows it.
-        followers: Vec<MemberName>,
-    },
-    /// What the clients did in the last tenth of a second.
+    /// A quorum now follows `node` as its leader.
+    Leads { node: MemberName, term: u64, followers: Vec<MemberName> },
+    /// Client activity in the last 100 ms.
     Pulse(Pulse),
-    /// For a while no write was acknowledged; now one was.
+    /// Writes resumed after a stall.
     Gap {
-        /// From one acknowledged write to the next, in milliseconds.
+        /// The time between two acknowledged writes.
         ms: u64,
-        /// How many writes were due meanwhile.
+        /// The number of writes that came due during the stall.
         waited: u64,
     },
     /// A stopped member is being started.
-    Starting {
-        /// Which.
-        node: MemberName,
-    },
-    /// It answers again.
+    Starting { node: MemberName },
+    /// A stopped member is responding again.
     Back {
-        /// Which.
         node: MemberName,
-        /// Its timer did it.
+        /// Whether the restart timer started the member.
         by_timer: bool,
     },
-    /// It has all that the leader has, and is healthy.
+    /// A member has caught up with the leader, and is healthy.
     CaughtUp {
-        /// Which.
         node: MemberName,
-        /// How far its log is.
+        /// The member's Raft log index.
         index: u64,
     },
-    /// Something did not work.
+    /// A drill action failed.
     Failed {
-        /// As a sentence.
+        /// The error, as a sentence.
         says: String,
     },
     /// All acknowledged writes were read back, through a member that had been stopped.
     Checked {
-        /// Through whom.
+        /// The member that served the reads.
         by: MemberName,
-        /// How many were acknowledged.
+        /// The number of acknowledged writes.
         written: u64,
-        /// How many of them are not there.
+        /// The number of acknowledged writes that are missing.
         lost: u64,
-        /// Whether the keys were taken away.
+        /// Whether the drill's keys were deleted.
         cleaned: bool,
     },
-    /// It is over: everybody was brought back, or that failed and was told.
+    /// The drill is over. Every stopped member was restarted, or the failure was reported.
     Ended,
-    /// Of a newer version.
+    /// An event from a newer version.
     #[serde(other)]
     Unknown,
 }
 
-/// A tenth of a second of two clients.
+/// The counters of both clients for a 100 ms interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pulse {
     /// Writes that were acknowledged.
@@ -120,16 +102,16 @@ pub struct Pulse {
     pub waiting: u64,
     /// Reads that were answered by a quorum.
     pub read: u64,
-    /// Plain reads, answered by one member alone, while a quorum does not answer.
+    /// Reads that a single member served while there was no quorum.
     #[serde(default)]
     pub plain: u64,
-    /// Answers that were not what had been acknowledged before.
+    /// Reads that contradicted an acknowledged write.
     #[serde(default)]
     pub wrong: u64,
 }
 
 impl Pulse {
-    /// All so far, and the next tenth of a second.
+    /// Adds the next interval to this running total.
     pub fn then(&mut self, next: &Self) {
         let Self { written, waiting, read, plain, wrong } = next;
         self.written = self.written.saturating_add(*written);
@@ -140,80 +122,74 @@ impl Pulse {
     }
 }
 
-/// A member, as it is seen in a drill.
+/// A member's observed state during a drill.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seen {
-    /// Which.
     pub node: MemberName,
-    /// Whether it answers.
     pub up: bool,
-    /// Its term.
     pub term: u64,
-    /// When it was stopped, in milliseconds of the run, and whether it led then.
+    /// When the member was stopped, in milliseconds since the run began, and whether it was the
+    /// leader.
     pub stopped: Option<(u64, bool)>,
-    /// It is being started.
     pub starting: bool,
-    /// It came back, and whether its timer did that.
+    /// Set once the member is back up; `true` if the restart timer started it.
     pub back: Option<bool>,
-    /// It has caught up.
     pub caught_up: bool,
 }
 
-/// Everything known about a drill.
+/// The state of a drill, accumulated from its events.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrillState {
-    /// What all keys begin with that are written.
+    /// The prefix of the keys that the drill writes.
     pub prefix: String,
-    /// A timer starts a stopped member after so many seconds.
+    /// Seconds until a timer restarts a stopped member.
     pub back_s: u64,
-    /// The members, as they were seen.
     pub members: Vec<Seen>,
-    /// Who leads, since when, in which term, and who follows.
+    /// The leader, the time it took over in milliseconds, its term and its followers.
     pub leads: Option<(MemberName, u64, u64, Vec<MemberName>)>,
-    /// The last tenths of a second, and when each was.
+    /// Recent pulses, with their timestamps in milliseconds.
     pub pulses: VecDeque<(u64, Pulse)>,
-    /// How many were stopped at once, at most.
+    /// The highest number of members that were stopped at once.
     pub most: usize,
-    /// When the last member was stopped, in milliseconds of the run.
+    /// When the last member was stopped, in milliseconds since the run began.
     pub stop_ms: Option<u64>,
-    /// The time without an acknowledged write after that, how many waited, and when it was over.
+    /// The longest write stall since `stop_ms`: its duration, the number of delayed writes and its
+    /// end time.
     pub gap: Option<(u64, u64, u64)>,
-    /// Of all pulses.
+    /// The sum of all pulses.
     pub total: Pulse,
-    /// Plain reads that were answered since the last member was stopped; unknown while it is being
-    /// stopped.
+    /// Reads served without a quorum since the last member stopped; `None` while that member is
+    /// stopping.
     pub plain: Option<u64>,
-    /// Why the last wish was refused, or what did not work.
+    /// The message of the latest refusal or failure.
     pub trouble: Option<String>,
-    /// How many acknowledged writes were looked for at the end, and how many were lost.
+    /// The number of acknowledged writes verified at the end, and the number lost.
     pub checked: Option<(u64, u64)>,
-    /// It is over.
     pub ended: bool,
 }
 
 impl DrillState {
-    /// Tenths of a second that are kept.
+    /// The maximum number of pulses to keep.
     pub const KEPT: usize = 600;
 
-    /// Those that are stopped now.
+    /// The members that are currently stopped.
     pub fn stopped(&self) -> impl Iterator<Item = &Seen> {
         self.members.iter().filter(|m| m.stopped.is_some())
     }
 
-    /// The member of that name.
     #[must_use]
     pub fn member(&self, node: &MemberName) -> Option<&Seen> {
         self.members.iter().find(|m| &m.node == node)
     }
 
-    /// Which of the pulses nobody will miss: the oldest that is not about the last stop or its end.
-    fn least(&self) -> usize {
-        let Some(about) = self.gap.map(|(.., ms)| ms).or(self.stop_ms) else { return 0 };
-        let kept = about.saturating_sub(10_000)..about + 10_000;
-        self.pulses.iter().position(|(ms, _)| !kept.contains(ms)).unwrap_or_default()
+    /// The index of the oldest pulse that is not near the last stop or the end of its stall.
+    fn pulse_to_evict(&self) -> usize {
+        let Some(center_ms) = self.gap.map(|(.., ms)| ms).or(self.stop_ms) else { return 0 };
+        let protected = center_ms.saturating_sub(10_000)..center_ms + 10_000;
+        self.pulses.iter().position(|(ms, _)| !protected.contains(ms)).unwrap_or_default()
     }
 
-    fn seen(&mut self, node: &MemberName) -> Option<&mut Seen> {
+    fn member_or_insert(&mut self, node: &MemberName) -> Option<&mut Seen> {
         if self.member(node).is_none() {
             self.members.push(Seen {
                 node: node.clone(),
@@ -228,15 +204,15 @@ impl DrillState {
         self.members.iter_mut().find(|m| &m.node == node)
     }
 
-    fn with(&mut self, node: &MemberName, change: impl FnOnce(&mut Seen)) {
-        if let Some(seen) = self.seen(node) {
+    fn update_member(&mut self, node: &MemberName, change: impl FnOnce(&mut Seen)) {
+        if let Some(seen) = self.member_or_insert(node) {
             change(seen);
         }
     }
 
-    /// Takes one event in.
-    pub fn apply(&mut self, ms: u64, what: &Drilled) {
-        match what {
+    /// Updates the state with an event that occurred at `ms`.
+    pub fn apply(&mut self, ms: u64, event: &Drilled) {
+        match event {
             Drilled::Began { prefix, back_s, .. } => {
                 *self = Self { prefix: prefix.clone(), back_s: *back_s, ..Self::default() };
             }
@@ -245,15 +221,15 @@ impl DrillState {
             }
             Drilled::Stopping { node, led } => {
                 (self.stop_ms, self.gap, self.plain, self.trouble) = (Some(ms), None, None, None);
-                self.with(node, |m| {
+                self.update_member(node, |m| {
                     m.stopped = Some((ms, *led));
                     (m.back, m.caught_up, m.starting) = (None, false, false);
                 });
                 self.most = self.most.max(self.stopped().count());
             }
-            Drilled::Member { node, up, term, .. } => self.with(node, |m| {
+            Drilled::Member { node, up, term, .. } => self.update_member(node, |m| {
                 m.up = *up;
-                // What was its term stays known.
+                // A member that is down keeps its last known term.
                 m.term = if *up { *term } else { m.term };
             }),
             Drilled::Leads { node, term, followers } => {
@@ -263,22 +239,22 @@ impl DrillState {
                 self.total.then(pulse);
                 self.plain = self.plain.map(|plain| plain.saturating_add(pulse.plain));
                 if self.pulses.len() == Self::KEPT {
-                    self.pulses.remove(self.least());
+                    self.pulses.remove(self.pulse_to_evict());
                 }
                 self.pulses.push_back((ms, *pulse));
             }
             Drilled::Gap { ms: took, waited } => {
-                // Of several the longest is the one that counts.
+                // Keep only the longest stall.
                 let longest = self.gap.is_none_or(|(before, ..)| before < *took);
                 if self.stop_ms.is_some() && longest {
                     self.gap = Some((*took, *waited, ms));
                 }
             }
-            Drilled::Starting { node } => self.with(node, |m| m.starting = true),
-            Drilled::Back { node, by_timer } => self.with(node, |m| {
+            Drilled::Starting { node } => self.update_member(node, |m| m.starting = true),
+            Drilled::Back { node, by_timer } => self.update_member(node, |m| {
                 (m.stopped, m.starting, m.back) = (None, false, Some(*by_timer));
             }),
-            Drilled::CaughtUp { node, .. } => self.with(node, |m| m.caught_up = true),
+            Drilled::CaughtUp { node, .. } => self.update_member(node, |m| m.caught_up = true),
             Drilled::Checked { written, lost, .. } => self.checked = Some((*written, *lost)),
             Drilled::Ended => self.ended = true,
             Drilled::Stopped { .. } => self.plain = Some(0),
@@ -296,7 +272,7 @@ mod tests {
         let node: MemberName = "icc-etcd-1".parse().unwrap();
         let mut drill = DrillState::default();
         let pulse = Pulse { written: 1, read: 1, ..Pulse::default() };
-        for (ms, what) in [
+        for (ms, event) in [
             (0, Drilled::Gap { ms: 900, waited: 9 }),
             (100, Drilled::Pulse(pulse)),
             (200, Drilled::Member { node: node.clone(), up: true, leader: None, term: 2 }),
@@ -305,7 +281,7 @@ mod tests {
             (2_300, Drilled::Gap { ms: 1_300, waited: 13 }),
             (2_800, Drilled::Gap { ms: 250, waited: 2 }),
         ] {
-            drill.apply(ms, &what);
+            drill.apply(ms, &event);
         }
         assert_eq!((drill.stop_ms, drill.gap), (Some(1_000), Some((1_300, 13, 2_300))));
         let seen = drill.member(&node).unwrap();
@@ -320,20 +296,20 @@ mod tests {
     fn plain_reads_count_from_when_the_last_one_is_stopped() {
         let node: MemberName = "icc-etcd-1".parse().unwrap();
         let mut drill = DrillState::default();
-        let mut then = |what| {
-            drill.apply(0, &what);
+        let mut apply = |event| {
+            drill.apply(0, &event);
             drill.plain
         };
         let pulse = Drilled::Pulse(Pulse { plain: 2, ..Pulse::default() });
         let (stopping, stopped) =
             (Drilled::Stopping { node: node.clone(), led: true }, Drilled::Stopped { node });
-        let all = [&pulse, &stopping, &pulse, &stopped, &pulse, &pulse, &stopping, &pulse];
+        let events = [&pulse, &stopping, &pulse, &stopped, &pulse, &pulse, &stopping, &pulse];
         let want = [None, None, None, Some(0), Some(2), Some(4), None, None];
-        assert_eq!(all.map(|what| then(what.clone())), want);
+        assert_eq!(events.map(|event| apply(event.clone())), want);
     }
 
     #[test]
-    fn what_is_kept_of_a_long_drill_is_the_stop_and_the_newest() {
+    fn a_long_drill_keeps_the_stop_and_the_newest_pulses() {
         let node: MemberName = "icc-etcd-1".parse().unwrap();
         let mut drill = DrillState::default();
         drill.apply(900, &Drilled::Stopping { node, led: true });

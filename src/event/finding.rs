@@ -1,41 +1,38 @@
-//! Something that is wrong, as a person needs to hear it.
+//! Findings: problems reported to the user, each with a cause and a remedy.
 
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::MemberName;
 
-/// How bad it is.
+/// Whether a finding blocks the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
-    /// To be looked at; it stops nothing.
+    /// A warning: the run continues.
     Look,
-    /// The run cannot go on.
+    /// An error: the run cannot continue.
     Stop,
 }
 
-/// Something that a probe, a proof or a log says is wrong.
+/// A problem detected by a probe, by verification or in a log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// Its name in the catalogue: `quorate explain ID` says more.
+    /// The catalog ID, as passed to `quorate explain`.
     pub id: String,
-    /// Where; `None` if it concerns all.
+    /// The affected node; `None` if the whole cluster is affected.
     pub node: Option<MemberName>,
-    /// How bad it is.
     pub severity: Severity,
-    /// What is wrong: who, what, and what it means for the cluster. One sentence.
+    /// A one-sentence headline: the subject, the problem and its effect on the cluster.
     pub says: String,
-    /// Why.
     pub cause: String,
-    /// What was seen, line by line.
+    /// The observed lines that support the finding.
     #[serde(default)]
     pub evidence: Vec<String>,
-    /// What to do about it.
     pub remedy: String,
 }
 
 impl Finding {
-    /// One that stops the run, without evidence.
+    /// Creates a finding that stops the run, with no evidence.
     #[must_use]
     pub fn stop(
         id: &str,
@@ -55,7 +52,7 @@ impl Finding {
         }
     }
 
-    /// The same, only to be looked at.
+    /// Downgrades the finding to a warning.
     #[must_use]
     pub fn look(self) -> Self {
         Self { severity: Severity::Look, ..self }

@@ -1,105 +1,94 @@
-//! What was seen, typed: no table is ever parsed from output.
+//! Typed observations of nodes and members, so that no consumer has to parse a table from output.
 
 use serde::{Deserialize, Serialize};
 
 use super::MemberPlan;
 use crate::cluster::{Address, ClusterId, EtcdVersion, MemberId, MemberName};
 
-/// Something seen on a node.
+/// A fact observed during a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Observation {
-    /// A node, at the survey.
+    /// A node's survey result.
     Node(NodeSeen),
-    /// A member, asked by name.
+    /// A member's status, queried directly.
     Member(MemberSeen),
-    /// One member called another on its peer port, with its own certificate.
+    /// One member connected to another's peer port, using its own certificate.
     Path(PathSeen),
-    /// A value was written through a member.
-    Written {
-        /// Through whom.
-        by: MemberName,
-        /// How long it took, in microseconds.
-        took_us: u64,
-    },
-    /// The value was read through a member, linearizably.
+    /// A test value was written through the member `by`.
+    Written { by: MemberName, took_us: u64 },
+    /// The test value was read linearizably through the member `by`.
     Read {
-        /// Through whom.
         by: MemberName,
-        /// Whether it is the one that was written.
+        /// Whether the value matches the one written.
         same: bool,
-        /// How long it took, in microseconds.
         took_us: u64,
     },
-    /// How many members were up, seen on the peer port before any client can ask.
+    /// A member's state as seen on its peer port, before it serves clients. Used to count the
+    /// members that are up.
     Quorum {
-        /// Who was asked.
         node: MemberName,
-        /// Whether it answered on its peer port.
+        /// Whether the peer port responded.
         answers: bool,
-        /// Whether it knows the cluster's version: it has seen a leader.
+        /// Whether the member knows the cluster version, which means that it has seen a leader.
         decided: bool,
     },
-    /// The cluster exists already, and is not just the one calculated from the file.
+    /// The cluster already exists, and differs from the one predicted from the cluster file.
     Existing {
         cluster: ClusterId,
-        /// The nodes of the file that are its members, with their real IDs.
+        /// The nodes in the cluster file that are members, with their actual IDs.
         members: Vec<MemberPlan>,
     },
-    /// What has to change in the cluster first, one member at a time.
+    /// The changes that the cluster needs first, applied one member at a time.
     Changes {
-        /// A sentence for each, without a period.
+        /// One sentence per change, without a period.
         changes: Vec<String>,
     },
-    /// The first of all certificates that the cluster stands on ends then.
+    /// The earliest expiration time among the cluster's certificates.
     CertificatesEnd {
-        /// Seconds since 1970.
+        /// Seconds since the Unix epoch.
         at_unix: i64,
     },
-    /// How fast a member's disk is.
+    /// A member's WAL fsync latency.
     Fsync {
-        /// Which.
         node: MemberName,
-        /// 99 of 100 writes to its log took no longer, in microseconds (an upper bound: the
-        /// edge of etcd's histogram bucket).
+        /// An upper bound for the 99th percentile: the edge of etcd's histogram bucket.
         p99_us: u64,
-        /// Of how many writes.
+        /// The number of samples.
         of: u64,
     },
-    /// How fast a node's disk has been since it booted.
+    /// A node's disk flush latency since it booted.
     Flush {
         node: MemberName,
-        /// How long it took on average until a write was safe, in microseconds.
+        /// The mean time until a write was durable.
         average_us: u64,
     },
 }
 
-/// A node, as the survey found it.
+/// A node's survey result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeSeen {
-    /// Which.
     pub node: MemberName,
-    /// `Debian 12`.
+    /// The operating system, such as `Debian 12`.
     pub system: String,
-    /// What `hostname -s` says.
+    /// The output of `hostname -s`.
     pub hostname: String,
-    /// The etcd that is installed.
     pub installed: Option<EtcdVersion>,
-    /// The etcd that apt offers.
+    /// The version available from apt.
     pub offered: Option<EtcdVersion>,
-    /// Free space where the data will be, in bytes.
+    /// Free space for the data directory.
     pub free_bytes: u64,
-    /// How far its clock is ahead of this computer's, in milliseconds.
+    /// How far the node's clock is ahead of the local clock.
     pub ahead_ms: i64,
-    /// What is there already, in words; empty if nothing is.
+    /// Descriptions of anything already set up on the node; empty on a fresh one.
     pub there: Vec<String>,
 }
 
 impl NodeSeen {
-    /// What is said of a node on which etcd runs.
+    /// The entry in `there` for a node that runs etcd.
     pub const RUNS: &str = "etcd is running";
 
-    /// Whether etcd ran there when it was looked at.
+    /// Whether etcd was running during the survey.
     #[must_use]
     pub fn runs(&self) -> bool {
         // Release 0.1 wrote "etcd runs".
@@ -107,7 +96,7 @@ impl NodeSeen {
     }
 }
 
-/// Free space as people say it: `18 GB`, less than one in MB.
+/// Formats a size such as `18 GB`, using MB below 1 GB.
 #[must_use]
 pub fn room(bytes: u64) -> String {
     match bytes / 1_000_000_000 {
@@ -116,69 +105,61 @@ pub fn room(bytes: u64) -> String {
     }
 }
 
-/// A member, asked by name.
+/// The status that a member reports when queried directly.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MemberSeen {
-    /// Who was asked.
     pub node: MemberName,
-    /// The cluster it says it belongs to.
     pub cluster: ClusterId,
-    /// Who it says it is.
     pub id: MemberId,
-    /// Who it says leads; `None` if nobody does.
+    /// `None` if the member knows of no leader.
     pub leader: Option<MemberId>,
-    /// Its raft term.
+    /// The Raft term.
     pub term: u64,
-    /// Its version.
     pub version: EtcdVersion,
-    /// The size of its database, in bytes.
     pub db_bytes: u64,
-    /// Whether it answered a linearizable read.
+    /// Whether a linearizable read succeeded.
     pub reads: bool,
-    /// How long its answer took, in microseconds.
+    /// The response time.
     pub took_us: u64,
-    /// The members it knows.
+    /// The member list according to this member.
     pub knows: Vec<KnownMember>,
-    /// What is wrong with it in its own words (alarms).
+    /// The errors and alarms that the member reports.
     #[serde(default)]
     pub errors: Vec<String>,
 }
 
 impl MemberSeen {
-    /// Whether it tells of that alarm, such as `NOSPACE`. Each member knows the alarms of all.
+    /// Whether the member reports an alarm such as `NOSPACE`. Every member reports all of the
+    /// cluster's alarms.
     #[must_use]
     pub fn has_alarm(&self, kind: &str) -> bool {
         self.errors.iter().any(|error| error.contains(kind))
     }
 }
 
-/// A member as another one lists it.
+/// An entry in etcd's member list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownMember {
-    /// Its ID.
     pub id: MemberId,
-    /// Its name; empty if it never started.
+    /// Empty if the member has never started.
     pub name: String,
-    /// Where peers call it.
     pub peer_urls: Vec<String>,
-    /// Where clients call it; empty until it published itself.
+    /// Empty until the member has published them.
     pub client_urls: Vec<String>,
-    /// Whether it only learns and has no vote.
+    /// Whether the member is a non-voting learner.
     #[serde(default)]
     pub learner: bool,
 }
 
-/// One member's call to another's peer port.
+/// The result of a request from one member to another's peer port.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PathSeen {
-    /// Who called.
     pub from: MemberName,
-    /// Whom.
     pub to: MemberName,
-    /// The address it called.
+    /// The destination address.
     pub address: Address,
-    /// `None` if HTTP 200 was read; else what was wrong.
+    /// The error, or `None` if the response was HTTP 200.
     pub fault: Option<String>,
-    /// When that was known, in microseconds after the member began to call the others.
+    /// Measured from when `from` started connecting to its peers.
     pub took_us: u64,
 }

@@ -1,4 +1,4 @@
-//! How a task, a step and a run end.
+//! The outcomes of tasks, steps and runs.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,23 +6,23 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum TaskOutcome {
-    /// It held already.
+    /// The node was already in the desired state.
     Unchanged,
-    /// It was changed, and the probe holds now.
+    /// The change ran, and the probe now passes.
     Changed,
-    /// It was looked at only, and does not hold (`check`).
+    /// The probe failed in a read-only run (`check`).
     Differs {
-        /// What differs.
+        /// The differences that the probe printed.
         says: Vec<String>,
     },
-    /// The change failed, or did not help.
+    /// The change failed, or the probe still fails after it.
     Failed {
-        /// Why, as a clause.
+        /// The reason, as a clause.
         error: String,
-        /// The last lines it said.
+        /// The last lines of output.
         tail: Vec<String>,
     },
-    /// The person stopped it.
+    /// Stopped by the user.
     Stopped,
 }
 
@@ -32,13 +32,12 @@ pub enum TaskOutcome {
 pub enum StepOutcome {
     /// Nothing had to be changed.
     Unchanged,
-    /// Something was changed, and all of it holds now.
+    /// Changes were made, and all probes now pass.
     Done,
-    /// Something does not hold (`check`).
+    /// A probe failed in a read-only run (`check`).
     Differs,
-    /// It failed.
     Failed,
-    /// Stopped by the person.
+    /// Stopped by the user.
     Stopped,
 }
 
@@ -46,14 +45,14 @@ pub enum StepOutcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Ended {
-    /// As asked; after `up`, a write was read back through another member.
+    /// Success. For `up`, a write was read back through another member.
     Well,
-    /// Everybody agrees, but something is to be looked at.
+    /// All members agree, but there are warnings.
     WithFindings,
-    /// Not every node got to its end.
+    /// Not every node finished.
     Incomplete,
     /// Refused before anything was changed.
     Refused,
-    /// The person stopped it.
+    /// Stopped by the user.
     Stopped,
 }

@@ -1,5 +1,4 @@
-//! What is said before anything happens: what a run is about, its members as they will be, and the
-//! tasks of its steps.
+//! The plan that a run announces up front: its purpose, its members and the tasks of its steps.
 
 use serde::{
     Deserialize, Deserializer, Serialize,
@@ -9,38 +8,36 @@ use serde::{
 use super::{Step, TaskId};
 use crate::cluster::{Address, ClusterId, ClusterName, MemberId, MemberName, Token};
 
-/// What a run is about: enough to draw all of it without asking anybody.
+/// The header of a run, with enough data to render the run without contacting a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunStarted {
     /// The version of the log format.
     pub format: u32,
-    /// The version of quorate that wrote it.
+    /// The version of quorate that wrote the log.
     pub quorate: String,
-    /// When, as RFC 3339 in UTC.
+    /// The start time, as RFC 3339 in UTC.
     pub at: String,
-    /// What was asked for.
     pub intent: Intent,
-    /// Practice machines, rather than somebody's own.
+    /// Whether the run uses practice machines.
     #[serde(default)]
     pub practice: bool,
-    /// The cluster's name.
     pub cluster: ClusterName,
-    /// The ID it will have.
+    /// The predicted cluster ID.
     pub cluster_id: ClusterId,
-    /// The token that makes the IDs; `None` in logs of before it was written down.
+    /// The token that the IDs derive from. `None` in older logs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<Token>,
-    /// Its members, in the order of the cluster file.
+    /// In cluster file order.
     pub members: Vec<MemberPlan>,
-    /// The steps it will go through; those of a newer version are left out.
+    /// The planned steps. Unknown steps from a newer version are skipped.
     #[serde(deserialize_with = "known")]
     pub steps: Vec<Step>,
-    /// What is put around every text that is run on a node.
+    /// The wrapper around every script that runs on a node.
     pub frame: String,
 }
 
-fn known<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Step>, D::Error> {
-    let names = Vec::<String>::deserialize(from)?;
+fn known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Step>, D::Error> {
+    let names = Vec::<String>::deserialize(deserializer)?;
     let step = |name: String| {
         let step: Result<Step, value::Error> = Step::deserialize(name.into_deserializer());
         step.ok()
@@ -48,79 +45,72 @@ fn known<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<Step>, D::Error> {
     Ok(names.into_iter().filter_map(step).collect())
 }
 
-/// What the presenter looked at.
+/// The view that the presenter had open.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Looked {
-    /// Which node.
     pub node: MemberName,
-    /// Which step.
     pub step: Step,
-    /// Its lesson, rather than all nodes at once.
+    /// Whether the view was the step's lesson, rather than the overview of all nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub guided: bool,
-    /// How it is done by hand there, with a shell; not in logs of before it was written down.
+    /// Whether the view was the shell for doing the step by hand. Absent in older logs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_hand: bool,
 }
 
-/// A member as it will be.
+/// A planned member, with its expected ID.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MemberPlan {
-    /// Its name.
     pub name: MemberName,
-    /// Where it is called.
     pub address: Address,
-    /// The ID it will have.
     pub id: MemberId,
 }
 
-/// What becomes of a file on a node.
+/// A planned change to a file on a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileChange {
-    /// Where.
     pub node: MemberName,
-    /// Which.
     pub path: String,
-    /// Its lines after a sign: `+` comes, `-` goes, a space stays. Empty if all of it stays.
+    /// Lines prefixed with `+` (added), `-` (removed) or a space (kept). Empty if the file is
+    /// unchanged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub diff: Vec<String>,
 }
 
 impl FileChange {
-    /// How many lines come, and how many go.
+    /// Returns the numbers of added and removed lines.
     #[must_use]
     pub fn counts(&self) -> (usize, usize) {
-        let of = |sign| self.diff.iter().filter(|line| line.starts_with(sign)).count();
-        (of('+'), of('-'))
+        let count = |sign| self.diff.iter().filter(|line| line.starts_with(sign)).count();
+        (count('+'), count('-'))
     }
 }
 
-/// What a run is for.
+/// The purpose of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Intent {
-    /// Bootstrap.
+    /// Bootstrap the cluster.
     Up,
-    /// Look, and change nothing.
+    /// Inspect the cluster without changing it.
     Check,
-    /// Take back what `up` made.
+    /// Undo `up`.
     Reset,
-    /// Ask the members who they are.
+    /// Query each member's identity.
     Members,
 }
 
 /// A task as it is shown, run and exported.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TaskPlan {
-    /// Its id.
     pub id: TaskId,
-    /// What it does, in a line.
+    /// A one-line description.
     pub title: String,
-    /// The probe: exit 0 means already so.
+    /// The probe script. Exit status 0 means that no change is needed.
     pub holds: String,
-    /// The change.
+    /// The script that makes the change.
     pub change: String,
-    /// How to take it back.
+    /// The script that reverts the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub undo: Option<String>,
 }

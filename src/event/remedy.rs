@@ -1,35 +1,33 @@
-//! What another node can do about a failure.
+//! Remedies that fix a failed node by copying from another one.
 
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::MemberName;
 
-/// A donation from another node.
+/// A fix that copies data from the node `from`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Remedy {
-    /// Copy its etcd packages, and install them without a network.
+    /// Copy the etcd packages, and install them offline.
     Packages {
-        /// Whose.
         from: MemberName,
-        /// All of them together, in bytes.
+        /// The total size of the packages.
         bytes: u64,
     },
     /// Copy a file that is the same on all other nodes.
     File {
-        /// Whose.
         from: MemberName,
-        /// Where, on both.
+        /// The path on both nodes.
         path: String,
-        /// `root:root 644`.
+        /// The owner, group and mode: `root:root 644`.
         owner: String,
-        /// What it says, without its passwords.
+        /// The file's content, with passwords redacted.
         lines: Vec<String>,
     },
 }
 
 impl Remedy {
-    /// As it is offered: "Copy packages from icc-etcd-1".
+    /// The label shown to the user: "Copy packages from icc-etcd-1".
     #[must_use]
     pub fn title(&self) -> String {
         match self {
@@ -40,7 +38,7 @@ impl Remedy {
         }
     }
 
-    /// What it costs: "13 MB over SSH, checked against apt".
+    /// A note on what the remedy involves: "13 MB over SSH, checked against apt".
     #[must_use]
     pub fn cost(&self) -> String {
         match self {

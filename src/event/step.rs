@@ -20,9 +20,9 @@ pub enum Step {
     Configure,
     /// Start all members together.
     Start,
-    /// Ask every member, and prove that they agree.
+    /// Query every member, and check that they agree.
     Verify,
-    /// Undo what the others did.
+    /// Undo the other steps.
     Reset,
     /// Stop members on purpose, after a run.
     Drill,
@@ -80,13 +80,13 @@ impl Step {
         matches!(self, Self::Certificates | Self::Start | Self::Verify)
     }
 
-    /// Whether it consists of tasks for each node.
+    /// Whether the step consists of per-node tasks.
     #[must_use]
     pub fn has_tasks(self) -> bool {
         !matches!(self, Self::Preflight | Self::Members | Self::Verify | Self::Drill)
     }
 
-    /// Whether it can be done by hand.
+    /// Whether the user can do the step by hand.
     #[must_use]
     pub fn has_hands(self) -> bool {
         self.has_tasks() || self == Self::Verify
@@ -95,8 +95,8 @@ impl Step {
     /// The step after this one, when a cluster is set up.
     #[must_use]
     pub fn next(self) -> Option<Self> {
-        let at = Self::BOOTSTRAP.iter().position(|s| *s == self)?;
-        Self::BOOTSTRAP.get(at + 1).copied()
+        let index = Self::BOOTSTRAP.iter().position(|s| *s == self)?;
+        Self::BOOTSTRAP.get(index + 1).copied()
     }
 }
 
@@ -104,7 +104,6 @@ impl Step {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum By {
-    /// quorate.
     #[default]
     Quorate,
     /// The user, in a shell.
@@ -140,14 +139,11 @@ impl fmt::Display for Step {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct TaskId {
-    /// Its step.
     pub step: Step,
-    /// Its name there.
     pub name: String,
 }
 
 impl TaskId {
-    /// The task of that name in that step.
     #[must_use]
     pub fn new(step: Step, name: &str) -> Self {
         Self { step, name: name.to_owned() }
@@ -160,7 +156,7 @@ impl fmt::Display for TaskId {
     }
 }
 
-/// A text that is no task id. Reads on from "the task ".
+/// An invalid task ID. The message follows the words "the task ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is none; install.packages would be one")]
 pub struct TaskIdError(String);

@@ -1,12 +1,12 @@
-//! The lab's member-list table, in etcdctl's own column layout.
+//! Renders the member list in etcdctl's table layout, as in the original lab.
 
 use unicode_width::UnicodeWidthStr;
 
 use super::{RunState, observation::KnownMember};
 use crate::cluster::{Address, MemberId, MemberName};
 
-/// The table of these members, as `etcdctl member list -w table` draws it; from 3.4 on with a
-/// column for learners.
+/// Renders `members` like `etcdctl member list -w table`. `learners` adds the column that etcd 3.4
+/// introduced.
 #[must_use]
 pub fn member_table(members: &[KnownMember], learners: bool) -> String {
     let mut sorted: Vec<_> = members.iter().collect();
@@ -23,7 +23,7 @@ pub fn member_table(members: &[KnownMember], learners: bool) -> String {
     let heading: String =
         head.iter().zip(&widths).map(|(name, width)| format!("| {name:^width$} ")).collect();
     let lines = rows.iter().map(|row| {
-        // Set to the right: a member's ID may have fewer than 16 digits.
+        // Align right: a member ID can have fewer than 16 digits.
         let cells = row.iter().zip(&widths).map(|(cell, width)| format!("| {cell:>width$} "));
         format!("{}|", cells.collect::<String>())
     });
@@ -46,7 +46,7 @@ fn cells(member: &KnownMember, count: usize) -> Vec<String> {
     cells
 }
 
-/// The members as they will be listed, before anything runs.
+/// The member list that etcd will report once the cluster is up.
 #[must_use]
 pub fn predicted(members: &[(MemberName, Address, MemberId)]) -> Vec<KnownMember> {
     members
@@ -61,7 +61,7 @@ pub fn predicted(members: &[(MemberName, Address, MemberId)]) -> Vec<KnownMember
         .collect()
 }
 
-/// The table as the first member that answered lists it.
+/// Renders the member list of the first member that responded.
 #[must_use]
 pub fn observed(state: &RunState) -> Option<String> {
     let seen = state.nodes.iter().find_map(|node| node.member.as_ref())?;

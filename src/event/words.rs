@@ -1,6 +1,6 @@
-//! Numbers and words as they are written in a sentence.
+//! Helpers for formatting numbers and words in sentences.
 
-/// `five`; from eleven on, digits.
+/// Spells out numbers up to ten (`five`), and uses digits for larger ones.
 #[must_use]
 pub fn number(n: usize) -> String {
     const WORDS: [&str; 11] =
@@ -8,7 +8,7 @@ pub fn number(n: usize) -> String {
     WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned())
 }
 
-/// `all five nodes`, `the node`.
+/// Returns a phrase such as `all five nodes` or `the node`.
 #[must_use]
 pub fn all(n: usize, noun: &str) -> String {
     match n {
@@ -18,9 +18,9 @@ pub fn all(n: usize, noun: &str) -> String {
     }
 }
 
-/// The words as a sentence begins with them.
-pub(crate) fn capital(words: &str) -> String {
-    let mut chars = words.chars();
+/// Capitalizes the first letter.
+pub(crate) fn capital(text: &str) -> String {
+    let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
@@ -30,7 +30,7 @@ mod tests {
 
     #[test]
     fn all_of_them_read_like_a_sentence() {
-        let read = [1, 2, 5, 11].map(|n| all(n, "member"));
-        assert_eq!(read, ["the member", "both members", "all five members", "all 11 members"]);
+        let phrases = [1, 2, 5, 11].map(|n| all(n, "member"));
+        assert_eq!(phrases, ["the member", "both members", "all five members", "all 11 members"]);
     }
 }

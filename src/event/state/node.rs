@@ -1,4 +1,4 @@
-//! What is known about a node: its part of the fold.
+//! The per-node part of a run's state.
 
 use std::collections::VecDeque;
 
@@ -10,103 +10,95 @@ use crate::{
     },
 };
 
-/// Everything known about a node.
+/// The state of a node, accumulated from a run's events.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeState {
-    /// Who it shall be.
     pub plan: MemberPlan,
-    /// Whether it is reached.
     pub link: Link,
-    /// The step it is in or has ended last.
+    /// The current or most recently finished step.
     pub step: Option<Step>,
-    /// The steps it has ended, with how and how long in milliseconds.
+    /// Finished steps, with their outcomes and durations in milliseconds.
     pub ended: Vec<(Step, StepOutcome, u64)>,
-    /// The steps that a person did by hand.
+    /// The steps that the user did by hand.
     pub by_hand: Vec<Step>,
-    /// The step that a person is doing.
+    /// The step that the user is doing by hand.
     pub watch: Option<WatchState>,
-    /// What their shell said that is known, the newest last; forgotten once a probe holds anew.
+    /// Known errors from the user's shell, newest last. Cleared when a probe starts to pass.
     pub overheard: Vec<Finding>,
-    /// What they were helped with, and how far.
+    /// The level of help that the user got for each task.
     pub hints: Vec<(TaskId, Hint)>,
-    /// The step that it is being taken back to before of.
+    /// The step that the node is rolling back.
     pub undoing: Option<Step>,
-    /// The tasks of the steps it has entered, in order.
+    /// The tasks of all steps started so far, in order.
     pub tasks: Vec<TaskState>,
-    /// What tells it from its other nodes, if something was wrong there.
+    /// After a failure, the differences from the other nodes.
     pub unlike: Vec<String>,
-    /// What was looked at then and is in order.
+    /// After a failure, the checks that found no problem.
     pub ruled_out: Vec<String>,
-    /// What other nodes can do about it.
+    /// The fixes that other nodes can supply.
     pub remedies: Vec<Remedy>,
-    /// What a long task is busy with: percent and words.
+    /// The percentage and current activity of a long-running task.
     pub progress: Option<(u8, String)>,
-    /// What it said last.
+    /// The most recent output lines.
     pub log: VecDeque<String>,
-    /// The survey of it.
+    /// The survey result.
     pub seen: Option<NodeSeen>,
-    /// What its member said when asked by name.
+    /// The status that the node's member reported.
     pub member: Option<MemberSeen>,
-    /// Its calls to the other members.
+    /// The results of connecting to the other members.
     pub paths: Vec<PathSeen>,
-    /// Whether its peer port answers, and whether it has seen a leader.
+    /// Whether the peer port responds, and whether the member has seen a leader.
     pub quorum: Option<(bool, bool)>,
-    /// Its disk: 99 of 100 log writes took no longer, in microseconds; and of how many.
+    /// The 99th percentile of WAL fsync latency in microseconds, and the number of samples.
     pub fsync: Option<(u64, u64)>,
 }
 
-/// A step that a person is doing, as it is looked at.
+/// The polling state of a step that the user is doing by hand.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WatchState {
-    /// Which.
     pub step: Step,
-    /// The text that is run beside the tasks' probes.
+    /// A script that runs alongside the tasks' probes.
     pub look: Option<String>,
-    /// When it was looked at last, in milliseconds since the run began.
+    /// The time of the last poll, since the run began.
     pub looked_ms: Option<u64>,
-    /// What is wrong, in words.
+    /// The current problems.
     pub wrong: Vec<Finding>,
 }
 
-/// Whether a node is reached.
+/// The state of a node's SSH connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Link {
-    /// Not yet called.
+    /// No connection has been attempted yet.
     #[default]
     Idle,
-    /// Being called.
     Connecting,
-    /// Logged in, as whom and in how many milliseconds.
+    /// Logged in as `user`; the login took `took_ms`.
     Up {
-        /// The user.
         user: String,
-        /// How long it took.
         took_ms: u64,
     },
-    /// Gone, and why.
+    /// Disconnected, with the reason.
     Lost(String),
 }
 
-/// A task and how far it is.
+/// A task and its progress.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TaskState {
-    /// What it is.
     pub plan: TaskPlan,
-    /// Whether its change is running.
+    /// Whether the change script is running.
     pub running: bool,
-    /// Whether the probe held when it was last looked at.
+    /// Whether the latest probe passed.
     pub holds: bool,
-    /// What the probe said differs.
+    /// The differences that the probe printed.
     pub says: Vec<String>,
-    /// How it ended, and how long it took in milliseconds.
+    /// The outcome and the duration in milliseconds.
     pub outcome: Option<(TaskOutcome, u64)>,
 }
 
 impl NodeState {
-    /// Lines kept to scroll back through; the run log has more.
+    /// The scrollback limit; the run log has more lines.
     pub const LOG_LINES: usize = 500;
-    /// Findings kept of what a shell said.
-    const OVERHEARD: usize = 8;
+    const MAX_SHELL_FINDINGS: usize = 8;
 
     pub(super) fn new(plan: MemberPlan) -> Self {
         Self {
@@ -139,25 +131,25 @@ impl NodeState {
         self.plan.id == MemberId::NONE
     }
 
-    /// How that step ended here, if it did.
+    /// The latest outcome of `step`, if it has ended on this node.
     #[must_use]
     pub fn outcome(&self, step: Step) -> Option<StepOutcome> {
         self.ended.iter().rev().find(|(s, ..)| *s == step).map(|(_, outcome, _)| *outcome)
     }
 
-    /// Whether it has that step behind it.
+    /// Whether the node has completed `step`.
     #[must_use]
     pub fn is_past(&self, step: Step) -> bool {
         matches!(self.outcome(step), Some(StepOutcome::Done | StepOutcome::Unchanged))
     }
 
-    /// Whether one of its steps failed.
+    /// Whether any step failed on this node.
     #[must_use]
     pub fn failed(&self) -> bool {
         self.ended.iter().any(|(_, outcome, _)| *outcome == StepOutcome::Failed)
     }
 
-    /// Whether the member is up as far as anybody has seen.
+    /// Whether any observation shows that the member is up.
     #[must_use]
     pub fn up(&self) -> bool {
         self.member.is_some()
@@ -169,12 +161,13 @@ impl NodeState {
         self.tasks.iter_mut().rev().find(|t| &t.plan.id == id)
     }
 
-    /// The newest last, each once, and not for ever.
+    /// Records a finding from the user's shell, dropping its duplicate and the oldest entries over
+    /// the limit.
     pub(super) fn overhears(&mut self, finding: &Finding) {
         self.overheard.retain(|old| old.id != finding.id);
         self.overheard.push(finding.clone());
-        let old = self.overheard.len().saturating_sub(Self::OVERHEARD);
-        self.overheard.drain(..old);
+        let excess = self.overheard.len().saturating_sub(Self::MAX_SHELL_FINDINGS);
+        self.overheard.drain(..excess);
     }
 
     pub(super) fn say(&mut self, lines: &[String], left_out: u64) {
