@@ -1,6 +1,6 @@
-//! Runs texts on a node. The engine knows only the trait [`Host`].
+//! Runs scripts on nodes. The engine depends only on the [`Host`] trait.
 //!
-//! [`ssh_host`] is the real one, [`scripted`] a simulated one for tests.
+//! [`ssh_host`] implements the trait over SSH, and [`scripted`] is a mock for tests.
 
 mod auth;
 pub mod cancel;
@@ -33,102 +33,93 @@ use std::{
 
 pub use self::{cancel::Cancel, upload::Upload};
 
-/// One text to run on a node.
+/// A script to run on a node.
 #[derive(Clone, Copy)]
 pub struct Call<'a> {
-    /// POSIX `sh`, as it is run. It may hold a private key, so it is never logged from here.
+    /// The POSIX `sh` source. It can contain a private key, so this module never logs it.
     pub text: &'a [u8],
-    /// As root (through sudo if the login is another), or as who logged in.
+    /// Whether to run as root, through sudo if necessary, instead of as the login user.
     pub root: bool,
-    /// How long it may take.
+    /// The timeout.
     pub limit: Duration,
 }
 
 /// Which of the two output streams a line came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
-    /// Standard output.
     Out,
-    /// Standard error.
     Err,
 }
 
-/// How one text ended.
+/// The result of a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// Its exit status, 0 to 255.
+    /// The exit status, 0 to 255.
     pub status: i32,
-    /// What it wrote to standard output, made harmless, at most [`Answer::KEPT`] bytes.
+    /// Sanitized, and truncated to [`Answer::KEPT`] bytes.
     pub stdout: String,
-    /// What it wrote to standard error, likewise.
+    /// Sanitized and truncated like `stdout`.
     pub stderr: String,
-    /// How long it took, seen from here.
+    /// The duration, measured locally.
     pub took: Duration,
 }
 
 impl Answer {
-    /// How much of each stream is kept, in bytes; every line also went to the sink.
+    /// The maximum number of bytes kept per stream. The sink still receives every line.
     pub const KEPT: usize = 256 * 1024;
 }
 
-/// Why a node gave no answer. Reads on from "failed to start etcd on n3: ".
+/// A failed operation on a node. The message follows a prefix such as "failed to start etcd on n3:
+/// ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HostError {
-    /// The connection is gone; what ran may or may not have been done.
+    /// The connection was lost; a running script may or may not have finished.
     #[error("lost the connection: {reason}")]
-    Lost {
-        /// What was seen.
-        reason: String,
-    },
-    /// It exceeded its time limit; it may still be running on the node.
+    Lost { reason: String },
+    /// The operation timed out, but may still be running on the node.
     #[error("not finished after {} s", after.as_secs())]
-    TimedOut {
-        /// The limit.
-        after: Duration,
-    },
-    /// It keeps sending data that was not requested; trying again does not help.
+    TimedOut { after: Duration },
+    /// The server keeps sending unsolicited data; retrying does not help.
     #[error("it keeps sending data that quorate did not ask for")]
     Flooded,
-    /// The user stopped it.
     #[error("stopped")]
     Cancelled,
     /// The node's sshd does not forward connections.
     #[error("the SSH server does not forward connections ({reason})")]
     NoForwarding {
-        /// The server's words.
+        /// The server's error message.
         reason: String,
     },
-    /// From the node, that address does not answer.
+    /// The node cannot connect to the address `to`.
     #[error("cannot connect from there to {to}: nothing is listening, or there is no route")]
     Unreachable {
-        /// Whom the node called.
         to: SocketAddr,
-        /// The server's words.
+        /// The server's error message.
         reason: String,
     },
-    /// A file cannot be read here, or has no place there.
+    /// The file cannot be read locally, or cannot be stored on the node.
     #[error("{0}")]
     NotUploaded(String),
-    /// Root was asked for and not given.
+    /// Root access was denied.
     #[error("{0}")]
     NoRoot(String),
 }
 
-/// A stream of bytes from a node to somewhere else.
+/// A bidirectional byte stream from a node to another address.
 pub trait Wire: Read + Write {}
 
 impl<T: Read + Write> Wire for T {}
 
-/// A node, used by one thread: libssh2's handles are not to be shared.
+/// A connection to a node. Only one thread uses it, because libssh2's handles must not be shared.
 pub trait Host: Send {
-    /// Runs the texts one after the other, and returns their answers in order.
+    /// Runs the scripts sequentially, and returns their results in order.
     ///
-    /// All are sent before the first answer is read, so that any number costs one round trip. A
-    /// text that fails does not keep the next from running. Every line of output goes to `sink`
-    /// as it arrives, made harmless, with the index of its call.
+    /// The scripts are pipelined, so a batch costs one round trip. A failing script does not stop
+    /// the next one. `sink` receives each sanitized output line as it arrives, with the index of
+    /// its call.
     ///
     /// # Errors
-    /// If not all of them came to an end; what the answered ones said is lost then.
+    /// If any script did not finish. The results of the finished ones are discarded.
     fn run(
         &mut self,
         calls: &[Call<'_>],
@@ -143,13 +134,13 @@ pub trait Host: Send {
         Ok(())
     }
 
-    /// Puts a file of this computer on the node. `sink` hears how many of its bytes are on their way.
+    /// Uploads a local file to the node, reporting the number of bytes sent to `sink`.
     ///
-    /// The file has its name only once it is whole. After a lost connection, it continues where that
-    /// ended. A host that only pretends takes every file.
+    /// The file gets its final name only once it is complete. An interrupted upload resumes where
+    /// it stopped. The default implementation, for fake hosts, accepts every file.
     ///
     /// # Errors
-    /// If it is not there as a whole.
+    /// If the file was not transferred completely.
     fn upload(&mut self, _: &Upload<'_>, _sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         Ok(())
     }
@@ -157,16 +148,16 @@ pub trait Host: Send {
     /// Connects from the node to `to`, through the SSH connection.
     ///
     /// # Errors
-    /// If the server forwards nothing, or nobody answers there.
-    fn dial(&mut self, to: SocketAddr, limit: Duration) -> Result<Box<dyn Wire + '_>, HostError>;
+    /// If the server does not forward connections, or `to` is unreachable.
+    fn dial(&mut self, to: SocketAddr, timeout: Duration) -> Result<Box<dyn Wire + '_>, HostError>;
 
-    /// Connects to several, so that they can be asked at the same time. It may stop after the first or
-    /// later: those that are missing have not been tried.
+    /// Connects to several addresses, so that they can be queried concurrently. The result can be
+    /// shorter than `to`: the first address is always tried, and those without a result were not.
     fn dial_all(
         &mut self,
         to: &[SocketAddr],
-        limit: Duration,
+        timeout: Duration,
     ) -> Vec<Result<Box<dyn Wire + '_>, HostError>> {
-        to.first().map(|to| self.dial(*to, limit)).into_iter().collect()
+        to.first().map(|to| self.dial(*to, timeout)).into_iter().collect()
     }
 }

@@ -1,7 +1,7 @@
-//! Reads and writes a channel: both output streams and the input, none waiting for another.
+//! Multiplexes a channel's stdin, stdout and stderr, so that none blocks the others.
 //!
 //! The channel must be non-blocking: a blocking read of stdout hangs once the peer has filled the
-//! window with stderr. Lines and what is kept of them are bounded, whatever the peer sends.
+//! window with stderr. Line length and captured output are bounded, whatever the peer sends.
 
 use std::{
     io::{ErrorKind, Read, Write},
@@ -12,25 +12,25 @@ use ssh2::{BlockDirections, Channel};
 
 use super::{
     Answer, HostError, Stream,
-    session::{SshSession, Stop},
+    session::{SshSession, WaitError},
 };
 use crate::sanitize;
 
-/// Longest line, in bytes; a binary dumped to stdout must not become one huge string.
-const MAX_LINE: usize = 4 * 1024;
-/// How many reads one stream gets before the other one, and before the time is checked.
-const READS: usize = 16;
+/// A binary dumped to stdout must not become one huge string.
+const MAX_LINE_BYTES: usize = 4 * 1024;
+/// Keeps a busy stream from starving the other stream or the timeout check.
+const MAX_READS_PER_STREAM: usize = 16;
 
-/// One turn: writes what can be written of `input`, gives `sink` what has come; if nothing moved,
-/// waits a moment, until `end` at most. True when the peer has said its last.
-pub(super) fn turn(
+/// Writes as much of `input` as possible, and passes available output to `sink`. If no data moved,
+/// waits briefly, until `deadline` at the latest. Returns `true` at EOF.
+pub(super) fn pump(
     session: &SshSession,
     channel: &mut Channel,
     input: &mut &[u8],
-    end: Instant,
+    deadline: Instant,
     sink: &mut dyn FnMut(Stream, &[u8]),
 ) -> Result<bool, HostError> {
-    let lost = || HostError::Lost { reason: session.complaint() };
+    let lost = || HostError::Lost { reason: session.last_error() };
     let mut moved = false;
     if !input.is_empty() {
         session.half_sent.set(false);
@@ -40,7 +40,8 @@ pub(super) fn turn(
                 *input = input.get(n..).unwrap_or_default();
             }
             Err(e) if e.kind() == ErrorKind::WouldBlock => {
-                // If the window is full, it waits for the other side alone.
+                // With a full window, libssh2 waits only for inbound data, and no packet is half
+                // sent.
                 let waits_for = session.inner.block_directions();
                 session.half_sent.set(!matches!(waits_for, BlockDirections::Inbound));
             }
@@ -51,12 +52,12 @@ pub(super) fn turn(
     }
     let mut buffer = [0; 16 * 1024];
     for (id, stream) in [(0, Stream::Out), (1, Stream::Err)] {
-        for _ in 0..READS {
+        for _ in 0..MAX_READS_PER_STREAM {
             match channel.stream(id).read(&mut buffer) {
                 Ok(0) => break,
                 Ok(n) => {
                     moved = true;
-                    session.was_read(n);
+                    session.mark_consumed(n);
                     sink(stream, buffer.get(..n).unwrap_or_default());
                 }
                 Err(e) if e.kind() == ErrorKind::WouldBlock => break,
@@ -68,7 +69,7 @@ pub(super) fn turn(
         return if session.cancel.is_cancelled() { Err(HostError::Cancelled) } else { Ok(false) };
     }
     if session.half_sent.get() {
-        session.wait(end)?;
+        session.wait(deadline)?;
         return Ok(false);
     }
     if channel.eof() {
@@ -76,67 +77,66 @@ pub(super) fn turn(
     }
     match session.inner.keepalive_send() {
         Err(e) if e.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN) => {
-            return Err(Stop::Failed(e).into());
+            return Err(WaitError::Failed(e).into());
         }
-        _ => session.wait(end)?,
+        _ => session.wait(deadline)?,
     }
     Ok(false)
 }
 
-/// Bytes that arrive in any pieces, as lines; what they are in the end is kept, up to a bound.
+/// Splits a chunked byte stream into sanitized lines, and captures them up to a limit.
 #[derive(Debug, Default)]
 pub(super) struct Lines {
     partial: Vec<u8>,
-    /// More of this line came than is kept.
-    cut: bool,
-    /// A carriage return that may be the first half of a line's end.
-    returned: bool,
-    kept: String,
+    /// Whether the current line exceeded the length limit.
+    truncated: bool,
+    /// The last byte was a CR, possibly the start of a CRLF.
+    pending_cr: bool,
+    captured: String,
 }
 
 impl Lines {
-    pub(super) fn feed(&mut self, bytes: &[u8], line: &mut dyn FnMut(&str)) {
+    pub(super) fn feed(&mut self, bytes: &[u8], on_line: &mut dyn FnMut(&str)) {
         for &byte in bytes {
-            // A lone carriage return ends a line too: nothing is hidden by overwriting it.
-            if std::mem::take(&mut self.returned) && byte != b'\n' && !self.partial.is_empty() {
-                self.flush(line);
+            // A lone CR also ends a line, so that output cannot hide text by overwriting it.
+            if std::mem::take(&mut self.pending_cr) && byte != b'\n' && !self.partial.is_empty() {
+                self.flush(on_line);
             }
             match byte {
-                b'\n' => self.flush(line),
-                b'\r' => self.returned = true,
-                _ if self.partial.len() < MAX_LINE => self.partial.push(byte),
-                _ => self.cut = true,
+                b'\n' => self.flush(on_line),
+                b'\r' => self.pending_cr = true,
+                _ if self.partial.len() < MAX_LINE_BYTES => self.partial.push(byte),
+                _ => self.truncated = true,
             }
         }
     }
 
-    fn flush(&mut self, line: &mut dyn FnMut(&str)) {
+    fn flush(&mut self, on_line: &mut dyn FnMut(&str)) {
         let mut text = sanitize::line(&self.partial);
-        if std::mem::take(&mut self.cut) {
+        if std::mem::take(&mut self.truncated) {
             text.push_str(" [cut]");
         }
         self.partial.clear();
-        line(&text);
-        if self.kept.len() + text.len() < Answer::KEPT {
-            self.kept.push_str(&text);
-            self.kept.push('\n');
+        on_line(&text);
+        if self.captured.len() + text.len() < Answer::KEPT {
+            self.captured.push_str(&text);
+            self.captured.push('\n');
         }
     }
 
-    /// Nothing more comes: the last line may have no end.
-    pub(super) fn end(&mut self, line: &mut dyn FnMut(&str)) {
+    /// Flushes an unterminated last line at the end of the stream.
+    pub(super) fn finish(&mut self, on_line: &mut dyn FnMut(&str)) {
         if !self.partial.is_empty() {
-            let before = self.kept.len();
-            self.flush(line);
-            if self.kept.len() > before {
-                self.kept.pop();
+            let before = self.captured.len();
+            self.flush(on_line);
+            if self.captured.len() > before {
+                self.captured.pop();
             }
         }
     }
 
-    /// What was kept.
-    pub(super) fn kept(self) -> String {
-        self.kept
+    pub(super) fn into_captured(self) -> String {
+        self.captured
     }
 }
 
@@ -150,23 +150,23 @@ mod tests {
         for piece in pieces {
             lines.feed(piece, &mut sink);
         }
-        lines.end(&mut sink);
-        let kept = lines.kept();
-        (seen, kept)
+        lines.finish(&mut sink);
+        let captured = lines.into_captured();
+        (seen, captured)
     }
 
     #[test]
     fn lines_survive_being_cut_anywhere() {
-        let (seen, kept) = lines(&[b"caf\xc3", b"", b"\xa9\r", b"\n\n5%\r6%\r\nlast"]);
+        let (seen, captured) = lines(&[b"caf\xc3", b"", b"\xa9\r", b"\n\n5%\r6%\r\nlast"]);
         assert_eq!(seen, ["caf\u{e9}", "", "5%", "6%", "last"]);
-        assert_eq!(kept, "caf\u{e9}\n\n5%\n6%\nlast");
+        assert_eq!(captured, "caf\u{e9}\n\n5%\n6%\nlast");
     }
 
     #[test]
-    fn a_line_and_the_whole_are_bounded() {
+    fn line_length_and_total_output_are_bounded() {
         let (seen, _) = lines(&[&vec![b'x'; 100_000], b"\nnext\n"]);
-        assert_eq!(seen.iter().map(String::len).collect::<Vec<_>>(), [MAX_LINE + 6, 4]);
-        let (seen, kept) = lines(&[b"0123456789abcde\n".repeat(20_000).as_slice()]);
-        assert_eq!((seen.len(), kept.len()), (20_000, Answer::KEPT));
+        assert_eq!(seen.iter().map(String::len).collect::<Vec<_>>(), [MAX_LINE_BYTES + 6, 4]);
+        let (seen, captured) = lines(&[b"0123456789abcde\n".repeat(20_000).as_slice()]);
+        assert_eq!((seen.len(), captured.len()), (20_000, Answer::KEPT));
     }
 }

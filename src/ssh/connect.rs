@@ -1,34 +1,31 @@
-//! What to connect to, the result, and everything that can fail.
+//! The parameters, result and errors of an SSH connection attempt.
 
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
-use super::{HostError, host_keys::Place, ssh_config::BadConfig, sudo::SudoError};
+use super::{HostError, host_keys::Place, ssh_config::ConfigError, sudo::SudoError};
 use crate::cluster::{Login, Member, MemberName};
 
 /// A node, as configured. `None` leaves a setting to `~/.ssh/config` and its defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostSpec {
-    /// The member whose node it is.
     pub name: MemberName,
-    /// What SSH is asked for: a name, an IP address, an alias.
+    /// The SSH destination: a host name, an IP address or an alias.
     pub host: String,
-    /// The TCP port.
     pub port: Option<u16>,
-    /// Who logs in.
     pub user: Option<String>,
     /// A private key file, tried first.
     pub identity: Option<PathBuf>,
     /// A `known_hosts` file, instead of the user's own.
     pub known_hosts: Option<PathBuf>,
-    /// Accept the key of a host nothing is known of. Never a changed one.
+    /// Accept the key of an unknown host without asking. Does not apply to a changed key.
     pub accept_new_host_keys: bool,
     /// The machine was replaced, so a changed key counts as a new one.
     pub replaced: bool,
 }
 
 impl HostSpec {
-    /// The node of a member, where the cluster's login says what the member's leaves open. Host keys
-    /// are asked about.
+    /// Builds the spec for a member's node, with the cluster's `login` as the default. New host
+    /// keys need confirmation.
     #[must_use]
     pub fn of(login: &Login, member: &Member) -> Self {
         let login = member.login.or(login);
@@ -45,228 +42,182 @@ impl HostSpec {
     }
 }
 
-/// A connection as it came about.
+/// Details of an established connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Connected {
-    /// Who logged in.
     pub user: String,
-    /// What let them in; of several things that were wanted, the key.
+    /// The authentication method. If the server required several, this is the key.
     pub with: With,
-    /// Where that is; unknown behind a proxy.
+    /// The server's address; `None` behind a proxy.
     pub address: Option<SocketAddr>,
     /// For example `ssh-ed25519`.
     pub key_type: String,
-    /// Of the host key, as `ssh-keygen -l` prints it.
+    /// The host key's fingerprint, as `ssh-keygen -l` prints it.
     pub fingerprint: String,
-    /// How texts run as root.
     pub root: RootBy,
-    /// How long it took, including questions to the user.
+    /// The time to connect, including prompts.
     pub took: Duration,
 }
 
-/// What let us in.
+/// The authentication method that succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum With {
-    /// The server asked for nothing.
+    /// The server required no authentication.
     Nothing,
-    /// A key that the agent holds.
+    /// A key from the SSH agent.
     Agent {
-        /// Its file, if it is one of those that are tried here.
+        /// The matching identity file, if any.
         file: Option<PathBuf>,
-        /// What it is called, made harmless.
+        /// The key's comment, sanitized.
         comment: String,
     },
     /// A key file.
     Key {
-        /// The file.
         file: PathBuf,
-        /// Its passphrase was asked for.
+        /// Whether the key needed a passphrase.
         passphrase: bool,
     },
-    /// A password.
     Password,
-    /// Answers to the server's own questions.
+    /// Keyboard-interactive authentication.
     Answers,
 }
 
-/// How texts run as root on a node.
+/// How scripts get root access on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RootBy {
-    /// Root logged in.
+    /// The login user is root.
     Login,
-    /// By sudo, which asks nothing.
+    /// Passwordless sudo.
     Sudo,
-    /// By sudo with a password.
     SudoPassword,
 }
 
-/// Why there is no connection. Reads on from "failed to connect to n3: ".
+/// A failed connection attempt. The message follows a prefix such as "failed to connect to n3: ".
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
-    /// No address for the name.
     #[error(
         "cannot find the address of {host} ({reason}); use an IP address, or a name that this \
          computer can resolve"
     )]
     NameNotResolved {
-        /// The name.
         host: String,
-        /// The resolver's words.
+        /// The resolver's error message.
         reason: String,
     },
-    /// The machine is there, and nothing listens.
+    /// The machine is up, but nothing listens on the port.
     #[error("{address} refused the connection; make sure that sshd runs on that port")]
-    Refused {
-        /// Whom we called.
-        address: SocketAddr,
-    },
-    /// Nobody answers.
+    Refused { address: SocketAddr },
     #[error("{at} did not answer within {} s; is the machine on, and is the address right?", after.as_secs())]
-    TimedOut {
-        /// Whom we called.
-        at: String,
-        /// How long we waited.
-        after: Duration,
-    },
-    /// The network refuses.
+    TimedOut { at: String, after: Duration },
     #[error("{address} cannot be reached: {reason}")]
     Unreachable {
-        /// Whom we called.
         address: SocketAddr,
-        /// The system's words.
+        /// The operating system's error message.
         reason: String,
     },
-    /// Something answers that does not speak SSH.
     #[error("{at} is not an SSH server; it answered {said:?}")]
     NotSsh {
-        /// Whom we called.
         at: String,
-        /// Its first line, made harmless.
+        /// The server's first line, sanitized.
         said: String,
     },
-    /// It takes no more logins at the moment.
+    /// The server is temporarily refusing logins.
     #[error("{at} is refusing logins for the moment: {said:?}")]
     Busy {
-        /// Whom we called.
         at: String,
-        /// Its words.
+        /// The server's message.
         said: String,
     },
-    /// It keeps sending data that was not requested.
+    /// The server keeps sending unsolicited data.
     #[error("{at} keeps sending data that quorate did not ask for; is it the right machine?")]
-    Flooded {
-        /// Whom we called.
-        at: String,
-    },
-    /// The two sides found no common ground.
+    Flooded { at: String },
+    /// The SSH protocol negotiation failed.
     #[error("cannot open an SSH session with {at}: {reason}")]
     Handshake {
-        /// Whom we called.
         at: String,
-        /// libssh2's words.
+        /// libssh2's error message.
         reason: String,
     },
     /// The host is unknown, and its key was not accepted.
     #[error("the host key of {host} is new ({key_type} {fingerprint}) and was not accepted")]
     HostKeyUnknown {
-        /// As `known_hosts` writes it.
+        /// The host name in `known_hosts` format.
         host: String,
         /// For example `ssh-ed25519`.
         key_type: String,
         /// As `ssh-keygen -l` prints it.
         fingerprint: String,
     },
-    /// Another key is known.
+    /// `known_hosts` has a different key for the host.
     #[error(
         "the host key of {host} has changed: {at} has {known}, but the machine now has {key_type} \
          {fingerprint}. It was reinstalled, or someone is intercepting the connection; if you \
          know why, remove that line"
     )]
     HostKeyChanged {
-        /// As `known_hosts` writes it.
+        /// The host name in `known_hosts` format.
         host: String,
-        /// Where the known one is.
+        /// The location of the known key.
         at: Place,
-        /// The fingerprint of that one.
+        /// The fingerprint of the known key.
         known: Box<str>,
         /// For example `ssh-ed25519`.
         key_type: String,
-        /// Of the key it shows now.
+        /// The fingerprint of the presented key.
         fingerprint: String,
     },
-    /// This key was revoked.
     #[error("the host key of {host} is marked as revoked in {at}")]
     HostKeyRevoked {
-        /// As `known_hosts` writes it.
+        /// The host name in `known_hosts` format.
         host: String,
-        /// The file that says so.
+        /// The location of the `@revoked` entry.
         at: Place,
     },
-    /// Without `known_hosts` no key can be checked.
+    /// A `known_hosts` file cannot be read or written.
     #[error("the host key of {host} cannot be checked: {reason}")]
     KnownHosts {
-        /// As `known_hosts` writes it.
+        /// The host name in `known_hosts` format.
         host: String,
-        /// What is wrong with the file.
         reason: String,
     },
-    /// The server does not let this user in.
     #[error("{host} rejected the login as {user}: tried {tried}; the server accepts {wants}")]
     LoginRefused {
-        /// Who.
         user: String,
-        /// Where.
         host: String,
-        /// What was tried, in words.
+        /// A description of the credentials that were tried.
         tried: String,
-        /// The methods it would take.
+        /// The methods that the server accepts.
         wants: String,
     },
-    /// A private key that was named cannot be used.
+    /// The configured private key cannot be used.
     #[error("the private key {} cannot be used: {reason}", file.display())]
-    Key {
-        /// The file.
-        file: PathBuf,
-        /// Why.
-        reason: String,
-    },
-    /// No root.
+    Key { file: PathBuf, reason: String },
     #[error(transparent)]
     Sudo(#[from] SudoError),
-    /// What runs there is no shell.
+    /// The login succeeded, but no shell responds.
     #[error("cannot run commands there: {0}")]
     NoShell(HostError),
     /// The user declined to answer.
     #[error("a question was not answered")]
     Declined,
-    /// The user stopped it.
     #[error("stopped")]
     Cancelled,
-    /// The connection went away while logging in.
     #[error("the connection was lost while logging in: {reason}")]
-    Lost {
-        /// What was seen.
-        reason: String,
-    },
+    Lost { reason: String },
     /// A jump host failed.
     #[error("at the jump host {hop}: {error}")]
-    Jump {
-        /// The jump host.
-        hop: String,
-        /// What went wrong there.
-        error: Box<Self>,
-    },
-    /// `~/.ssh/config` cannot be followed.
+    Jump { hop: String, error: Box<Self> },
+    /// `~/.ssh/config` cannot be evaluated.
     #[error(transparent)]
-    Config(#[from] BadConfig),
-    /// Something on this computer.
+    Config(#[from] ConfigError),
+    /// A failure on the local machine.
     #[error("this computer cannot connect: {0}")]
     Local(String),
 }
 
 impl ConnectError {
-    /// Connecting again may help: no answer came, or the connection was lost, even if only after the
-    /// login.
+    /// Whether a retry may help: the server did not respond, or the connection was lost, even after
+    /// the login.
     #[must_use]
     pub fn may_pass(&self) -> bool {
         match self {

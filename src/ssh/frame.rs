@@ -1,17 +1,18 @@
-//! The frame around every text that is sent to `sh -s`, and how the output between its delimiters is
-//! read back.
+//! Wraps each script sent to `sh -s` in a frame, and parses the output between the frame's
+//! delimiters.
 //!
-//! Pure: bytes in, bytes out, in pieces of any size. Both streams have the delimiters, so both are
-//! known to be complete. Output outside of them, such as a login banner, is ignored.
+//! This module is pure, and accepts bytes in chunks of any size. The delimiters go to stdout and
+//! stderr, so both streams are known to be complete. Output outside them, such as a login banner,
+//! is ignored.
 
 use zeroize::Zeroizing;
 
-/// Comes before the text. `MARK` stands for a word that cannot be guessed, and is new for every text.
+/// Precedes the script. `MARK` is replaced by an unguessable token that is unique to each script.
 ///
-/// The text is the body of a function: a shell reads that whole before it runs any of it, so a
-/// text that was cut in transfer does nothing at all.
+/// The script becomes a function body. A shell parses the whole function before running it, so a
+/// script truncated in transfer does nothing.
 ///
-/// A sudo without `secure_path` keeps the user's `PATH`, which need not have root's programs.
+/// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs.
 pub const BEFORE: &str = "\
 set -u; export LC_ALL=C; umask 077
 export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
@@ -19,157 +20,157 @@ printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2
 run() { :
 ";
 
-/// What is after the text: it is run in a shell of its own, which cannot read what comes next.
+/// Follows the script, and runs it in a subshell that cannot read the next script from stdin.
 pub const AFTER: &str = "
 }
 ( run ) </dev/null
 set -- $?; printf '\\036MARK end %s\\n' \"$1\"; printf '\\036MARK end %s\\n' \"$1\" >&2
 ";
 
-/// The text in its frame, ready to be written to `sh -s`. It is wiped when dropped.
+/// Frames a script for `sh -s`. The buffer is zeroed when dropped.
 #[must_use]
-pub fn around(text: &[u8], delimiter: &Delimiter) -> Zeroizing<Vec<u8>> {
+pub fn wrap(script: &[u8], delimiter: &Delimiter) -> Zeroizing<Vec<u8>> {
     let (before, after) =
         (BEFORE.replace("MARK", &delimiter.0), AFTER.replace("MARK", &delimiter.0));
-    // All room at once: growing would leave copies of a key behind.
-    let mut framed = Zeroizing::new(Vec::with_capacity(before.len() + text.len() + after.len()));
+    // Allocate once: a reallocation could leave copies of a private key in memory.
+    let mut framed = Zeroizing::new(Vec::with_capacity(before.len() + script.len() + after.len()));
     framed.extend_from_slice(before.as_bytes());
-    framed.extend_from_slice(text);
+    framed.extend_from_slice(script);
     framed.extend_from_slice(after.as_bytes());
     framed
 }
 
-/// The word in the delimiters of one text.
+/// The token in one script's delimiters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delimiter(String);
 
 impl Delimiter {
-    /// The delimiter of the `index`-th text of a shell with this `nonce` (letters and digits).
+    /// Creates the delimiter for a shell's script number `index`. `nonce` must be alphanumeric.
     #[must_use]
     pub fn new(nonce: &str, index: u64) -> Self {
         Self(format!("{nonce}-{index}"))
     }
 }
 
-/// A piece of one stream.
+/// A parsed part of an output stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Piece<'a> {
-    /// The text began.
+    /// The script started.
     Begin,
-    /// Something it wrote.
+    /// Output from the script.
     Bytes(&'a [u8]),
-    /// It ended, with this exit status.
+    /// The script exited with this status.
     End(i32),
 }
 
-/// Finds the delimiters in one stream, whose bytes arrive in pieces of any size.
+/// An incremental parser that finds the delimiters in one stream.
 #[derive(Debug)]
 pub struct Reader {
     nonce: String,
-    /// The index of the current text.
+    /// The index of the current script.
     index: u64,
-    inside: bool,
+    in_script: bool,
     /// Bytes that may be the start of a delimiter.
-    held: Vec<u8>,
+    pending: Vec<u8>,
 }
 
 /// Begins a delimiter: ASCII record separator.
 const RS: u8 = 0x1e;
 
 impl Reader {
-    /// Begins with the text of that index.
+    /// Creates a reader that expects script number `index` first.
     #[must_use]
     pub fn new(nonce: &str, index: u64) -> Self {
-        Self { nonce: nonce.to_owned(), index, inside: false, held: Vec::new() }
+        Self { nonce: nonce.to_owned(), index, in_script: false, pending: Vec::new() }
     }
 
-    /// The index of the text that is awaited or running.
+    /// The index of the running or next expected script.
     #[must_use]
     pub fn index(&self) -> u64 {
         self.index
     }
 
-    /// Takes bytes in, and gives out what they are, in order. After an end, the next text's begin
-    /// is awaited; what is between is dropped.
-    pub fn feed(&mut self, bytes: &[u8], on: &mut dyn FnMut(u64, Piece<'_>)) {
+    /// Parses `bytes`, and passes the pieces to `sink` in order. Output between two scripts is
+    /// dropped.
+    pub fn feed(&mut self, bytes: &[u8], sink: &mut dyn FnMut(u64, Piece<'_>)) {
         let joined;
-        let mut rest = if self.held.is_empty() {
+        let mut rest = if self.pending.is_empty() {
             bytes
         } else {
-            joined = [std::mem::take(&mut self.held).as_slice(), bytes].concat();
+            joined = [std::mem::take(&mut self.pending).as_slice(), bytes].concat();
             &joined
         };
-        while let Some(at) = rest.iter().position(|&b| b == RS) {
-            let (plain, candidate) = rest.split_at(at);
-            self.give(plain, on);
-            match self.delimiter(candidate) {
-                Found::Delimiter { len, status: None } => {
-                    self.inside = true;
-                    on(self.index, Piece::Begin);
+        while let Some(offset) = rest.iter().position(|&b| b == RS) {
+            let (plain, candidate) = rest.split_at(offset);
+            self.emit(plain, sink);
+            match self.match_delimiter(candidate) {
+                Match::Delimiter { len, status: None } => {
+                    self.in_script = true;
+                    sink(self.index, Piece::Begin);
                     rest = candidate.get(len..).unwrap_or_default();
                 }
-                Found::Delimiter { len, status: Some(status) } => {
-                    self.inside = false;
-                    on(self.index, Piece::End(status));
+                Match::Delimiter { len, status: Some(status) } => {
+                    self.in_script = false;
+                    sink(self.index, Piece::End(status));
                     self.index += 1;
                     rest = candidate.get(len..).unwrap_or_default();
                 }
-                Found::Maybe => {
-                    self.held = candidate.to_vec();
+                Match::Partial => {
+                    self.pending = candidate.to_vec();
                     return;
                 }
-                Found::Nothing => {
+                Match::Mismatch => {
                     let (one, others) = candidate.split_at(1);
-                    self.give(one, on);
+                    self.emit(one, sink);
                     rest = others;
                 }
             }
         }
-        self.give(rest, on);
+        self.emit(rest, sink);
     }
 
-    fn give(&self, bytes: &[u8], on: &mut dyn FnMut(u64, Piece<'_>)) {
-        if self.inside && !bytes.is_empty() {
-            on(self.index, Piece::Bytes(bytes));
+    fn emit(&self, bytes: &[u8], sink: &mut dyn FnMut(u64, Piece<'_>)) {
+        if self.in_script && !bytes.is_empty() {
+            sink(self.index, Piece::Bytes(bytes));
         }
     }
 
-    /// What `bytes`, which begin with [`RS`], are.
-    fn delimiter(&self, bytes: &[u8]) -> Found {
-        let word = if self.inside { "end " } else { "begin" };
+    /// Matches the expected delimiter against `bytes`, which start with [`RS`].
+    fn match_delimiter(&self, bytes: &[u8]) -> Match {
+        let word = if self.in_script { "end " } else { "begin" };
         let head = format!("\u{1e}{}-{} {word}", self.nonce, self.index).into_bytes();
         let Some(tail) = bytes.strip_prefix(head.as_slice()) else {
-            return if head.starts_with(bytes) { Found::Maybe } else { Found::Nothing };
+            return if head.starts_with(bytes) { Match::Partial } else { Match::Mismatch };
         };
-        let digits = tail.iter().take_while(|b| b.is_ascii_digit()).count().min(if self.inside {
-            3
-        } else {
-            0
-        });
+        let digits = tail
+            .iter()
+            .take_while(|b| b.is_ascii_digit())
+            .count()
+            .min(if self.in_script { 3 } else { 0 });
         match tail.get(digits) {
-            None => Found::Maybe,
+            None => Match::Partial,
             Some(b'\n') => {
                 let number = tail.get(..digits).and_then(|d| std::str::from_utf8(d).ok());
                 let status = number.and_then(|n| n.parse().ok());
                 let len = head.len() + digits + 1;
-                if self.inside && status.is_none() {
-                    Found::Nothing
+                if self.in_script && status.is_none() {
+                    Match::Mismatch
                 } else {
-                    Found::Delimiter { len, status }
+                    Match::Delimiter { len, status }
                 }
             }
-            Some(_) => Found::Nothing,
+            Some(_) => Match::Mismatch,
         }
     }
 }
 
-enum Found {
-    /// A whole delimiter of that many bytes; with a status it is an end.
+enum Match {
+    /// A complete delimiter of `len` bytes. Only an end delimiter has a status.
     Delimiter { len: usize, status: Option<i32> },
-    /// The first bytes of one.
-    Maybe,
-    /// Just that byte.
-    Nothing,
+    /// A prefix of a delimiter; more input is needed.
+    Partial,
+    /// The record separator is ordinary output.
+    Mismatch,
 }
 
 #[cfg(test)]
@@ -183,7 +184,7 @@ mod tests {
 
     use super::*;
 
-    /// What a reader makes of a stream that comes in these pieces.
+    /// Parses a stream that arrives in `pieces`, and renders the result.
     fn read<'a>(pieces: impl IntoIterator<Item = &'a [u8]>) -> String {
         let mut reader = Reader::new("n0", 0);
         let mut seen = String::new();
@@ -200,7 +201,7 @@ mod tests {
         seen
     }
 
-    /// Gives `script` to a real `sh -s`; what it wrote to both streams, and its own status.
+    /// Runs `script` in a real `sh -s`, and returns the parsed stdout and stderr.
     fn sh(script: &[u8]) -> (String, String) {
         let mut shell = Command::new("sh")
             .arg("-s")
@@ -215,10 +216,10 @@ mod tests {
         (read([output.stdout.as_slice()]), read([output.stderr.as_slice()]))
     }
 
-    fn frames(texts: &[&str]) -> Vec<u8> {
+    fn frames(scripts: &[&str]) -> Vec<u8> {
         let frame =
-            |(index, text): (u64, &&str)| around(text.as_bytes(), &Delimiter::new("n0", index));
-        (0..).zip(texts).flat_map(|at| frame(at).to_vec()).collect()
+            |(index, text): (u64, &&str)| wrap(text.as_bytes(), &Delimiter::new("n0", index));
+        (0..).zip(scripts).flat_map(|entry| frame(entry).to_vec()).collect()
     }
 
     #[test]
@@ -236,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn no_text_disturbs_the_next() {
+    fn a_script_cannot_affect_the_next() {
         for text in [
             "exit 3",
             "cat; read x; exit 3",
@@ -254,21 +255,21 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_text_and_a_mere_comment_hold() {
+    fn empty_and_comment_only_scripts_succeed() {
         assert_eq!(sh(&frames(&["", "# nothing", ""])).0, "<0::0><1::0><2::0>");
     }
 
     #[test]
-    fn a_text_cut_in_transfer_never_half_runs() {
-        let place = tempfile::tempdir().unwrap();
-        let file = place.path().join("touched");
+    fn a_truncated_script_does_not_run() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("touched");
         let text = format!(
             "touch '{}'\ncat >/dev/null <<'EOF'\nthe content\nof a file }}\nEOF\nif true; then\n  echo done\nfi",
             file.display()
         );
         let whole = frames(&[&text]);
-        let end_of_text = whole.len() - AFTER.replace("MARK", "n0-0").len();
-        for at in 0..end_of_text {
+        let end_of_script = whole.len() - AFTER.replace("MARK", "n0-0").len();
+        for at in 0..end_of_script {
             sh(whole.get(..at).unwrap());
             assert!(!file.exists(), "cut at {at} ran a part of it");
         }

@@ -1,8 +1,8 @@
-//! Is this the machine we know? Reads `known_hosts` as OpenSSH does (sshd(8), `SSH_KNOWN_HOSTS
-//! FILE FORMAT`), and adds to it.
+//! Verifies host keys. Reads and updates `known_hosts` as OpenSSH does (sshd(8),
+//! `SSH_KNOWN_HOSTS FILE FORMAT`).
 //!
-//! All its rules: several names, wildcards, negation, hashed names, `[host]:port`, revoked keys.
-//! A line that cannot be parsed is ignored; the others still count.
+//! Supports multiple names, wildcards, negation, hashed names, `[host]:port` and revoked keys.
+//! Lines that cannot be parsed are skipped.
 
 use std::{
     collections::BTreeSet,
@@ -19,12 +19,11 @@ use ssh_key::{
     known_hosts::{Entry, HostPatterns, Marker},
 };
 
-/// Where a line is, for messages: `file:line`.
+/// The location of an entry, displayed as `file:line`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// The file.
     pub file: PathBuf,
-    /// The line, from 1.
+    /// The 1-based line number.
     pub line: usize,
 }
 
@@ -34,17 +33,18 @@ impl std::fmt::Display for Place {
     }
 }
 
-/// What is known of a host's key.
+/// The result of looking up a host key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It is the one we know.
+    /// The key matches this entry.
     Known(Place),
-    /// Nothing is known of that host.
+    /// The host has no entry.
     Unknown,
-    /// Another key is known, with this fingerprint: the machine was replaced, or someone is intercepting.
-    /// A key of another type is another key, as it is to ssh (OpenSSH `hostfile.c`).
+    /// The host has a different key on record, with this fingerprint: the machine was replaced, or
+    /// the connection is intercepted. As in ssh, a key of another type counts as different (OpenSSH
+    /// `hostfile.c`).
     Changed(Place, String),
-    /// This very key was revoked.
+    /// This entry revokes the key.
     Revoked(Place),
 }
 
@@ -52,17 +52,16 @@ pub enum Verdict {
 #[derive(Debug)]
 pub struct KnownHosts(Vec<(Place, Entry)>);
 
-/// A `known_hosts` file that is there and cannot be read; then nothing can be known.
+/// A `known_hosts` file exists but cannot be read, so no key can be verified.
 #[derive(Debug, thiserror::Error)]
 #[error("{} cannot be read: {source}", file.display())]
-pub struct Unreadable {
-    /// The file.
+pub struct ReadError {
     pub file: PathBuf,
-    /// Why.
     pub source: io::Error,
 }
 
-/// Host key algorithms in the order we like them. No certificates: libssh2 does not check them.
+/// Host key algorithms in order of preference. Certificates are left out, because libssh2 does not
+/// verify them.
 const ALGORITHMS: [&str; 6] = [
     "ssh-ed25519",
     "ecdsa-sha2-nistp256",
@@ -89,25 +88,25 @@ impl KnownHosts {
     /// Reads the files. A missing one counts as empty.
     ///
     /// # Errors
-    /// If one is there and cannot be read.
-    pub fn read(files: &[PathBuf]) -> Result<Self, Unreadable> {
+    /// If a file exists but cannot be read.
+    pub fn read(files: &[PathBuf]) -> Result<Self, ReadError> {
         let mut all = Vec::new();
         for file in files {
             match fs::read(file) {
                 Ok(bytes) => all.extend(entries(file, &bytes)),
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
-                Err(source) => return Err(Unreadable { file: file.clone(), source }),
+                Err(source) => return Err(ReadError { file: file.clone(), source }),
             }
         }
         Ok(Self(all))
     }
 
-    /// The algorithms to ask the host for, its known ones first. All are listed, so that a changed
-    /// host is seen as changed and not as one that speaks nothing we do.
+    /// The host key algorithms to request, known ones first. All are listed, so that a changed key
+    /// is reported as such instead of failing the negotiation.
     #[must_use]
     pub fn preference(&self, name: &str) -> String {
-        let known: BTreeSet<String> = self.types(name).collect();
-        // The file calls a key ssh-rsa, whatever hash it signs with.
+        let known: BTreeSet<String> = self.key_types(name).collect();
+        // `known_hosts` lists an RSA key as ssh-rsa, whichever hash it signs with.
         let is_known =
             |a: &&str| known.contains(*a) || a.starts_with("rsa") && known.contains("ssh-rsa");
         let (mut first, rest): (Vec<_>, Vec<_>) = ALGORITHMS.into_iter().partition(is_known);
@@ -115,47 +114,47 @@ impl KnownHosts {
         first.join(",")
     }
 
-    /// What is known of the host of that name, which showed this key.
+    /// Checks the `key` that the host `name` presented.
     #[must_use]
     pub fn verdict(&self, name: &str, key: &PublicKey) -> Verdict {
-        let verdict = self.verdict_on(name, key);
+        let verdict = self.exact_verdict(name, key);
         if verdict != Verdict::Unknown {
             return verdict;
         }
-        // ssh then looks for the name without its port; a key that differs there proves nothing
+        // Like ssh, fall back to the name without its port, where a mismatch proves nothing
         // (OpenSSH `sshconnect.c`).
         let bare = name.strip_prefix('[').and_then(|rest| rest.rsplit_once("]:"));
-        match bare.map(|(host, _)| self.verdict_on(host, key)) {
+        match bare.map(|(host, _)| self.exact_verdict(host, key)) {
             Some(known @ Verdict::Known(_)) => known,
             _ => Verdict::Unknown,
         }
     }
 
-    fn verdict_on(&self, name: &str, key: &PublicKey) -> Verdict {
+    fn exact_verdict(&self, name: &str, key: &PublicKey) -> Verdict {
         let same = |entry: &Entry| entry.public_key().key_data() == key.key_data();
-        let of_host = || self.0.iter().filter(|(_, e)| matches(e.host_patterns(), name));
-        if let Some((place, _)) =
-            of_host().find(|(_, e)| e.marker() == Some(&Marker::Revoked) && same(e))
+        let host_entries = || self.0.iter().filter(|(_, e)| matches(e.host_patterns(), name));
+        if let Some((location, _)) =
+            host_entries().find(|(_, e)| e.marker() == Some(&Marker::Revoked) && same(e))
         {
-            return Verdict::Revoked(place.clone());
+            return Verdict::Revoked(location.clone());
         }
-        let plain = || of_host().filter(|(_, e)| e.marker().is_none());
-        if let Some((place, _)) = plain().find(|(_, e)| same(e)) {
-            return Verdict::Known(place.clone());
+        let unmarked = || host_entries().filter(|(_, e)| e.marker().is_none());
+        if let Some((location, _)) = unmarked().find(|(_, e)| same(e)) {
+            return Verdict::Known(location.clone());
         }
-        // Of several, the one of the same type says most.
+        // Prefer to report an entry of the same key type.
         let same_type = |(_, e): &&(Place, Entry)| e.public_key().algorithm() == key.algorithm();
-        match plain().find(same_type).or_else(|| plain().next()) {
-            Some((place, entry)) => {
-                Verdict::Changed(place.clone(), fingerprint(entry.public_key()))
+        match unmarked().find(same_type).or_else(|| unmarked().next()) {
+            Some((location, entry)) => {
+                Verdict::Changed(location.clone(), fingerprint(entry.public_key()))
             }
             None => Verdict::Unknown,
         }
     }
 
-    fn types(&self, name: &str) -> impl Iterator<Item = String> {
-        let of_host = self.0.iter().filter(move |(_, e)| matches(e.host_patterns(), name));
-        of_host
+    fn key_types(&self, name: &str) -> impl Iterator<Item = String> {
+        let host_entries = self.0.iter().filter(move |(_, e)| matches(e.host_patterns(), name));
+        host_entries
             .filter(|(_, e)| e.marker().is_none())
             .map(|(_, e)| e.public_key().algorithm().to_string())
     }
@@ -163,7 +162,7 @@ impl KnownHosts {
 
 fn entries<'a>(file: &'a Path, bytes: &'a [u8]) -> impl Iterator<Item = (Place, Entry)> + 'a {
     bytes.split(|&b| b == b'\n').zip(1..).filter_map(move |(line, number)| {
-        // Any number of spaces and tabs is between two fields; a comment may have any bytes.
+        // Any number of spaces and tabs can separate fields, and a comment can contain any bytes.
         let text = String::from_utf8_lossy(line);
         let text = text.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
         let entry = text.parse().ok().filter(|_| !text.starts_with('#'))?;
@@ -178,11 +177,12 @@ fn matches(patterns: &HostPatterns, name: &str) -> bool {
             let negated = patterns.iter().filter_map(|p| p.strip_prefix('!')).any(hit);
             !negated && patterns.iter().filter(|p| !p.starts_with('!')).any(|p| hit(p))
         }
-        HostPatterns::HashedName { salt, hash } => hashed(salt, name).is_ok_and(|h| h == hash),
+        HostPatterns::HashedName { salt, hash } => hash_name(salt, name).is_ok_and(|h| h == hash),
     }
 }
 
-/// `*` is any text, `?` any one character. Linear in both, whatever a file says.
+/// Matches `*` (any string) and `?` (any character). The time is linear in each input, even for a
+/// hostile pattern.
 fn glob(pattern: &[u8], name: &[u8]) -> bool {
     let (mut p, mut n) = (pattern, name);
     let mut star: Option<(&[u8], &[u8])> = None;
@@ -204,61 +204,63 @@ fn glob(pattern: &[u8], name: &[u8]) -> bool {
 }
 
 /// A hashed name: HMAC-SHA1 of the name, keyed with the salt.
-fn hashed(salt: &[u8], name: &str) -> Result<Vec<u8>, openssl::error::ErrorStack> {
+fn hash_name(salt: &[u8], name: &str) -> Result<Vec<u8>, openssl::error::ErrorStack> {
     let key = PKey::hmac(salt)?;
     Signer::new(MessageDigest::sha1(), &key)?.sign_oneshot_to_vec(name.as_bytes())
 }
 
-/// A name as `HashKnownHosts` has it written, with a salt of its own.
-fn hidden(name: &str) -> Result<String, openssl::error::ErrorStack> {
-    // As long as the hash (OpenSSH `hostfile.c`).
+/// Hashes `name` with a fresh salt, in the format of `HashKnownHosts`.
+fn hashed_host_field(name: &str) -> Result<String, openssl::error::ErrorStack> {
+    // The salt is as long as the hash (OpenSSH `hostfile.c`).
     let mut salt = [0; 20];
     openssl::rand::rand_bytes(&mut salt)?;
     let base64 = openssl::base64::encode_block;
-    Ok(format!("|1|{}|{}", base64(&salt), base64(&hashed(&salt, name)?)))
+    Ok(format!("|1|{}|{}", base64(&salt), base64(&hash_name(&salt, name)?)))
 }
 
-/// Several machines can be accepted at the same time.
-fn alone() -> MutexGuard<'static, ()> {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner)
+/// Serializes writes, because several host keys can be accepted concurrently.
+fn write_lock() -> MutexGuard<'static, ()> {
+    static LOCK: Mutex<()> = Mutex::new(());
+    LOCK.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Turns the lines with that host's keys into comments. Authorities and revoked keys stay.
+/// Comments out a host's entries, except `@cert-authority` and `@revoked` lines.
 ///
 /// # Errors
-/// If the file cannot be written; it is as it was.
+/// If the file cannot be written. It is left unchanged.
 pub fn forget(file: &Path, name: &str) -> io::Result<()> {
-    let _guard = alone();
-    // A symbolic link stays one.
-    let place = match fs::canonicalize(file) {
+    let _guard = write_lock();
+    // Write to the target of a symbolic link, to preserve the link.
+    let path = match fs::canonicalize(file) {
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(()),
-        place => place?,
+        path => path?,
     };
-    let bytes = fs::read(&place)?;
+    let bytes = fs::read(&path)?;
     let old = |entry: &Entry| entry.marker().is_none() && matches(entry.host_patterns(), name);
-    let old: BTreeSet<_> =
-        entries(file, &bytes).filter(|(_, entry)| old(entry)).map(|(at, _)| at.line).collect();
+    let old: BTreeSet<_> = entries(file, &bytes)
+        .filter(|(_, entry)| old(entry))
+        .map(|(location, _)| location.line)
+        .collect();
     let lines = bytes.split(|&b| b == b'\n').zip(1..);
-    let lines = lines.map(|(line, at)| {
-        let start: &[u8] = if old.contains(&at) { b"# " } else { b"" };
+    let lines = lines.map(|(line, number)| {
+        let start: &[u8] = if old.contains(&number) { b"# " } else { b"" };
         [start, line].concat()
     });
-    let mut beside = place.clone().into_os_string();
-    beside.push(".new");
-    fs::write(&beside, lines.collect::<Vec<_>>().join(&b'\n'))?;
-    fs::set_permissions(&beside, fs::metadata(&place)?.permissions())?;
-    fs::rename(beside, place)
+    let mut temp_path = path.clone().into_os_string();
+    temp_path.push(".new");
+    fs::write(&temp_path, lines.collect::<Vec<_>>().join(&b'\n'))?;
+    fs::set_permissions(&temp_path, fs::metadata(&path)?.permissions())?;
+    fs::rename(temp_path, path)
 }
 
-/// Adds the key of a host, unless it is there: one line, written at once, at the end of the file.
-/// Everything else in the file stays as it is. `hash` hides the name, as `HashKnownHosts` does.
+/// Appends a host key in a single write, unless it is already known. The rest of the file is
+/// unchanged. `hash` hides the name, as `HashKnownHosts` does.
 ///
 /// # Errors
 /// If the file cannot be written.
 pub fn add(file: &Path, name: &str, key: &PublicKey, hash: bool) -> io::Result<()> {
-    let _guard = alone();
-    // All that go through one jump host bring its key.
+    let _guard = write_lock();
+    // Every connection through the same jump host tries to add its key.
     let known = KnownHosts::read(&[file.to_owned()]).map_err(io::Error::other)?;
     if matches!(known.verdict(name, key), Verdict::Known(_)) {
         return Ok(());
@@ -266,19 +268,20 @@ pub fn add(file: &Path, name: &str, key: &PublicKey, hash: bool) -> io::Result<(
     if let Some(folder) = file.parent() {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     }
-    let mut to =
+    let mut writer =
         fs::OpenOptions::new().read(true).append(true).create(true).mode(0o600).open(file)?;
     let mut last = [b'\n'];
-    if to.seek(SeekFrom::End(0))? > 0 {
-        to.seek(SeekFrom::End(-1))?;
-        to.read_exact(&mut last)?;
+    if writer.seek(SeekFrom::End(0))? > 0 {
+        writer.seek(SeekFrom::End(-1))?;
+        writer.read_exact(&mut last)?;
     }
     let start = if last == [b'\n'] { "" } else { "\n" };
     let mut bare = key.clone();
     bare.set_comment("");
     let key = bare.to_openssh().map_err(io::Error::other)?;
-    let name = if hash { hidden(name).map_err(io::Error::other)? } else { name.to_owned() };
-    to.write_all(format!("{start}{name} {}\n", key.trim_end()).as_bytes())
+    let name =
+        if hash { hashed_host_field(name).map_err(io::Error::other)? } else { name.to_owned() };
+    writer.write_all(format!("{start}{name} {}\n", key.trim_end()).as_bytes())
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
-//! Asking an etcd over HTTPS, on any [`Wire`]: certificates of our CA on both sides, nothing else.
+//! Sends HTTPS requests to etcd over any [`Wire`], using mutual TLS with the cluster's CA only.
 //!
-//! A minimal HTTP/1.1 client: what etcd's JSON gateway, `/version`, `/health` and `/metrics` need.
-//! Under TLS 1.3 a handshake succeeds before the server has looked at the client's certificate, so
-//! only an answer that was read proves a path.
+//! This minimal HTTP/1.1 client covers etcd's JSON gateway, `/version`, `/health` and `/metrics`.
+//! In TLS 1.3, the handshake completes before the server checks the client certificate, so only a
+//! response proves that the connection works.
 
 use std::{
     io::{self, BufRead, BufReader, ErrorKind, Read, Write},
@@ -19,66 +19,58 @@ use openssl::{
 use super::Wire;
 use crate::cluster::Secret;
 
-/// The largest body that is read, in bytes (etcd's `/metrics` is about 100 KiB).
-const LARGEST: usize = 4 * 1024 * 1024;
-/// The longest header line, and the most of them.
-const LONGEST_LINE: u64 = 16 * 1024;
+/// For comparison, etcd's `/metrics` is about 100 KiB.
+const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
+const MAX_LINE_BYTES: u64 = 16 * 1024;
 const MOST_HEADERS: usize = 100;
 
-/// A client with a certificate of the cluster's CA. Built once, used by all.
+/// A client with a certificate from the cluster's CA, built once and shared by all connections.
 #[derive(Clone)]
 pub struct TlsClient(SslContext);
 
-/// One request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// `GET`, `POST`.
+    /// `GET` or `POST`.
     pub method: &'static str,
-    /// From the first slash on.
+    /// Includes the leading slash.
     pub path: String,
     /// JSON, for a `POST`.
     pub body: Option<String>,
 }
 
-/// One answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Response {
-    /// The HTTP status code.
     pub status: u16,
-    /// What came with it.
     pub body: Vec<u8>,
 }
 
-/// Why no answer was read. Reads on from "no path from n1 to n2: ".
+/// A failed request. The message follows a prefix such as "no path from n1 to n2: ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PathError {
     /// One side does not accept the other's certificate, or they share no cipher.
     #[error("{}", fault.with_reason(*from_peer, reason))]
     Tls {
-        /// OpenSSL's words.
+        /// OpenSSL's error message.
         reason: String,
-        /// The peer sent an alert; otherwise, its certificate was refused here.
+        /// `true` if the peer sent an alert, `false` if the client rejected the peer's certificate.
         from_peer: bool,
-        /// What is wrong, as far as it is known.
         fault: TlsFault,
     },
-    /// The connection ended before an answer.
+    /// The connection closed before a response arrived.
     #[error("it closed the connection without answering")]
     Closed,
-    /// What came is no HTTP.
+    /// The response is not valid HTTP.
     #[error("it does not answer in HTTP: {0}")]
     Http(String),
-    /// No answer in time.
     #[error("no answer in time")]
     TimedOut,
 }
 
-/// Why there is no TLS connection.
+/// The cause of a TLS failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TlsFault {
-    /// A certificate has expired. A peer says the same of one that is not valid yet.
+    /// A certificate has expired. Peers send the same alert for one that is not valid yet.
     Expired,
-    /// A certificate is not valid yet.
     NotYetValid,
     /// A certificate is signed by a CA that the other side does not trust.
     UnknownCa,
@@ -89,20 +81,20 @@ pub enum TlsFault {
 }
 
 impl TlsFault {
-    /// By the number of a verification error (`X509_STORE_CTX_get_error(3)`).
-    fn of_verification(result: X509VerifyResult) -> Self {
+    /// Classifies a verification error code (`X509_STORE_CTX_get_error(3)`).
+    fn from_verification(result: X509VerifyResult) -> Self {
         match result.as_raw() {
             9 => Self::NotYetValid,
             10 => Self::Expired,
-            // No issuer for it, self-signed, or signed by another key of the same name.
+            // Missing issuer, self-signed, or signed by a different CA with the same name.
             2 | 7 | 18..=21 => Self::UnknownCa,
             64 => Self::OtherAddress,
             _ => Self::Other,
         }
     }
 
-    /// By the number of a TLS alert (RFC 8446, 6.2).
-    fn of_alert(number: i32) -> Self {
+    /// Classifies a TLS alert code (RFC 8446, 6.2).
+    fn from_alert(number: i32) -> Self {
         match number {
             45 => Self::Expired,
             48 => Self::UnknownCa,
@@ -113,7 +105,7 @@ impl TlsFault {
     fn with_reason(self, from_peer: bool, reason: &str) -> String {
         let message = self.message(from_peer);
         match self {
-            // OpenSSL would say the same again.
+            // OpenSSL's reason would only repeat the message.
             Self::Expired | Self::NotYetValid if !from_peer => message.to_owned(),
             _ => format!("{message} ({reason})"),
         }
@@ -134,13 +126,13 @@ impl TlsFault {
 }
 
 impl TlsClient {
-    /// A client that trusts `ca_pem` alone and shows the first certificate of `cert_pem` (the
-    /// others are its chain) with its key.
+    /// Creates a client that trusts only `ca_pem`. `cert_pem` is the client certificate, followed
+    /// by its chain.
     ///
     /// # Errors
-    /// If one of them cannot be read, or the key is not the certificate's.
+    /// If an input cannot be parsed, or the key does not match the certificate.
     pub fn new(ca_pem: &[u8], cert_pem: &[u8], key: &Secret) -> Result<Self, ErrorStack> {
-        // Not a connector: that begins by reading all CAs of the system.
+        // Avoid `SslConnector`, which loads all of the system's CAs.
         let mut builder = SslContext::builder(SslMethod::tls_client())?;
         builder.set_mode(SslMode::AUTO_RETRY);
         let mut trusted = X509StoreBuilder::new()?;
@@ -149,7 +141,7 @@ impl TlsClient {
         }
         // As in Go, every certificate in the CA file is an anchor, even without its root.
         trusted.set_flags(X509VerifyFlags::PARTIAL_CHAIN)?;
-        // These alone: a public CA has no say in a cluster.
+        // Replace the store: a cluster must not trust public CAs.
         builder.set_cert_store(trusted.build());
         builder.set_verify(SslVerifyMode::PEER);
         builder.set_min_proto_version(Some(SslVersion::TLS1_2))?;
@@ -169,36 +161,36 @@ impl TlsClient {
     /// Opens a connection over `wire` to the server at `ip`, which its certificate must name.
     ///
     /// # Errors
-    /// If TLS does not come about.
+    /// If the TLS handshake fails.
     pub fn open<W: Wire>(&self, wire: W, ip: IpAddr) -> Result<Connection<W>, PathError> {
         self.greet(wire, ip)?.open()
     }
 
-    /// Says the first words of a connection, and does not wait for the answer: several can be opened at
-    /// the same time.
+    /// Starts the TLS handshake without waiting for the server, so that several handshakes can
+    /// overlap.
     ///
     /// # Errors
-    /// If they cannot be sent.
-    pub fn greet<W: Wire>(&self, wire: W, ip: IpAddr) -> Result<Greeted<W>, PathError> {
+    /// If the first handshake message cannot be sent.
+    pub fn greet<W: Wire>(&self, wire: W, ip: IpAddr) -> Result<PendingHandshake<W>, PathError> {
         let tls = |e: &ErrorStack| PathError::Tls {
-            reason: words(e),
+            reason: root_cause(e),
             from_peer: false,
             fault: TlsFault::Other,
         };
         let mut ssl = Ssl::new(&self.0).map_err(|e| tls(&e))?;
         ssl.param_mut().set_ip(ip).map_err(|e| tls(&e))?;
-        let wire = Reluctant { wire, waits: false };
+        let wire = GatedWire { wire, reads_enabled: false };
         let mut stream = SslStream::new(ssl, wire).map_err(|e| tls(&e))?;
         match stream.connect() {
-            Err(error) if error.code() != ErrorCode::WANT_READ => Err(of_ssl(&error)),
-            _ => Ok(Greeted { stream, host: ip }),
+            Err(error) if error.code() != ErrorCode::WANT_READ => Err(map_ssl_error(&error)),
+            _ => Ok(PendingHandshake { stream, host: ip }),
         }
     }
 
-    /// One request over a connection of its own.
+    /// Sends one request on a new connection.
     ///
     /// # Errors
-    /// If no answer was read.
+    /// If no valid response arrives.
     pub fn send<W: Wire>(
         &self,
         wire: W,
@@ -209,19 +201,19 @@ impl TlsClient {
     }
 }
 
-/// A wire that waits for an answer only when it is told to.
-struct Reluctant<W> {
+/// A wire whose reads return `WouldBlock` until they are enabled.
+struct GatedWire<W> {
     wire: W,
-    waits: bool,
+    reads_enabled: bool,
 }
 
-impl<W: Read> Read for Reluctant<W> {
+impl<W: Read> Read for GatedWire<W> {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
-        if self.waits { self.wire.read(buf) } else { Err(ErrorKind::WouldBlock.into()) }
+        if self.reads_enabled { self.wire.read(buf) } else { Err(ErrorKind::WouldBlock.into()) }
     }
 }
 
-impl<W: Write> Write for Reluctant<W> {
+impl<W: Write> Write for GatedWire<W> {
     fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
         self.wire.write(buf)
     }
@@ -231,54 +223,54 @@ impl<W: Write> Write for Reluctant<W> {
     }
 }
 
-/// A connection whose server has not been heard yet.
-pub struct Greeted<W: Wire> {
-    stream: SslStream<Reluctant<W>>,
+/// A connection whose TLS handshake has started but not finished.
+pub struct PendingHandshake<W: Wire> {
+    stream: SslStream<GatedWire<W>>,
     host: IpAddr,
 }
 
-impl<W: Wire> Greeted<W> {
-    /// Waits for the server, and opens the connection.
+impl<W: Wire> PendingHandshake<W> {
+    /// Completes the handshake.
     ///
     /// # Errors
-    /// If TLS does not come about.
+    /// If the TLS handshake fails.
     pub fn open(self) -> Result<Connection<W>, PathError> {
         let Self { mut stream, host } = self;
-        stream.get_mut().waits = true;
+        stream.get_mut().reads_enabled = true;
         if let Err(error) = stream.connect() {
             let verdict = stream.ssl().verify_result();
             if verdict != X509VerifyResult::OK {
                 let reason = verdict.error_string().to_owned();
-                let fault = TlsFault::of_verification(verdict);
+                let fault = TlsFault::from_verification(verdict);
                 return Err(PathError::Tls { reason, from_peer: false, fault });
             }
-            return Err(of_ssl(&error));
+            return Err(map_ssl_error(&error));
         }
         Ok(Connection { stream: BufReader::new(stream), host })
     }
 }
 
-/// An open connection, good for several requests.
+/// An open connection that can be reused for several requests.
 pub struct Connection<W: Wire> {
-    stream: BufReader<SslStream<Reluctant<W>>>,
+    stream: BufReader<SslStream<GatedWire<W>>>,
     host: IpAddr,
 }
 
 impl<W: Wire> Connection<W> {
-    /// Sends a request and reads its answer.
+    /// Sends a request and reads its response.
     ///
     /// # Errors
-    /// If no answer was read; the connection is of no use then.
+    /// If no valid response arrives. The connection is then unusable.
     pub fn send(&mut self, request: &Request) -> Result<Response, PathError> {
         self.ask(request)?;
         self.answer()
     }
 
-    /// Sends a request. Several can be sent before the first answer is read: they are answered one
-    /// after the other, and together cost one round trip.
+    /// Sends a request without reading the response. Pipelined requests are answered in order, and
+    /// share one round trip.
     ///
     /// # Errors
-    /// If it cannot be sent; the connection is of no use then.
+    /// If the request cannot be sent. The connection is then unusable.
     pub fn ask(&mut self, request: &Request) -> Result<(), PathError> {
         let body = request.body.as_deref().unwrap_or_default();
         let host = match self.host {
@@ -294,23 +286,26 @@ impl<W: Wire> Connection<W> {
         let Request { method, path, .. } = request;
         let text = format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\n{length}\r\n{body}");
         let stream = self.stream.get_mut();
-        stream.write_all(text.as_bytes()).and_then(|()| stream.flush()).map_err(|e| of_io(&e))
+        stream
+            .write_all(text.as_bytes())
+            .and_then(|()| stream.flush())
+            .map_err(|e| map_io_error(&e))
     }
 
-    /// Reads the answer to the first request that has none yet.
+    /// Reads the response to the oldest pending request.
     ///
     /// # Errors
-    /// If there is none; the connection is of no use then.
+    /// If no valid response arrives. The connection is then unusable.
     pub fn answer(&mut self) -> Result<Response, PathError> {
-        read(&mut self.stream)
+        read_response(&mut self.stream)
     }
 }
 
-/// Reads one answer, no byte more.
-fn read(from: &mut impl BufRead) -> Result<Response, PathError> {
+/// Reads exactly one response, leaving later bytes in `reader`.
+fn read_response(reader: &mut impl BufRead) -> Result<Response, PathError> {
     loop {
-        let status = status(&line(from)?)?;
-        let headers = headers(from)?;
+        let status = parse_status(&read_line(reader)?)?;
+        let headers = read_headers(reader)?;
         let header = |name: &str| {
             headers.iter().find(|(n, _)| n.eq_ignore_ascii_case(name)).map(|(_, v)| v.as_str())
         };
@@ -319,17 +314,17 @@ fn read(from: &mut impl BufRead) -> Result<Response, PathError> {
         let body = match (status, chunked, header("content-length")) {
             (100..200, ..) => continue,
             (204 | 304, ..) => Vec::new(),
-            (_, true, _) => chunks(from)?,
+            (_, true, _) => read_chunked_body(reader)?,
             (_, false, Some(length)) => {
                 let length: usize = length
                     .parse()
                     .map_err(|_| PathError::Http(format!("a length of {length:?}")))?;
-                exactly(from, bounded(length)?)?
+                read_bytes(reader, check_body_size(length)?)?
             }
             (_, false, None) => {
                 let mut body = Vec::new();
-                let limit = u64::try_from(LARGEST).unwrap_or(u64::MAX);
-                from.take(limit).read_to_end(&mut body).map_err(|e| of_io(&e))?;
+                let limit = u64::try_from(MAX_BODY_BYTES).unwrap_or(u64::MAX);
+                reader.take(limit).read_to_end(&mut body).map_err(|e| map_io_error(&e))?;
                 body
             }
         };
@@ -337,17 +332,17 @@ fn read(from: &mut impl BufRead) -> Result<Response, PathError> {
     }
 }
 
-fn status(line: &str) -> Result<u16, PathError> {
+fn parse_status(line: &str) -> Result<u16, PathError> {
     let code = line.strip_prefix("HTTP/1.").and_then(|rest| rest.split(' ').nth(1));
     code.and_then(|code| code.parse().ok()).ok_or_else(|| {
         PathError::Http(format!("it begins with {:?}", crate::sanitize::line(line.as_bytes())))
     })
 }
 
-fn headers(from: &mut impl BufRead) -> Result<Vec<(String, String)>, PathError> {
+fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, PathError> {
     let mut headers = Vec::new();
     loop {
-        let line = line(from)?;
+        let line = read_line(reader)?;
         if line.is_empty() {
             return Ok(headers);
         }
@@ -360,36 +355,44 @@ fn headers(from: &mut impl BufRead) -> Result<Vec<(String, String)>, PathError> 
     }
 }
 
-fn chunks(from: &mut impl BufRead) -> Result<Vec<u8>, PathError> {
+fn read_chunked_body(reader: &mut impl BufRead) -> Result<Vec<u8>, PathError> {
     let mut body = Vec::new();
     loop {
-        let line = line(from)?;
+        let line = read_line(reader)?;
         let digits = line.split(';').next().unwrap_or_default().trim();
         let size = usize::from_str_radix(digits, 16)
             .map_err(|_| PathError::Http(format!("a chunk of {digits:?} bytes")))?;
         if size == 0 {
-            headers(from)?;
+            read_headers(reader)?;
             return Ok(body);
         }
-        bounded(body.len().saturating_add(size))?;
-        body.append(&mut exactly(from, size)?);
-        exactly(from, 2)?;
+        check_body_size(body.len().saturating_add(size))?;
+        body.append(&mut read_bytes(reader, size)?);
+        read_bytes(reader, 2)?;
     }
 }
 
-fn bounded(size: usize) -> Result<usize, PathError> {
-    if size > LARGEST { Err(PathError::Http(format!("a body of {size} bytes"))) } else { Ok(size) }
+fn check_body_size(size: usize) -> Result<usize, PathError> {
+    if size > MAX_BODY_BYTES {
+        Err(PathError::Http(format!("a body of {size} bytes")))
+    } else {
+        Ok(size)
+    }
 }
 
-fn exactly(from: &mut impl BufRead, size: usize) -> Result<Vec<u8>, PathError> {
+fn read_bytes(reader: &mut impl BufRead, size: usize) -> Result<Vec<u8>, PathError> {
     let mut bytes = vec![0; size];
-    from.read_exact(&mut bytes).map_err(|e| of_io(&e))?;
+    reader.read_exact(&mut bytes).map_err(|e| map_io_error(&e))?;
     Ok(bytes)
 }
 
-fn line(from: &mut impl BufRead) -> Result<String, PathError> {
+fn read_line(reader: &mut impl BufRead) -> Result<String, PathError> {
     let mut bytes = Vec::new();
-    from.by_ref().take(LONGEST_LINE).read_until(b'\n', &mut bytes).map_err(|e| of_io(&e))?;
+    reader
+        .by_ref()
+        .take(MAX_LINE_BYTES)
+        .read_until(b'\n', &mut bytes)
+        .map_err(|e| map_io_error(&e))?;
     match bytes.strip_suffix(b"\n") {
         Some(line) => {
             let line = line.strip_suffix(b"\r").unwrap_or(line);
@@ -400,25 +403,25 @@ fn line(from: &mut impl BufRead) -> Result<String, PathError> {
     }
 }
 
-/// OpenSSL's words for the oldest error, which is the cause.
-fn words(errors: &ErrorStack) -> String {
+/// OpenSSL's message for the oldest error, which is the root cause.
+fn root_cause(errors: &ErrorStack) -> String {
     let first = errors.errors().first();
     first.and_then(openssl::error::Error::reason).map_or_else(|| errors.to_string(), str::to_owned)
 }
 
-fn of_ssl(error: &openssl::ssl::Error) -> PathError {
+fn map_ssl_error(error: &openssl::ssl::Error) -> PathError {
     if let Some(errors) = error.ssl_error() {
         // ssl(7): an alert that was received has the reason SSL_AD_REASON_OFFSET + its number.
         let alert = errors.errors().iter().map(|e| e.reason_code() - 1000).find(|n| *n >= 0);
-        let fault = alert.map_or(TlsFault::Other, TlsFault::of_alert);
-        return PathError::Tls { reason: words(errors), from_peer: alert.is_some(), fault };
+        let fault = alert.map_or(TlsFault::Other, TlsFault::from_alert);
+        return PathError::Tls { reason: root_cause(errors), from_peer: alert.is_some(), fault };
     }
-    error.io_error().map_or(PathError::Closed, of_io)
+    error.io_error().map_or(PathError::Closed, map_io_error)
 }
 
-fn of_io(error: &io::Error) -> PathError {
+fn map_io_error(error: &io::Error) -> PathError {
     if let Some(ssl) = error.get_ref().and_then(|e| e.downcast_ref::<openssl::ssl::Error>()) {
-        return of_ssl(ssl);
+        return map_ssl_error(ssl);
     }
     match error.kind() {
         ErrorKind::TimedOut | ErrorKind::WouldBlock => PathError::TimedOut,
@@ -430,14 +433,14 @@ fn of_io(error: &io::Error) -> PathError {
 mod tests {
     use super::*;
 
-    fn answer(text: &str) -> Result<(u16, String), PathError> {
-        // One byte at a time, as a slow path brings it.
+    fn parse(text: &str) -> Result<(u16, String), PathError> {
+        // Deliver one byte at a time, like a slow network.
         let mut bytes = BufReader::with_capacity(1, text.as_bytes());
-        read(&mut bytes).map(|r| (r.status, String::from_utf8(r.body).unwrap()))
+        read_response(&mut bytes).map(|r| (r.status, String::from_utf8(r.body).unwrap()))
     }
 
     #[test]
-    fn answers_are_read_to_their_end_and_no_further() {
+    fn reads_exactly_one_response() {
         let ok = |status, body: &str| Ok((status, body.to_owned()));
         for (text, want) in [
             ("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhiNEXT", ok(200, "hi")),
@@ -461,7 +464,7 @@ mod tests {
                 Err(PathError::Http("a body of 99999999999 bytes".to_owned())),
             ),
         ] {
-            assert_eq!(answer(text), want, "{text}");
+            assert_eq!(parse(text), want, "{text}");
         }
     }
 }

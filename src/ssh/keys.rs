@@ -1,4 +1,4 @@
-//! Private key files, opened once for all hosts, so that a passphrase is asked once.
+//! Decrypts each private key once for all hosts, so that the user enters its passphrase once.
 
 use std::{
     collections::HashMap,
@@ -14,10 +14,9 @@ use zeroize::Zeroizing;
 use super::prompt::{Prompt, Prompter, Reply};
 use crate::cluster::Secret;
 
-/// Passphrases asked for before giving up on a key.
-const TRIES: usize = 3;
+const MAX_PASSPHRASE_ATTEMPTS: usize = 3;
 
-/// The keys that were opened. Clones share them: give the same one to every host.
+/// A cache of decrypted keys. Clones share the cache; pass the same one to every host.
 #[derive(Clone, Default)]
 pub struct Keys(Arc<Mutex<HashMap<PathBuf, Option<Secret>>>>);
 
@@ -27,11 +26,11 @@ impl fmt::Debug for Keys {
     }
 }
 
-/// A private key file, as it was read.
+/// The content of a private key file, possibly encrypted.
 pub(super) struct KeyFile {
     pub(super) path: PathBuf,
     pub(super) encrypted: bool,
-    /// Its public half as SSH sends it, if that can be read without a passphrase.
+    /// The public key in SSH wire format, if it can be read without a passphrase.
     pub(super) public: Option<Vec<u8>>,
     text: Secret,
 }
@@ -40,24 +39,24 @@ impl KeyFile {
     pub(super) fn read(path: &Path) -> io::Result<Self> {
         let text = Secret::new(fs::read(path)?);
         let key = ssh_key::PrivateKey::from_openssh(text.reveal()).ok();
-        let beside = || {
+        let read_pub_file = || {
             let mut name = path.as_os_str().to_owned();
             name.push(".pub");
             ssh_key::PublicKey::read_openssh_file(Path::new(&name)).ok()
         };
-        let public = key.as_ref().map(|k| k.public_key().clone()).or_else(beside);
+        let public = key.as_ref().map(|k| k.public_key().clone()).or_else(read_pub_file);
         let public = public.and_then(|k| k.to_bytes().ok());
-        // Legacy PEM says it in its first lines (RFC 1421, RFC 5958).
-        let says = |mark: &[u8]| text.reveal().windows(mark.len()).any(|w| w == mark);
+        // Legacy PEM marks encryption in its header (RFC 1421, RFC 5958).
+        let contains = |marker: &[u8]| text.reveal().windows(marker.len()).any(|w| w == marker);
         let encrypted = key.as_ref().map_or_else(
-            || says(b"BEGIN ENCRYPTED PRIVATE KEY") || says(b"Proc-Type: 4,ENCRYPTED"),
+            || contains(b"BEGIN ENCRYPTED PRIVATE KEY") || contains(b"Proc-Type: 4,ENCRYPTED"),
             ssh_key::PrivateKey::is_encrypted,
         );
         Ok(Self { path: path.to_owned(), encrypted, public, text })
     }
 
-    /// The key without its passphrase; `None` if that is wrong.
-    fn decrypted(&self, passphrase: &Secret) -> Option<Secret> {
+    /// Decrypts the key; `None` if the passphrase is wrong.
+    fn decrypt(&self, passphrase: &Secret) -> Option<Secret> {
         let text = self.text.reveal();
         if let Ok(key) = ssh_key::PrivateKey::from_openssh(text) {
             let open = key.decrypt(passphrase.reveal()).ok()?;
@@ -70,28 +69,28 @@ impl KeyFile {
 }
 
 impl Keys {
-    /// The key as it is given to the session. Hosts that need the same key at the same time wait
-    /// for the one answer. `None`: there was nobody to ask, or no right answer.
+    /// Returns the decrypted key. Concurrent callers wait for a single prompt. Returns `None` if
+    /// prompting is unavailable, or no correct passphrase was entered.
     pub(super) fn open(&self, file: &KeyFile, prompter: &dyn Prompter) -> Option<Secret> {
         if !file.encrypted {
             return Some(file.text.clone());
         }
-        let mut opened = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = opened.get(&file.path) {
-            return known.clone();
+        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cached) = cache.get(&file.path) {
+            return cached.clone();
         }
-        for attempt in 0..TRIES {
+        for attempt in 0..MAX_PASSPHRASE_ATTEMPTS {
             match prompter.ask(&Prompt::Passphrase { file: file.path.clone(), again: attempt > 0 })
             {
                 Some(Reply::Secret(passphrase)) => {
-                    if let Some(key) = file.decrypted(&passphrase) {
-                        opened.insert(file.path.clone(), Some(key.clone()));
+                    if let Some(key) = file.decrypt(&passphrase) {
+                        cache.insert(file.path.clone(), Some(key.clone()));
                         return Some(key);
                     }
                 }
-                // This key is not tried again on any host; there may be another method.
+                // The user declined: skip this key on all hosts. Another method may still work.
                 Some(_) => {
-                    opened.insert(file.path.clone(), None);
+                    cache.insert(file.path.clone(), None);
                     return None;
                 }
                 None => return None,
@@ -107,10 +106,10 @@ mod tests {
 
     use super::*;
 
-    /// A key that `ssh-keygen` makes; what we make of it.
-    fn made(kind: &[&str], passphrase: &str) -> KeyFile {
-        let place = tempfile::tempdir().unwrap();
-        let file = place.path().join("key");
+    /// Generates a key with `ssh-keygen`, and loads it.
+    fn generate_key(kind: &[&str], passphrase: &str) -> KeyFile {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("key");
         let keygen = Command::new("ssh-keygen")
             .args(["-q", "-N", passphrase, "-f"])
             .arg(&file)
@@ -121,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn every_form_of_key_is_told_apart_and_opened() {
+    fn every_key_format_is_detected_and_decrypted() {
         for kind in [
             &["-t", "ed25519"][..],
             &["-t", "ed25519", "-Z", "chacha20-poly1305@openssh.com"],
@@ -131,14 +130,14 @@ mod tests {
             &["-t", "rsa", "-b", "2048", "-m", "PKCS8"],
             &["-t", "ecdsa", "-m", "PKCS8"],
         ] {
-            let plain = made(kind, "");
+            let plain = generate_key(kind, "");
             assert!(!plain.encrypted && plain.public.is_some(), "{kind:?}");
-            let locked = made(kind, "open sesame");
+            let locked = generate_key(kind, "open sesame");
             assert!(locked.encrypted && locked.public.is_some(), "{kind:?}");
             let wrong = Secret::from("wrong".to_owned());
-            assert!(locked.decrypted(&wrong).is_none(), "{kind:?}");
+            assert!(locked.decrypt(&wrong).is_none(), "{kind:?}");
             let right = Secret::from("open sesame".to_owned());
-            let open = locked.decrypted(&right).unwrap_or_else(|| panic!("{kind:?}"));
+            let open = locked.decrypt(&right).unwrap_or_else(|| panic!("{kind:?}"));
             assert!(!open.reveal().is_empty());
         }
     }

@@ -1,4 +1,5 @@
-//! Logging in: connection, handshake, host key, authentication. Jump hosts go through all of it too.
+//! The login sequence for nodes and jump hosts: connect, handshake, verify the host key,
+//! authenticate.
 
 use std::{
     net::SocketAddr,
@@ -13,33 +14,31 @@ use ssh2::{MethodType, Session};
 
 use super::{
     Cancel,
-    auth::Login,
+    auth::Authenticator,
     connect::{ConnectError, HostSpec, With},
     host_keys::{self, KnownHosts, Verdict},
     keys::Keys,
     metered::MeteredSocket,
     prompt::{PresentedHostKey, Prompt, Prompter, Reply, Standing},
-    script_runner::OPENING,
-    session::{SshSession, Stop, reason},
+    script_runner::REQUEST_TIMEOUT,
+    session::{SshSession, WaitError, reason},
     socket::{self, Proxy},
     ssh_config::{self, Settings, UserBy},
     tunnel,
 };
 use crate::{cluster::Secret, sanitize};
 
-/// How long the two sides may take to agree on keys.
-const HANDSHAKE: Duration = Duration::from_secs(15);
-/// Jump hosts behind jump hosts; more is a circle.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The limit on chained jump hosts; a longer chain is treated as a loop.
 const HOPS: usize = 8;
-/// How often to reconnect after a connection was lost while the user was answering.
-const RECONNECTS: usize = 4;
-/// Waits before a busy server is tried again, in seconds: it counts the logins of one moment.
-const WAITS: [u64; 3] = [1, 2, 4];
+/// The limit on reconnects after a connection was lost during a prompt.
+const MAX_RECONNECTS: usize = 4;
+/// Delays before retrying a busy server, which limits concurrent logins.
+const BUSY_BACKOFF_SECS: [u64; 3] = [1, 2, 4];
 /// sshd's messages when it accepts no more logins, or none from this computer (OpenSSH `sshd.c`).
-const BUSY: [&str; 2] = ["Exceeded MaxStartups", "Not allowed at this time"];
+const BUSY_MESSAGES: [&str; 2] = ["Exceeded MaxStartups", "Not allowed at this time"];
 
-/// A session that is logged in.
-pub(super) struct LoggedIn {
+pub(super) struct AuthenticatedSession {
     pub(super) session: SshSession,
     pub(super) proxy: Option<Proxy>,
     pub(super) user: String,
@@ -54,15 +53,15 @@ pub(super) fn log_in(
     keys: &Keys,
     prompter: &dyn Prompter,
     cancel: &Cancel,
-) -> Result<LoggedIn, ConnectError> {
+) -> Result<AuthenticatedSession, ConnectError> {
     let known_hosts = spec.known_hosts.as_deref();
     let (accept_new, replaced) = (spec.accept_new_host_keys, spec.replaced);
-    let way = SshRoute { keys, prompter, cancel, known_hosts, accept_new, replaced };
-    way.log_in(&settings_of(spec, cancel)?, spec.identity.as_deref(), 0)
+    let route = SshRoute { keys, prompter, cancel, known_hosts, accept_new, replaced };
+    route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
 }
 
 /// The settings from the cluster file, completed by `~/.ssh/config`.
-fn settings_of(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, ConnectError> {
+fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, ConnectError> {
     let complete = spec.port.is_some()
         && spec.user.is_some()
         && spec.identity.is_some()
@@ -70,7 +69,7 @@ fn settings_of(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, ConnectErro
     let mut settings = if complete {
         Settings::defaults(&spec.host)
     } else {
-        Settings::asked(&spec.host, spec.user.as_deref(), spec.port, cancel)?
+        Settings::resolve(&spec.host, spec.user.as_deref(), spec.port, cancel)?
     };
     if let Some(user) = &spec.user {
         settings.user.clone_from(user);
@@ -83,56 +82,57 @@ fn settings_of(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, ConnectErro
     Ok(settings)
 }
 
-/// The route to a node: what all connections on it share.
+/// The settings shared by every connection on the route to a node.
 struct SshRoute<'a> {
     keys: &'a Keys,
     prompter: &'a dyn Prompter,
     cancel: &'a Cancel,
-    /// The file that the cluster file names.
+    /// The `known_hosts` path from the cluster file.
     known_hosts: Option<&'a Path>,
     accept_new: bool,
     /// The node's machine was replaced. This does not apply to jump hosts.
     replaced: bool,
 }
 
-/// Notes that the user was asked: the server may have lost patience in the meantime.
-struct Noticing<'a> {
+/// Records whether the user was prompted, since the server may time out during a prompt.
+struct PromptTracker<'a> {
     prompter: &'a dyn Prompter,
-    asked: AtomicBool,
+    prompted: AtomicBool,
 }
 
-impl Prompter for Noticing<'_> {
-    fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        self.asked.store(true, Ordering::Relaxed);
-        self.prompter.ask(ask)
+impl Prompter for PromptTracker<'_> {
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+        self.prompted.store(true, Ordering::Relaxed);
+        self.prompter.ask(prompt)
     }
 
-    fn saw(&self, seen: &PresentedHostKey) {
-        self.prompter.saw(seen);
+    fn saw(&self, key: &PresentedHostKey) {
+        self.prompter.saw(key);
     }
 }
 
 impl SshRoute<'_> {
-    /// Logs in, and tries again if the server did not wait for the user.
+    /// Logs in, retrying if the server is busy or timed out during a prompt.
     fn log_in(
         &self,
         settings: &Settings,
         identity: Option<&Path>,
         depth: usize,
-    ) -> Result<LoggedIn, ConnectError> {
+    ) -> Result<AuthenticatedSession, ConnectError> {
         let mut password = None;
         let mut reconnects = 0;
-        let mut waits = WAITS.into_iter();
+        let mut backoff = BUSY_BACKOFF_SECS.into_iter();
         loop {
-            let noticing = Noticing { prompter: self.prompter, asked: AtomicBool::new(false) };
-            let way = SshRoute { prompter: &noticing, ..*self };
-            match way.attempt(settings, identity, &mut password, depth) {
+            let tracker =
+                PromptTracker { prompter: self.prompter, prompted: AtomicBool::new(false) };
+            let route = SshRoute { prompter: &tracker, ..*self };
+            match route.attempt(settings, identity, &mut password, depth) {
                 Err(ConnectError::Lost { .. })
-                    if noticing.asked.load(Ordering::Relaxed) && reconnects < RECONNECTS =>
+                    if tracker.prompted.load(Ordering::Relaxed) && reconnects < MAX_RECONNECTS =>
                 {
                     reconnects += 1;
                 }
-                Err(busy @ ConnectError::Busy { .. }) => match waits.next() {
+                Err(busy @ ConnectError::Busy { .. }) => match backoff.next() {
                     None => return Err(busy),
                     Some(s) if self.cancel.sleep(Duration::from_secs(s)) => {
                         return Err(ConnectError::Cancelled);
@@ -150,13 +150,13 @@ impl SshRoute<'_> {
         identity: Option<&Path>,
         password: &mut Option<Secret>,
         depth: usize,
-    ) -> Result<LoggedIn, ConnectError> {
-        let (socket, address, proxy) = self.reach(settings, depth)?;
+    ) -> Result<AuthenticatedSession, ConnectError> {
+        let (socket, address, proxy) = self.open_transport(settings, depth)?;
         let name = settings.alias.clone().map_or_else(
             || host_keys::name(&settings.host, settings.port),
             |alias| alias.to_ascii_lowercase(),
         );
-        let unreadable = |e: host_keys::Unreadable| ConnectError::KnownHosts {
+        let unreadable = |e: host_keys::ReadError| ConnectError::KnownHosts {
             host: name.clone(),
             reason: e.to_string(),
         };
@@ -170,8 +170,8 @@ impl SshRoute<'_> {
             at,
             reason: "its host key cannot be read".to_owned(),
         })?;
-        self.check(&known, &name, address, &key, settings)?;
-        let login = Login {
+        self.check_host_key(&known, &name, address, &key, settings)?;
+        let login = Authenticator {
             session: &link,
             settings,
             hop: depth > 0,
@@ -183,25 +183,33 @@ impl SshRoute<'_> {
             with: With::Nothing,
         };
         let with = login.run()?;
-        Ok(LoggedIn { session: link, proxy, user: settings.user.clone(), with, address, key })
+        Ok(AuthenticatedSession {
+            session: link,
+            proxy,
+            user: settings.user.clone(),
+            with,
+            address,
+            key,
+        })
     }
 
-    /// The bytes below: straight, by a proxy command, or through a jump host.
-    fn reach(
+    /// Opens the transport: direct TCP, a proxy command, or a tunnel through a jump host.
+    fn open_transport(
         &self,
         settings: &Settings,
         depth: usize,
     ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
         if let Some(hop) = settings.jump.last() {
-            let trouble = |error| ConnectError::Jump { hop: hop.clone(), error: Box::new(error) };
-            let before = settings.jump.get(..settings.jump.len() - 1).unwrap_or_default();
-            return self.jump(settings, hop, before, depth).map_err(trouble);
+            let jump_error =
+                |error| ConnectError::Jump { hop: hop.clone(), error: Box::new(error) };
+            let earlier_hops = settings.jump.get(..settings.jump.len() - 1).unwrap_or_default();
+            return self.jump(settings, hop, earlier_hops, depth).map_err(jump_error);
         }
         if let Some(command) = &settings.proxy_command {
             let (socket, proxy) = socket::proxy(command)?;
             return Ok((socket, None, Some(proxy)));
         }
-        let (socket, address) = socket::call(&settings.host, settings.port, self.cancel)?;
+        let (socket, address) = socket::connect_host(&settings.host, settings.port, self.cancel)?;
         Ok((socket, Some(address), None))
     }
 
@@ -209,84 +217,86 @@ impl SshRoute<'_> {
         &self,
         settings: &Settings,
         hop: &str,
-        before: &[String],
+        earlier_hops: &[String],
         depth: usize,
     ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
         if depth >= HOPS {
             return Err(ConnectError::Local(format!("go through more than {HOPS} jump hosts")));
         }
-        let (user, host, port) = hop_parts(hop);
-        let mut through = Settings::asked(host, user, port, self.cancel)?;
-        if !before.is_empty() {
-            before.clone_into(&mut through.jump);
+        let (user, host, port) = parse_hop(hop);
+        let mut hop_settings = Settings::resolve(host, user, port, self.cancel)?;
+        if !earlier_hops.is_empty() {
+            earlier_hops.clone_into(&mut hop_settings.jump);
         }
-        // A host on the way has its own settings, whatever those of the one behind it are
-        // (ssh_config(5), ProxyJump). The cluster file's known hosts count beside them.
-        through.known_hosts.splice(0..0, self.known_hosts.map(Path::to_owned));
-        let entry = SshRoute { replaced: false, ..*self }.log_in(&through, None, depth + 1)?;
+        // A jump host has its own settings, independent of the destination's (ssh_config(5),
+        // ProxyJump). The cluster's `known_hosts` file applies in addition.
+        hop_settings.known_hosts.splice(0..0, self.known_hosts.map(Path::to_owned));
+        let jump_host =
+            SshRoute { replaced: false, ..*self }.log_in(&hop_settings, None, depth + 1)?;
         let to = (settings.host.as_str(), settings.port);
-        let channel =
-            tunnel::open(&entry.session, to.0, to.1, OPENING).map_err(|stop| match stop {
-                Stop::Cancelled => ConnectError::Cancelled,
-                Stop::TimedOut(after) => ConnectError::TimedOut { at: to.0.to_owned(), after },
-                Stop::Flooded => ConnectError::Flooded { at: hop.to_owned() },
-                Stop::Failed(e) => {
+        let channel = tunnel::open(&jump_host.session, to.0, to.1, REQUEST_TIMEOUT).map_err(
+            |stop| match stop {
+                WaitError::Cancelled => ConnectError::Cancelled,
+                WaitError::TimedOut(after) => ConnectError::TimedOut { at: to.0.to_owned(), after },
+                WaitError::Flooded => ConnectError::Flooded { at: hop.to_owned() },
+                WaitError::Failed(e) => {
                     ConnectError::Lost { reason: format!("no way to {}: {}", to.0, reason(&e)) }
                 }
-            })?;
+            },
+        )?;
         let local = |e: std::io::Error| ConnectError::Local(e.to_string());
-        Ok((tunnel::relay(entry.session, channel).map_err(local)?, None, entry.proxy))
+        Ok((tunnel::relay(jump_host.session, channel).map_err(local)?, None, jump_host.proxy))
     }
 
     fn handshake(
         &self,
         socket: OwnedFd,
-        prefer: &str,
+        host_key_algorithms: &str,
         at: &str,
     ) -> Result<SshSession, ConnectError> {
         let failed =
             |e: &ssh2::Error| ConnectError::Handshake { at: at.to_owned(), reason: reason(e) };
         let mut session = Session::new().map_err(|e| failed(&e))?;
-        session.method_pref(MethodType::HostKey, prefer).map_err(|e| failed(&e))?;
-        for way in [MethodType::CryptCs, MethodType::CryptSc] {
-            let mut ciphers = session.supported_algs(way).map_err(|e| failed(&e))?;
-            // Processors do AES; for ChaCha20, libssh2 has only plain C.
+        session.method_pref(MethodType::HostKey, host_key_algorithms).map_err(|e| failed(&e))?;
+        for direction in [MethodType::CryptCs, MethodType::CryptSc] {
+            let mut ciphers = session.supported_algs(direction).map_err(|e| failed(&e))?;
+            // CPUs accelerate AES, while libssh2 implements ChaCha20 only in plain C.
             ciphers.sort_by_key(|cipher| !cipher.contains("-gcm@"));
-            session.method_pref(way, &ciphers.join(",")).map_err(|e| failed(&e))?;
+            session.method_pref(direction, &ciphers.join(",")).map_err(|e| failed(&e))?;
         }
         let local = |e: std::io::Error| ConnectError::Local(e.to_string());
         let (ours, theirs) = MeteredSocket::new(socket).map_err(local)?;
         session.set_tcp_stream(theirs);
         let link = SshSession::new(session.clone(), ours, self.cancel.clone());
-        let mut first = Vec::new();
-        let shaken = link.patiently(HANDSHAKE, |_| {
-            if first.is_empty() {
+        let mut banner = Vec::new();
+        let result = link.with_retry(HANDSHAKE_TIMEOUT, |_| {
+            if banner.is_empty() {
                 let mut buffer = [0; 256];
                 let n = link.peek(&mut buffer);
-                first.extend_from_slice(buffer.get(..n).unwrap_or_default());
+                banner.extend_from_slice(buffer.get(..n).unwrap_or_default());
             }
             session.handshake()
         });
-        shaken.map_err(|stop| match stop {
-            Stop::Cancelled => ConnectError::Cancelled,
-            _ if !first.is_empty() && !first.starts_with(b"SSH-") => {
-                let said = sanitize::line(first.split(|&b| b == b'\n').next().unwrap_or_default());
+        result.map_err(|stop| match stop {
+            WaitError::Cancelled => ConnectError::Cancelled,
+            _ if !banner.is_empty() && !banner.starts_with(b"SSH-") => {
+                let said = sanitize::line(banner.split(|&b| b == b'\n').next().unwrap_or_default());
                 let at = at.to_owned();
-                if BUSY.iter().any(|busy| said.contains(busy)) {
+                if BUSY_MESSAGES.iter().any(|busy| said.contains(busy)) {
                     ConnectError::Busy { at, said }
                 } else {
                     ConnectError::NotSsh { at, said }
                 }
             }
-            Stop::Flooded => ConnectError::Flooded { at: at.to_owned() },
-            Stop::TimedOut(after) => ConnectError::TimedOut { at: at.to_owned(), after },
-            Stop::Failed(e) => failed(&e),
+            WaitError::Flooded => ConnectError::Flooded { at: at.to_owned() },
+            WaitError::TimedOut(after) => ConnectError::TimedOut { at: at.to_owned(), after },
+            WaitError::Failed(e) => failed(&e),
         })?;
         Ok(link)
     }
 
-    /// Checks the host key; asks about one nothing is known of, and remembers it.
-    fn check(
+    /// Verifies the host key. An unknown key is confirmed with the user and then saved.
+    fn check_host_key(
         &self,
         known: &KnownHosts,
         name: &str,
@@ -297,7 +307,7 @@ impl SshRoute<'_> {
         let (host, key_type) = (name.to_owned(), key.algorithm().to_string());
         let fingerprint = host_keys::fingerprint(key);
         let address = address.map(|a| a.ip());
-        let saw = |standing| {
+        let report_key = |standing| {
             let (key_type, fingerprint) = (key_type.clone(), fingerprint.clone());
             let host = host.clone();
             let user = Some((settings.user.clone(), settings.user_by.clone()));
@@ -312,12 +322,12 @@ impl SshRoute<'_> {
         };
         let replaces = match known.verdict(name, key) {
             Verdict::Known(at) => {
-                saw(Standing::Known(at));
+                report_key(Standing::Known(at));
                 return Ok(());
             }
             Verdict::Changed(_, known) if self.replaced => Some(known),
             Verdict::Changed(at, known) => {
-                saw(Standing::Changed { at: at.clone(), known: known.clone() });
+                report_key(Standing::Changed { at: at.clone(), known: known.clone() });
                 return Err(ConnectError::HostKeyChanged {
                     host,
                     at,
@@ -327,26 +337,26 @@ impl SshRoute<'_> {
                 });
             }
             Verdict::Revoked(at) => {
-                saw(Standing::Revoked(at.clone()));
+                report_key(Standing::Revoked(at.clone()));
                 return Err(ConnectError::HostKeyRevoked { host, at });
             }
             Verdict::Unknown => None,
         };
-        saw(Standing::New);
+        report_key(Standing::New);
         if !self.accept_new {
-            let ask = Prompt::HostKey {
+            let prompt = Prompt::HostKey {
                 host: host.clone(),
                 address,
                 key_type: key_type.clone(),
                 fingerprint: fingerprint.clone(),
                 replaces: replaces.clone(),
             };
-            if !matches!(self.prompter.ask(&ask), Some(Reply::Yes)) {
+            if !matches!(self.prompter.ask(&prompt), Some(Reply::Yes)) {
                 return Err(ConnectError::HostKeyUnknown { host, key_type, fingerprint });
             }
         }
         let Some(file) = settings.known_hosts.first() else { return Ok(()) };
-        // The cluster's own file is for people to read, and may be shared.
+        // Do not hash the cluster's own file: users read it, and may share it.
         let hash = self.known_hosts != Some(file) && ssh_config::hashes_names(&settings.host);
         let forgotten = replaces.map_or(Ok(()), |_| host_keys::forget(file, name));
         let added = forgotten.and_then(|()| host_keys::add(file, name, key, hash));
@@ -357,8 +367,8 @@ impl SshRoute<'_> {
     }
 }
 
-/// `[user@]host[:port]`, as `ProxyJump` writes a hop; an IPv6 address with a port is in brackets.
-fn hop_parts(hop: &str) -> (Option<&str>, &str, Option<u16>) {
+/// Parses a `ProxyJump` hop, `[user@]host[:port]`. An IPv6 address with a port is in brackets.
+fn parse_hop(hop: &str) -> (Option<&str>, &str, Option<u16>) {
     let hop = hop.strip_prefix("ssh://").unwrap_or(hop);
     let (user, rest) = hop.rsplit_once('@').map_or((None, hop), |(user, rest)| (Some(user), rest));
     let with_port = rest.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
@@ -375,7 +385,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hop_is_taken_apart() {
+    fn parses_proxy_jump_hops() {
         for (hop, want) in [
             ("j1", (None, "j1", None)),
             ("me@j1:2201", (Some("me"), "j1", Some(2201))),
@@ -383,7 +393,7 @@ mod tests {
             ("[fe80::1]:22", (None, "fe80::1", Some(22))),
             ("fe80::1", (None, "fe80::1", None)),
         ] {
-            assert_eq!(hop_parts(hop), want, "{hop}");
+            assert_eq!(parse_hop(hop), want, "{hop}");
         }
     }
 }

@@ -1,8 +1,8 @@
-//! The bytes between the network and libssh2, one portion at a time.
+//! Relays bytes between the network and libssh2, one chunk at a time.
 //!
-//! libssh2 reads on for as long as bytes arrive, and looks at no clock meanwhile (its `transport.c`).
-//! So it never has the network's socket, but one end of a pair. A portion is moved there between two
-//! calls: then the clock and a cancel count, whatever the server sends.
+//! libssh2 keeps reading for as long as bytes arrive, without checking a clock (its `transport.c`).
+//! So it gets one end of a socket pair instead of the network socket. One chunk is relayed between
+//! calls, which keeps timeouts and cancellation working whatever the server sends.
 
 use std::{
     cell::RefCell,
@@ -17,95 +17,95 @@ use rustix::{
     net::{RecvFlags, SendFlags, Shutdown, recv, send, shutdown},
 };
 
-/// What libssh2 gets at a time, in bytes: a millisecond's work.
-const PORTION: usize = 64 * 1024;
-/// What a packet has around its data, in bytes: length, type, channel, padding and MAC.
-const AROUND: usize = 100;
-/// Bytes that may come before the login, which needs a tenth of them.
-const BEFORE_LOGIN: usize = 1024 * 1024;
-/// Bytes that may wait to be read, or be for nobody. libssh2 keeps packets of unknown types for
-/// ever. An honest server fills the windows of a few channels, of 2 MiB each.
-const UNREAD: usize = 12 * 1024 * 1024;
+/// About a millisecond of work for libssh2.
+const CHUNK_BYTES: usize = 64 * 1024;
+/// A packet's length, type, channel, padding and MAC.
+const PACKET_OVERHEAD_BYTES: usize = 100;
+/// A login needs about a tenth of this limit.
+const MAX_PRE_AUTH_BYTES: usize = 1024 * 1024;
+/// Limits data that is buffered or has no consumer: libssh2 keeps packets of unknown types forever.
+/// A well-behaved server fills only a few channel windows of 2 MiB each.
+const MAX_UNREAD_BYTES: usize = 12 * 1024 * 1024;
 
 /// A socket whose bytes are counted on their way to libssh2.
 pub(super) struct MeteredSocket {
     network: OwnedFd,
-    /// Our end of the pair.
-    near: OwnedFd,
-    /// libssh2's end, to see whether it has read all.
-    far: OwnedFd,
+    /// The relay's end of the socket pair.
+    relay_end: OwnedFd,
+    /// A duplicate of libssh2's end, used to check for unread data.
+    libssh2_end: OwnedFd,
     flow: RefCell<Flow>,
 }
 
 #[derive(Default)]
 struct Flow {
-    inward: Portion,
-    outward: Portion,
+    inbound: RelayBuffer,
+    outbound: RelayBuffer,
     /// The server has hung up.
-    ended: bool,
-    /// Bytes that came and that nobody has read yet.
+    eof: bool,
+    /// Bytes received but not yet consumed.
     unread: usize,
 }
 
-/// The server sends data that was not requested.
+/// The server sent too much unsolicited data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Flooded;
 
 impl MeteredSocket {
-    /// Around a connected socket; gives the end that is for libssh2.
+    /// Wraps a connected socket, and also returns the descriptor to pass to libssh2.
     pub(super) fn new(network: OwnedFd) -> io::Result<(Self, OwnedFd)> {
-        let (near, far) = UnixStream::pair()?;
-        let for_libssh2 = far.try_clone()?.into();
-        let (near, far) = (near.into(), far.into());
-        Ok((Self { network, near, far, flow: RefCell::default() }, for_libssh2))
+        let (relay_end, libssh2_end) = UnixStream::pair()?;
+        let for_libssh2 = libssh2_end.try_clone()?.into();
+        let (relay_end, libssh2_end) = (relay_end.into(), libssh2_end.into());
+        Ok((Self { network, relay_end, libssh2_end, flow: RefCell::default() }, for_libssh2))
     }
 
-    /// Moves a portion each way, without waiting. True if anything moved.
+    /// Relays one chunk in each direction without blocking. Returns `true` on progress.
     pub(super) fn exchange(&self, logged_in: bool) -> Result<bool, Flooded> {
         let mut flow = self.flow.borrow_mut();
-        let sent = flow.outward.carry(&self.near, &self.network).moved;
-        let received = flow.inward.carry(&self.network, &self.near);
+        let sent = flow.outbound.relay(&self.relay_end, &self.network).moved;
+        let received = flow.inbound.relay(&self.network, &self.relay_end);
         flow.unread += received.read;
-        if received.ended && !flow.ended {
-            flow.ended = true;
-            // libssh2 reads what came before, and then that it is over.
-            let _ = shutdown(&self.near, Shutdown::Write);
+        if received.eof && !flow.eof {
+            flow.eof = true;
+            // libssh2 reads the remaining data, and then sees EOF.
+            let _ = shutdown(&self.relay_end, Shutdown::Write);
             return Ok(true);
         }
-        let most = if logged_in { UNREAD } else { BEFORE_LOGIN };
-        if flow.unread > most { Err(Flooded) } else { Ok(sent || received.moved) }
+        let limit = if logged_in { MAX_UNREAD_BYTES } else { MAX_PRE_AUTH_BYTES };
+        if flow.unread > limit { Err(Flooded) } else { Ok(sent || received.moved) }
     }
 
-    /// Sends what libssh2 has written, as far as that goes without waiting.
+    /// Sends as much of libssh2's output as possible without blocking.
     pub(super) fn flush(&self) {
         let mut flow = self.flow.borrow_mut();
-        while flow.outward.carry(&self.near, &self.network).moved {}
+        while flow.outbound.relay(&self.relay_end, &self.network).moved {}
     }
 
-    /// Somebody has read that much of a channel.
-    pub(super) fn was_read(&self, bytes: usize) {
+    /// Credits bytes read from a channel against the flood limit.
+    pub(super) fn mark_consumed(&self, bytes: usize) {
         let mut flow = self.flow.borrow_mut();
-        flow.unread = flow.unread.saturating_sub(bytes + AROUND);
+        flow.unread = flow.unread.saturating_sub(bytes + PACKET_OVERHEAD_BYTES);
     }
 
-    /// What to wait for: the next bytes, or room for ours.
-    pub(super) fn awaited(&self) -> [PollFd<'_>; 2] {
+    /// The descriptors to poll for incoming data, or for space to send.
+    pub(super) fn poll_fds(&self) -> [PollFd<'_>; 2] {
         let flow = self.flow.borrow();
         let mut flags = PollFlags::empty();
-        flags.set(PollFlags::IN, flow.inward.is_empty() && !flow.ended);
-        flags.set(PollFlags::OUT, !flow.outward.is_empty());
-        [PollFd::new(&self.network, flags), PollFd::new(&self.far, PollFlags::IN)]
+        flags.set(PollFlags::IN, flow.inbound.is_empty() && !flow.eof);
+        flags.set(PollFlags::OUT, !flow.outbound.is_empty());
+        [PollFd::new(&self.network, flags), PollFd::new(&self.libssh2_end, PollFlags::IN)]
     }
 
-    /// The first bytes that libssh2 will read, if any have come.
-    pub(super) fn peek(&self, into: &mut [u8]) -> usize {
-        recv(&self.far, into, RecvFlags::PEEK | RecvFlags::DONTWAIT).map_or(0, |(n, _)| n)
+    /// Copies the next bytes that libssh2 will read, without consuming them.
+    pub(super) fn peek(&self, buffer: &mut [u8]) -> usize {
+        recv(&self.libssh2_end, buffer, RecvFlags::PEEK | RecvFlags::DONTWAIT).map_or(0, |(n, _)| n)
     }
 
-    /// Whether the server has hung up, and nothing of what it said is unread.
-    pub(super) fn is_over(&self) -> bool {
+    /// Whether the server has disconnected, and all of its data has been read.
+    pub(super) fn is_closed(&self) -> bool {
         let next = |fd| recv(fd, &mut [0; 1], RecvFlags::PEEK | RecvFlags::DONTWAIT);
-        match next(&self.far) {
+        match next(&self.libssh2_end) {
             Ok((n, _)) => n == 0,
             Err(Errno::AGAIN) => match next(&self.network) {
                 Ok((n, _)) => n == 0,
@@ -118,61 +118,60 @@ impl MeteredSocket {
 
 impl Drop for MeteredSocket {
     fn drop(&mut self) {
-        // The last words, such as that a channel is closed.
+        // Send any final packets, such as a channel close.
         self.flush();
     }
 }
 
-/// Bytes on their way from one socket to another.
-struct Portion {
+/// Bytes in transit from one socket to another.
+struct RelayBuffer {
     buffer: Box<[u8]>,
-    /// What did not fit in yet.
-    waiting: Range<usize>,
+    /// The part of `buffer` that has not been sent yet.
+    pending: Range<usize>,
 }
 
-/// What came of moving a portion.
 #[derive(Default)]
-struct Carried {
+struct RelayResult {
     read: usize,
     moved: bool,
-    ended: bool,
+    eof: bool,
 }
 
-impl Default for Portion {
+impl Default for RelayBuffer {
     fn default() -> Self {
-        Self { buffer: vec![0; PORTION].into(), waiting: 0..0 }
+        Self { buffer: vec![0; CHUNK_BYTES].into(), pending: 0..0 }
     }
 }
 
-impl Portion {
+impl RelayBuffer {
     fn is_empty(&self) -> bool {
-        self.waiting.is_empty()
+        self.pending.is_empty()
     }
 
-    /// Moves what can be moved without waiting.
-    fn carry(&mut self, from: &OwnedFd, to: &OwnedFd) -> Carried {
-        let mut carried = Carried::default();
+    /// Relays up to one chunk without blocking.
+    fn relay(&mut self, from: &OwnedFd, to: &OwnedFd) -> RelayResult {
+        let mut result = RelayResult::default();
         if self.is_empty() {
             match recv(from, &mut *self.buffer, RecvFlags::DONTWAIT) {
-                Ok((_, 0)) => carried.ended = true,
-                Ok((_, n)) => (carried.read, self.waiting) = (n, 0..n),
+                Ok((_, 0)) => result.eof = true,
+                Ok((_, n)) => (result.read, self.pending) = (n, 0..n),
                 Err(Errno::AGAIN | Errno::INTR) => {}
-                Err(_) => carried.ended = true,
+                Err(_) => result.eof = true,
             }
         }
-        if let Some(bytes) = self.buffer.get(self.waiting.clone()).filter(|b| !b.is_empty()) {
+        if let Some(bytes) = self.buffer.get(self.pending.clone()).filter(|b| !b.is_empty()) {
             match send(to, bytes, SendFlags::DONTWAIT | SendFlags::NOSIGNAL) {
                 Ok(n) => {
-                    self.waiting.start += n;
-                    carried.moved = n > 0;
+                    self.pending.start += n;
+                    result.moved = n > 0;
                 }
                 Err(Errno::AGAIN | Errno::INTR) => {}
                 Err(_) => {
-                    self.waiting = 0..0;
-                    carried.ended = true;
+                    self.pending = 0..0;
+                    result.eof = true;
                 }
             }
         }
-        carried
+        result
     }
 }

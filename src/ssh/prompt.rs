@@ -1,7 +1,7 @@
-//! Questions to the user during a login.
+//! Prompts shown to the user during a login.
 //!
-//! The login knows what is missing, not how to ask: the wizard opens a dialog, the plain front end
-//! asks on the terminal, and tests answer from a list.
+//! The login code decides what to ask, and a [`Prompter`] decides how: the wizard opens a dialog,
+//! the plain front end asks on the terminal, and tests answer from a list.
 
 use std::{net::IpAddr, path::PathBuf};
 
@@ -11,11 +11,11 @@ use crate::cluster::Secret;
 /// A question that only the user can answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Prompt {
-    /// Is this the machine you mean? Answer with yes or no.
+    /// A yes-or-no confirmation of an unknown host key.
     HostKey {
-        /// What SSH was asked for, as `known_hosts` writes it.
+        /// The host name in `known_hosts` format.
         host: String,
-        /// Where that is; unknown behind a proxy.
+        /// `None` behind a proxy.
         address: Option<IpAddr>,
         /// For example `ssh-ed25519`.
         key_type: String,
@@ -26,40 +26,33 @@ pub enum Prompt {
     },
     /// The passphrase of a private key file.
     Passphrase {
-        /// The file.
         file: PathBuf,
         /// The last answer was wrong.
         again: bool,
     },
     /// A user's password on a node.
     Password {
-        /// Who logs in.
         user: String,
-        /// Where.
         host: String,
-        /// It is a jump host, which has its own passwords.
+        /// Whether `host` is a jump host, which has its own passwords.
         hop: bool,
         /// The last answer was wrong.
         again: bool,
     },
-    /// A question of the server itself (a one-time code, for example).
+    /// A keyboard-interactive prompt, for example for a one-time code.
     Interactive {
-        /// Whose question.
         host: String,
-        /// It is a jump host.
+        /// Whether `host` is a jump host.
         hop: bool,
-        /// The server's words, made harmless.
+        /// The server's prompt, sanitized.
         prompt: String,
         /// Whether to show the answer while it is typed.
         echo: bool,
         /// The last answer was wrong.
         again: bool,
     },
-    /// The password sudo wants.
     SudoPassword {
-        /// Whose password.
         user: String,
-        /// Where.
         host: String,
         /// The last answer was wrong.
         again: bool,
@@ -69,59 +62,57 @@ pub enum Prompt {
 /// The user's answer.
 #[derive(Clone)]
 pub enum Reply {
-    /// Yes.
     Yes,
-    /// No: to a host key, or "I will not answer that".
+    /// Rejects a host key, or declines to answer.
     No,
-    /// What was asked for.
+    /// The requested password, passphrase or code.
     Secret(Secret),
 }
 
 /// A host key that a server presented, whether or not it leads to a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PresentedHostKey {
-    /// What SSH was asked for, as `known_hosts` writes it.
+    /// The host name in `known_hosts` format.
     pub host: String,
-    /// Where that is; unknown behind a proxy.
+    /// `None` behind a proxy.
     pub address: Option<IpAddr>,
     /// For example `ssh-ed25519`.
     pub key_type: String,
     /// `SHA256:` and base64, as `ssh-keygen -l` prints it.
     pub fingerprint: String,
-    /// What is known of it.
     pub standing: Standing,
-    /// Who would log in there, and who says so; unknown where a key is asked about alone.
+    /// The login user and the source of that setting; `None` if only the key is being confirmed.
     pub user: Option<(String, UserBy)>,
 }
 
-/// What is known about a presented host key.
+/// The status of a presented host key in `known_hosts`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Nothing.
+    /// The host has no entry.
     New,
-    /// It is the one we know, from there.
+    /// The key matches this entry.
     Known(Place),
-    /// It is another than the one we know.
+    /// The key differs from the known one.
     Changed {
-        /// Where that one is.
+        /// The location of the known key.
         at: Place,
-        /// Its fingerprint.
+        /// The fingerprint of the known key.
         known: String,
     },
-    /// It was revoked there.
+    /// This entry revokes the key.
     Revoked(Place),
 }
 
 /// Asks the user. Shared by all threads; `ask` blocks until there is an answer.
 pub trait Prompter: Send + Sync {
-    /// The answer, or `None` if nobody can be asked.
-    fn ask(&self, ask: &Prompt) -> Option<Reply>;
+    /// Returns the user's reply, or `None` if prompting is unavailable.
+    fn ask(&self, prompt: &Prompt) -> Option<Reply>;
 
-    /// A host has shown its key; nothing is asked by that.
+    /// Reports a presented host key, without prompting.
     fn saw(&self, _: &PresentedHostKey) {}
 }
 
-/// Nobody can be asked, so a login that needs an answer fails.
+/// A prompter for non-interactive use: any login that needs input fails.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Nobody;
 

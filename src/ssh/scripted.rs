@@ -1,10 +1,10 @@
-//! A host that answers from a script: for tests of our own logic, never proof that a step works.
+//! A mock host with canned replies. It tests quorate's logic, but cannot prove that a step works.
 
 use std::{collections::VecDeque, net::SocketAddr, time::Duration};
 
 use super::{Answer, Call, Host, HostError, Stream, Wire};
 
-/// Answers in order, and fails the test on the unexpected and on the never asked.
+/// Replies in order, and fails the test on an unexpected call or an unused reply.
 #[derive(Debug, Default)]
 pub struct ScriptedHost {
     replies: VecDeque<Reply>,
@@ -12,18 +12,18 @@ pub struct ScriptedHost {
 
 #[derive(Debug)]
 struct Reply {
-    /// A part of the text that is expected, which names it well enough.
-    of: String,
+    /// A substring that identifies the expected script.
+    expected: String,
     answer: Answer,
 }
 
 impl ScriptedHost {
-    /// Next comes a text that contains `part`; it ends with `status` and prints `stdout`.
+    /// Expects a script that contains `part` next, and replies with `status` and `stdout`.
     #[must_use]
     pub fn expect(mut self, part: &str, status: i32, stdout: &str) -> Self {
         let (stdout, stderr) = (stdout.to_owned(), String::new());
         let answer = Answer { status, stdout, stderr, took: Duration::ZERO };
-        self.replies.push_back(Reply { of: part.to_owned(), answer });
+        self.replies.push_back(Reply { expected: part.to_owned(), answer });
         self
     }
 }
@@ -39,7 +39,7 @@ impl Host for ScriptedHost {
         for (index, call) in calls.iter().enumerate() {
             let text = String::from_utf8_lossy(call.text);
             let Some(reply) = self.replies.pop_front() else { panic!("unscripted: {text}") };
-            assert!(text.contains(&reply.of), "expected {:?}, got: {text}", reply.of);
+            assert!(text.contains(&reply.expected), "expected {:?}, got: {text}", reply.expected);
             reply.answer.stdout.lines().for_each(|line| sink(index, Stream::Out, line));
             answers.push(reply.answer);
         }

@@ -22,24 +22,23 @@ pub(super) struct SshSession {
     pub(super) inner: Session,
     socket: MeteredSocket,
     pub(super) cancel: Cancel,
-    /// A part of a packet is on its way. libssh2 sends no other before the rest, for which the same
-    /// write must be tried again.
+    /// Whether a packet is partially sent. libssh2 sends nothing else until the same write is
+    /// retried and completes.
     pub(super) half_sent: Cell<bool>,
 }
 
-/// Why a wait gave nothing.
+/// The reason why waiting for a session operation failed.
 #[derive(Debug)]
-pub(super) enum Stop {
+pub(super) enum WaitError {
     Cancelled,
     TimedOut(Duration),
-    /// The server sends data that was not requested.
+    /// The server sent too much unsolicited data.
     Flooded,
     Failed(ssh2::Error),
 }
 
-/// How soon a cancel is heard, at the latest.
-const TICK: Duration = Duration::from_millis(50);
-/// How often an idle session sends something, so that the server does not hang up.
+const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Keeps the server from closing an idle session.
 const KEEPALIVE_SECS: u32 = 10;
 
 impl SshSession {
@@ -49,96 +48,96 @@ impl SshSession {
         Self { inner: session, socket, cancel, half_sent: Cell::new(false) }
     }
 
-    /// Does `act` again and again until it no longer wants to wait. `limit` is for the waits: a
-    /// person who is asked meanwhile has their own time.
-    pub(super) fn patiently<T>(
+    /// Retries `operation` until it stops returning `EAGAIN`. Only waiting counts toward `timeout`,
+    /// so time spent prompting the user does not.
+    pub(super) fn with_retry<T>(
         &self,
-        limit: Duration,
-        mut act: impl FnMut(&Session) -> Result<T, ssh2::Error>,
-    ) -> Result<T, Stop> {
-        let mut end = Instant::now() + limit;
+        timeout: Duration,
+        mut operation: impl FnMut(&Session) -> Result<T, ssh2::Error>,
+    ) -> Result<T, WaitError> {
+        let mut deadline = Instant::now() + timeout;
         loop {
-            let began = Instant::now();
-            let came = act(&self.inner);
-            end += began.elapsed();
-            match came {
-                Err(e) if wants_to_wait(&e) => {
-                    if Instant::now() >= end {
-                        return Err(Stop::TimedOut(limit));
+            let started_at = Instant::now();
+            let result = operation(&self.inner);
+            deadline += started_at.elapsed();
+            match result {
+                Err(e) if would_block(&e) => {
+                    if Instant::now() >= deadline {
+                        return Err(WaitError::TimedOut(timeout));
                     }
-                    self.wait(end)?;
+                    self.wait(deadline)?;
                 }
-                came => {
+                result => {
                     self.socket.flush();
-                    return came.map_err(Stop::Failed);
+                    return result.map_err(WaitError::Failed);
                 }
             }
         }
     }
 
-    /// Waits for the socket until `end`, but never longer than a tick.
-    pub(super) fn wait(&self, end: Instant) -> Result<(), Stop> {
-        self.wait_also(end, None)
+    /// Waits for the socket until `deadline`, but for one poll interval at most.
+    pub(super) fn wait(&self, deadline: Instant) -> Result<(), WaitError> {
+        self.wait_with_fd(deadline, None)
     }
 
-    /// The same, for the socket or something else.
-    pub(super) fn wait_also(
+    /// Like [`Self::wait`], but also wakes up when `extra_fd` is ready.
+    pub(super) fn wait_with_fd(
         &self,
-        end: Instant,
-        also: Option<(BorrowedFd<'_>, PollFlags)>,
-    ) -> Result<(), Stop> {
+        deadline: Instant,
+        extra_fd: Option<(BorrowedFd<'_>, PollFlags)>,
+    ) -> Result<(), WaitError> {
         if self.cancel.is_cancelled() {
-            return Err(Stop::Cancelled);
+            return Err(WaitError::Cancelled);
         }
         let logged_in = self.inner.authenticated();
         if self.socket.exchange(logged_in)? {
             return Ok(());
         }
-        let time = end.saturating_duration_since(Instant::now()).min(TICK);
-        let time = Timespec { tv_sec: 0, tv_nsec: i64::from(time.subsec_nanos()) };
-        let [network, unread] = self.socket.awaited();
-        // Interrupted, or a socket that is no more: the next call on the session tells.
-        let _ = match also {
-            None => poll(&mut [network, unread], Some(&time)),
+        let timeout = deadline.saturating_duration_since(Instant::now()).min(CANCEL_POLL_INTERVAL);
+        let timeout = Timespec { tv_sec: 0, tv_nsec: i64::from(timeout.subsec_nanos()) };
+        let [network, unread] = self.socket.poll_fds();
+        // Ignore an interrupt or a closed socket: the next session call reports any failure.
+        let _ = match extra_fd {
+            None => poll(&mut [network, unread], Some(&timeout)),
             Some((fd, flags)) => {
-                let also = PollFd::from_borrowed_fd(fd, flags);
-                poll(&mut [network, unread, also], Some(&time))
+                let extra_fd = PollFd::from_borrowed_fd(fd, flags);
+                poll(&mut [network, unread, extra_fd], Some(&timeout))
             }
         };
         self.socket.exchange(logged_in)?;
         Ok(())
     }
 
-    /// Somebody has read that much of a channel: so much came for a reason.
-    pub(super) fn was_read(&self, bytes: usize) {
-        self.socket.was_read(bytes);
+    /// Credits bytes read from a channel against the flood limit.
+    pub(super) fn mark_consumed(&self, bytes: usize) {
+        self.socket.mark_consumed(bytes);
     }
 
-    /// Hangs up a channel without waiting for the other side.
+    /// Closes a channel without waiting for the server.
     pub(super) fn close(&self, channel: &mut Channel) {
-        // Non-blocking: "try again" is the expected answer, and the message is on its way.
+        // `EAGAIN` is expected in non-blocking mode; the close message is still sent.
         drop(channel.close());
         self.socket.flush();
     }
 
-    /// The first bytes that the next call on the session will read, if any have come.
-    pub(super) fn peek(&self, into: &mut [u8]) -> usize {
-        self.socket.peek(into)
+    /// Copies the next bytes that the session will read, without consuming them.
+    pub(super) fn peek(&self, buffer: &mut [u8]) -> usize {
+        self.socket.peek(buffer)
     }
 
-    /// Whether the other side has hung up, and nothing of what it said is unread.
-    pub(super) fn is_over(&self) -> bool {
-        self.socket.is_over()
+    /// Whether the server has disconnected, and all of its data has been read.
+    pub(super) fn is_closed(&self) -> bool {
+        self.socket.is_closed()
     }
 
-    /// What libssh2 last complained about, in words.
-    pub(super) fn complaint(&self) -> String {
+    /// Describes libssh2's most recent error.
+    pub(super) fn last_error(&self) -> String {
         ssh2::Error::last_session_error(&self.inner)
             .map_or_else(|| "no reason given".to_owned(), |e| reason(&e))
     }
 }
 
-/// An error of libssh2, in plain words.
+/// Describes a libssh2 error for the user.
 pub(super) fn reason(error: &ssh2::Error) -> String {
     match error.code() {
         ErrorCode::Session(
@@ -150,23 +149,23 @@ pub(super) fn reason(error: &ssh2::Error) -> String {
     }
 }
 
-fn wants_to_wait(error: &ssh2::Error) -> bool {
+fn would_block(error: &ssh2::Error) -> bool {
     error.code() == ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN)
 }
 
-impl From<Flooded> for Stop {
+impl From<Flooded> for WaitError {
     fn from(_: Flooded) -> Self {
         Self::Flooded
     }
 }
 
-impl From<Stop> for HostError {
-    fn from(stop: Stop) -> Self {
+impl From<WaitError> for HostError {
+    fn from(stop: WaitError) -> Self {
         match stop {
-            Stop::Cancelled => Self::Cancelled,
-            Stop::TimedOut(after) => Self::TimedOut { after },
-            Stop::Flooded => Self::Flooded,
-            Stop::Failed(error) => Self::Lost { reason: reason(&error) },
+            WaitError::Cancelled => Self::Cancelled,
+            WaitError::TimedOut(after) => Self::TimedOut { after },
+            WaitError::Flooded => Self::Flooded,
+            WaitError::Failed(error) => Self::Lost { reason: reason(&error) },
         }
     }
 }

@@ -1,7 +1,7 @@
-//! A login shell for the user, on its own terminal on the node.
+//! An interactive login shell on a node, with its own PTY.
 //!
-//! Bytes in, bytes out; what they draw is somebody else's business. The session is the shell's
-//! alone, so that a flood here slows down nothing else. [`owner`] is the thread that has it.
+//! This module relays raw bytes, and leaves terminal emulation to the caller. Each shell has its
+//! own SSH session, so heavy output slows nothing else down. [`owner`] runs the shell's thread.
 
 pub mod owner;
 
@@ -18,161 +18,163 @@ use zeroize::Zeroizing;
 pub use self::owner::{ShellEnd, ShellEvent, ShellHandle, ShellInput, spawn};
 use super::{
     HostError,
-    script_runner::{self, OPENING},
-    session::Stop,
+    script_runner::{self, REQUEST_TIMEOUT},
+    session::WaitError,
     ssh_host::SshHost,
 };
 
-/// What the shell is told its terminal is; every Debian knows it (ncurses-base).
+/// The terminal type to request; every Debian release has it (ncurses-base).
 const TERM: &str = "xterm-256color";
-/// How long after the start sudo may ask for the password; keys wait as long.
-const ASKING: Duration = Duration::from_secs(5);
+/// How long after startup to expect sudo's password prompt. Keystrokes are buffered until then.
+const SUDO_PROMPT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The size of a terminal, in cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
-    /// Columns.
     pub cols: u16,
-    /// Rows.
     pub rows: u16,
 }
 
-/// What a read gave.
+/// The result of a non-blocking read from a shell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Heard {
-    /// So many bytes.
+pub enum ReadOutcome {
+    /// The number of bytes read.
     Bytes(usize),
-    /// Nothing at the moment.
-    Nothing,
-    /// Nothing any more: all of it was read.
-    Over,
+    /// No data is available yet.
+    Pending,
+    /// All output has been read.
+    Eof,
 }
 
-/// How a shell ended by itself.
+/// How the shell process exited.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// With that status.
     Status(i32),
-    /// By that signal: `HUP`.
+    /// Killed by a signal, such as `HUP`.
     Signal(String),
 }
 
-/// An open shell. Used by one thread; closed, and its programs hung up, when dropped.
+/// An open shell, used by one thread. Dropping it closes the channel and hangs up its programs.
 pub struct Shell {
     // Dropped before the session that carries it.
     channel: Channel,
     ssh: SshHost,
     unsent: Vec<u8>,
-    /// libssh2 holds half a packet: nothing else may be sent before it is gone.
-    stuck: bool,
-    sudo: Option<Sudo>,
+    /// Whether a packet is partially sent. Nothing else can be sent until libssh2 finishes it.
+    half_sent: bool,
+    sudo: Option<SudoPromptFilter>,
 }
 
 impl SshHost {
-    /// Opens a login shell of root's on this session, which is the shell's from then on.
+    /// Opens a root login shell, which takes over this session.
     ///
     /// # Errors
-    /// If the server gives no terminal or no shell.
+    /// If the server refuses the PTY or the shell.
     pub fn open_shell(mut self, size: Size) -> Result<Shell, HostError> {
-        self.settle(OPENING)?;
+        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
         let root = self.connected.user == "root";
-        let sudo = if root { None } else { Some(Sudo::new()?) };
+        let sudo = if root { None } else { Some(SudoPromptFilter::new()?) };
         let session = &self.session;
-        let mut channel = session.patiently(OPENING, ssh2::Session::channel_session)?;
+        let mut channel = session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session)?;
         let cells = Some((u32::from(size.cols), u32::from(size.rows), 0, 0));
-        session.patiently(OPENING, |_| channel.request_pty(TERM, None, cells))?;
+        session.with_retry(REQUEST_TIMEOUT, |_| channel.request_pty(TERM, None, cells))?;
         match &sudo {
-            None => session.patiently(OPENING, |_| channel.shell())?,
-            Some(sudo) => session.patiently(OPENING, |_| channel.exec(&sudo.command()))?,
+            None => session.with_retry(REQUEST_TIMEOUT, |_| channel.shell())?,
+            Some(sudo) => session.with_retry(REQUEST_TIMEOUT, |_| channel.exec(&sudo.command()))?,
         }
-        Ok(Shell { channel, ssh: self, unsent: Vec::new(), stuck: false, sudo })
+        Ok(Shell { channel, ssh: self, unsent: Vec::new(), half_sent: false, sudo })
     }
 }
 
 impl Shell {
-    /// Reads what has come, without waiting, and sends on what was not sent yet.
+    /// Sends pending input and reads available output, without blocking.
     ///
     /// # Errors
     /// If the connection is gone.
-    pub fn read(&mut self, buffer: &mut [u8]) -> Result<Heard, HostError> {
+    pub fn read(&mut self, buffer: &mut [u8]) -> Result<ReadOutcome, HostError> {
         self.send()?;
-        if self.stuck {
-            return Ok(Heard::Nothing);
+        if self.half_sent {
+            return Ok(ReadOutcome::Pending);
         }
         match self.channel.read(buffer) {
-            // No bytes mean both "not yet" and "no more".
-            Ok(0) if self.channel.eof() => Ok(Heard::Over),
-            Ok(0) => Ok(Heard::Nothing),
+            // A zero-length read can mean either EOF or no data yet.
+            Ok(0) if self.channel.eof() => Ok(ReadOutcome::Eof),
+            Ok(0) => Ok(ReadOutcome::Pending),
             Ok(n) => {
-                self.ssh.session.was_read(n);
-                self.without_question(buffer, n)
+                self.ssh.session.mark_consumed(n);
+                self.strip_sudo_prompt(buffer, n)
             }
-            Err(e) if e.kind() == ErrorKind::WouldBlock => Ok(Heard::Nothing),
+            Err(e) if e.kind() == ErrorKind::WouldBlock => Ok(ReadOutcome::Pending),
             Err(_) => Err(self.lost()),
         }
     }
 
-    /// Takes bytes to be sent; keys, most of all.
+    /// Queues input, usually keystrokes.
     pub fn write(&mut self, bytes: &[u8]) {
         self.unsent.extend_from_slice(bytes);
     }
 
-    /// How many bytes wait to be sent.
+    /// The number of queued input bytes.
     #[must_use]
     pub fn unsent(&self) -> usize {
         self.unsent.len()
     }
 
-    /// Tells the programs there that the window has another size.
+    /// Resizes the remote PTY.
     ///
     /// # Errors
     /// If the connection is gone.
     pub fn resize(&mut self, size: Size) -> Result<(), HostError> {
-        let end = Instant::now() + OPENING;
-        while self.stuck && Instant::now() < end {
+        let deadline = Instant::now() + REQUEST_TIMEOUT;
+        while self.half_sent && Instant::now() < deadline {
             self.send()?;
-            self.ssh.session.wait(end)?;
+            self.ssh.session.wait(deadline)?;
         }
         let (cols, rows) = (u32::from(size.cols), u32::from(size.rows));
         let channel = &mut self.channel;
         let resized = |_: &_| channel.request_pty_size(cols, rows, None, None);
-        Ok(self.ssh.session.patiently(OPENING, resized)?)
+        Ok(self.ssh.session.with_retry(REQUEST_TIMEOUT, resized)?)
     }
 
-    /// Waits until bytes may have come from there or at `also`, until `end` at most; not for long
-    /// in any case.
+    /// Waits briefly for data from the shell or on `extra_fd`, until `deadline` at the latest.
     ///
     /// # Errors
-    /// If it was cancelled, or the connection is gone.
-    pub fn wait(&self, end: Instant, also: Option<BorrowedFd<'_>>) -> Result<(), HostError> {
-        if !self.stuck
+    /// If the wait was canceled, or the connection is gone.
+    pub fn wait(
+        &self,
+        deadline: Instant,
+        extra_fd: Option<BorrowedFd<'_>>,
+    ) -> Result<(), HostError> {
+        if !self.half_sent
             && let Err(error) = self.ssh.session.inner.keepalive_send()
             && error.code() != ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_EAGAIN)
         {
-            return Err(Stop::Failed(error).into());
+            return Err(WaitError::Failed(error).into());
         }
-        Ok(self.ssh.session.wait_also(end, also.map(|fd| (fd, PollFlags::IN)))?)
+        Ok(self.ssh.session.wait_with_fd(deadline, extra_fd.map(|fd| (fd, PollFlags::IN)))?)
     }
 
-    /// How it ended, once [`Heard::Over`] was read.
+    /// Returns the exit status or signal. Call this after reading [`ReadOutcome::Eof`].
     ///
     /// # Errors
-    /// If the connection was gone before it said so.
+    /// If the connection was lost before the status arrived.
     pub fn exit(&mut self) -> Result<Exit, HostError> {
         let channel = &mut self.channel;
-        self.ssh.session.patiently(OPENING, |_| channel.wait_close())?;
+        self.ssh.session.with_retry(REQUEST_TIMEOUT, |_| channel.wait_close())?;
         let signal = channel.exit_signal().ok().and_then(|signal| signal.exit_signal);
         match signal {
             Some(signal) => Ok(Exit::Signal(crate::sanitize::line(signal.as_bytes()))),
-            None => channel.exit_status().map(Exit::Status).map_err(|e| Stop::Failed(e).into()),
+            None => {
+                channel.exit_status().map(Exit::Status).map_err(|e| WaitError::Failed(e).into())
+            }
         }
     }
 
     fn send(&mut self) -> Result<(), HostError> {
-        if self.sudo.as_ref().is_some_and(Sudo::over) {
+        if self.sudo.as_ref().is_some_and(SudoPromptFilter::is_done) {
             self.sudo = None;
         }
-        // sudo forgets what was typed before its question, or takes it for the password.
+        // sudo discards input typed before its prompt, or reads it as the password.
         if self.sudo.is_some() && self.ssh.sudo_password.is_some() {
             return Ok(());
         }
@@ -180,57 +182,59 @@ impl Shell {
             match self.channel.write(&self.unsent) {
                 Ok(0) => return Ok(()),
                 Ok(n) => {
-                    self.stuck = false;
+                    self.half_sent = false;
                     self.unsent.drain(..n);
                 }
                 Err(e) if e.kind() == ErrorKind::WouldBlock => {
-                    // A full window of the peer holds no half packet: that is the session's to say.
+                    // A full peer window also blocks, but leaves no partial packet. The session's
+                    // block direction tells the two apart.
                     let blocked = self.ssh.session.inner.block_directions();
-                    self.stuck = matches!(
+                    self.half_sent = matches!(
                         blocked,
                         ssh2::BlockDirections::Outbound | ssh2::BlockDirections::Both
                     );
                     return Ok(());
                 }
-                // A shell that ended reads no more; what it said is still to be read.
+                // A shell that has exited accepts no input, but its output still has to be read.
                 Err(_) if self.channel.eof() => self.unsent.clear(),
                 Err(_) => return Err(self.lost()),
             }
         }
-        self.stuck = false;
+        self.half_sent = false;
         Ok(())
     }
 
-    /// Answers sudo's question, if it stands in these bytes, and takes it out of them.
-    fn without_question(&mut self, buffer: &mut [u8], n: usize) -> Result<Heard, HostError> {
-        let Some(sudo) = &mut self.sudo else { return Ok(Heard::Bytes(n)) };
-        let (shown, asked) = sudo.hears(buffer.get(..n).unwrap_or_default());
-        // At most what came, and what was held back before: less than a question.
-        let kept = shown.len().min(buffer.len());
+    /// If the output contains sudo's prompt, answers it and removes it from `buffer`.
+    fn strip_sudo_prompt(&mut self, buffer: &mut [u8], n: usize) -> Result<ReadOutcome, HostError> {
+        let Some(sudo) = &mut self.sudo else { return Ok(ReadOutcome::Bytes(n)) };
+        let (shown, prompted) = sudo.feed(buffer.get(..n).unwrap_or_default());
+        // `shown` is at most the new bytes plus a partial prompt withheld earlier.
+        let len = shown.len().min(buffer.len());
         for (into, from) in buffer.iter_mut().zip(&shown) {
             *into = *from;
         }
-        if asked {
-            self.answer()?;
+        if prompted {
+            self.send_password()?;
         }
-        Ok(if kept == 0 { Heard::Nothing } else { Heard::Bytes(kept) })
+        Ok(if len == 0 { ReadOutcome::Pending } else { ReadOutcome::Bytes(len) })
     }
 
-    /// Sends the password that worked at the login. At once: it is kept nowhere else.
-    fn answer(&mut self) -> Result<(), HostError> {
+    /// Sends the sudo password from the login. It bypasses the input queue, so that no copy
+    /// remains.
+    fn send_password(&mut self) -> Result<(), HostError> {
         let Some(password) = &self.ssh.sudo_password else {
             let reason = "sudo now needs a password, but did not before".to_owned();
             return Err(HostError::NoRoot(reason));
         };
-        let mut answer = Zeroizing::new(Vec::with_capacity(password.reveal().len() + 1));
-        answer.extend_from_slice(password.reveal());
-        answer.push(b'\n');
-        let (mut rest, end) = (answer.as_slice(), Instant::now() + OPENING);
+        let mut line = Zeroizing::new(Vec::with_capacity(password.reveal().len() + 1));
+        line.extend_from_slice(password.reveal());
+        line.push(b'\n');
+        let (mut rest, deadline) = (line.as_slice(), Instant::now() + REQUEST_TIMEOUT);
         while !rest.is_empty() {
             match self.channel.write(rest) {
                 Ok(n) => rest = rest.get(n..).unwrap_or_default(),
-                Err(e) if e.kind() == ErrorKind::WouldBlock && Instant::now() < end => {
-                    self.ssh.session.wait(end)?;
+                Err(e) if e.kind() == ErrorKind::WouldBlock && Instant::now() < deadline => {
+                    self.ssh.session.wait(deadline)?;
                 }
                 Err(_) => return Err(self.lost()),
             }
@@ -239,66 +243,69 @@ impl Shell {
     }
 
     fn lost(&self) -> HostError {
-        HostError::Lost { reason: self.ssh.session.complaint() }
+        HostError::Lost { reason: self.ssh.session.last_error() }
     }
 }
 
 impl Drop for Shell {
     fn drop(&mut self) {
-        // What runs on the terminal is hung up.
+        // Closing the channel hangs up the programs on the PTY.
         self.ssh.session.close(&mut self.channel);
     }
 }
 
-/// sudo on a terminal: it may ask for the password, which is known since the login.
-struct Sudo {
+/// Watches PTY output for sudo's prompt. The password is already known from the login.
+struct SudoPromptFilter {
     prompt: String,
-    began: Instant,
-    /// What may be the beginning of the question.
-    held: Vec<u8>,
+    started_at: Instant,
+    /// Withheld output that may be the start of the prompt.
+    pending: Vec<u8>,
     answered: bool,
-    /// After the answer something was said: the shell is there, or sudo has refused.
-    beyond: bool,
+    /// Whether output followed the password: the shell has started, or sudo has refused.
+    past_prompt: bool,
 }
 
-impl Sudo {
+impl SudoPromptFilter {
     fn new() -> Result<Self, HostError> {
-        Ok(Self::asking(format!("[[password-{}]]", script_runner::nonce()?)))
+        Ok(Self::with_prompt(format!("[[password-{}]]", script_runner::nonce()?)))
     }
 
-    fn asking(prompt: String) -> Self {
-        let (began, held) = (Instant::now(), Vec::new());
-        Self { prompt, began, held, answered: false, beyond: false }
+    fn with_prompt(prompt: String) -> Self {
+        let (started_at, pending) = (Instant::now(), Vec::new());
+        Self { prompt, started_at, pending, answered: false, past_prompt: false }
     }
 
     fn command(&self) -> String {
         format!("exec sudo -p '{}' -i", self.prompt)
     }
 
-    /// The bytes to show, and whether the question stood in them.
-    fn hears(&mut self, bytes: &[u8]) -> (Vec<u8>, bool) {
+    /// Returns the bytes to display, and whether the prompt was found.
+    fn feed(&mut self, bytes: &[u8]) -> (Vec<u8>, bool) {
         if self.answered {
-            // A line's end follows the answer at once, and does not count.
-            self.beyond |= bytes.iter().any(|byte| !b"\r\n".contains(byte));
+            // Ignore the newline that immediately follows the password.
+            self.past_prompt |= bytes.iter().any(|byte| !b"\r\n".contains(byte));
             return (bytes.to_vec(), false);
         }
-        self.held.extend_from_slice(bytes);
+        self.pending.extend_from_slice(bytes);
         let prompt = self.prompt.as_bytes();
-        if let Some(at) = self.held.windows(prompt.len()).position(|window| window == prompt) {
-            self.held.drain(at..at + prompt.len());
+        if let Some(start) = self.pending.windows(prompt.len()).position(|window| window == prompt)
+        {
+            self.pending.drain(start..start + prompt.len());
             self.answered = true;
-            return (std::mem::take(&mut self.held), true);
+            return (std::mem::take(&mut self.pending), true);
         }
-        let longest = self.held.len().min(prompt.len());
-        let begun = |n: &usize| prompt.get(..*n).is_some_and(|part| self.held.ends_with(part));
-        let hold = (1..=longest).rev().find(begun).unwrap_or(0);
-        let kept = self.held.split_off(self.held.len() - hold);
-        (std::mem::replace(&mut self.held, kept), false)
+        let longest = self.pending.len().min(prompt.len());
+        let ends_with_prefix =
+            |n: &usize| prompt.get(..*n).is_some_and(|part| self.pending.ends_with(part));
+        let prefix_len = (1..=longest).rev().find(ends_with_prefix).unwrap_or(0);
+        let prefix = self.pending.split_off(self.pending.len() - prefix_len);
+        (std::mem::replace(&mut self.pending, prefix), false)
     }
 
-    /// No question comes any more.
-    fn over(&self) -> bool {
-        self.beyond || self.held.is_empty() && self.began.elapsed() > ASKING
+    /// Whether a prompt is no longer expected.
+    fn is_done(&self) -> bool {
+        self.past_prompt
+            || self.pending.is_empty() && self.started_at.elapsed() > SUDO_PROMPT_TIMEOUT
     }
 }
 
@@ -307,22 +314,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sudos_question_is_found_in_any_pieces_and_not_shown() {
+    fn a_split_sudo_prompt_is_detected_and_hidden() {
         let lecture = "a lecture\r\n";
         for cut in 0..13 {
             let (first, second) = "[[password-1]]".split_at(cut);
-            let mut sudo = Sudo::asking("[[password-1]]".to_owned());
+            let mut sudo = SudoPromptFilter::with_prompt("[[password-1]]".to_owned());
             let pieces = [format!("{lecture}{first}"), second.to_owned()];
-            let heard = pieces.map(|piece| sudo.hears(piece.as_bytes()));
-            assert_eq!(heard, [(lecture.into(), false), (vec![], true)], "{cut}");
-            assert!(!sudo.over());
-            sudo.hears(b"\r\n");
-            assert!(!sudo.over(), "sudo still empties its input");
-            sudo.hears(b"root# ");
-            assert!(sudo.over());
+            let filtered = pieces.map(|piece| sudo.feed(piece.as_bytes()));
+            assert_eq!(filtered, [(lecture.into(), false), (vec![], true)], "{cut}");
+            assert!(!sudo.is_done());
+            sudo.feed(b"\r\n");
+            assert!(!sudo.is_done(), "sudo still empties its input");
+            sudo.feed(b"root# ");
+            assert!(sudo.is_done());
         }
-        let mut sudo = Sudo::asking("[[p]]".to_owned());
-        assert_eq!(sudo.hears(b"root# ["), (b"root# ".to_vec(), false));
-        assert_eq!(sudo.hears(b"[x"), (b"[[x".to_vec(), false));
+        let mut sudo = SudoPromptFilter::with_prompt("[[p]]".to_owned());
+        assert_eq!(sudo.feed(b"root# ["), (b"root# ".to_vec(), false));
+        assert_eq!(sudo.feed(b"[x"), (b"[[x".to_vec(), false));
     }
 }

@@ -1,4 +1,4 @@
-//! The bytes below SSH: a TCP connection with its timeouts, or a proxy command's two ends.
+//! The transport under SSH: a TCP connection with timeouts, or a proxy command's stdin and stdout.
 
 use std::{
     io::{self, ErrorKind},
@@ -15,15 +15,13 @@ use rustix::{
 
 use super::{Cancel, connect::ConnectError};
 
-/// How long a name service may take: three servers, asked twice for 5 s each (resolv.conf(5)).
-const LOOKING_UP: Duration = Duration::from_secs(30);
-/// How long a machine may take to accept a connection.
-const CONNECTING: Duration = Duration::from_secs(8);
-/// How soon a cancel is heard.
-const TICK: Duration = Duration::from_millis(50);
+/// Allows for three name servers, each tried twice for 5 s (resolv.conf(5)).
+const DNS_TIMEOUT: Duration = Duration::from_secs(30);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Connects to a host by name or address. The first address that answers is used.
-pub(super) fn call(
+pub(super) fn connect_host(
     host: &str,
     port: u16,
     cancel: &Cancel,
@@ -36,60 +34,60 @@ pub(super) fn call(
     } else {
         let name = (bare.to_owned(), port);
         let look_up = move || name.to_socket_addrs().map(Vec::from_iter);
-        match cancel.alone("name", LOOKING_UP, look_up) {
+        match cancel.alone("name", DNS_TIMEOUT, look_up) {
             Some(found) => found.map_err(|e| not_resolved(e.to_string()))?,
             None if cancel.is_cancelled() => return Err(ConnectError::Cancelled),
             None => return Err(not_resolved("the name service does not answer".to_owned())),
         }
     };
-    let mut failed = not_resolved("the name has none".to_owned());
+    let mut last_error = not_resolved("the name has none".to_owned());
     for address in addresses {
         match connect(address, cancel) {
             Ok(socket) => return Ok((socket, address)),
             Err(error @ ConnectError::Cancelled) => return Err(error),
-            Err(error) => failed = error,
+            Err(error) => last_error = error,
         }
     }
-    Err(failed)
+    Err(last_error)
 }
 
 fn connect(address: SocketAddr, cancel: &Cancel) -> Result<OwnedFd, ConnectError> {
-    let because = |e: io::Error| match e.kind() {
+    let connect_error = |e: io::Error| match e.kind() {
         ErrorKind::ConnectionRefused => ConnectError::Refused { address },
         ErrorKind::TimedOut => {
-            ConnectError::TimedOut { at: address.to_string(), after: CONNECTING }
+            ConnectError::TimedOut { at: address.to_string(), after: CONNECT_TIMEOUT }
         }
         _ => ConnectError::Unreachable { address, reason: e.to_string() },
     };
     let family = if address.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
     let flags = SocketFlags::NONBLOCK | SocketFlags::CLOEXEC;
     let socket = rustix::net::socket_with(family, SocketType::STREAM, flags, None)
-        .map_err(|e| because(e.into()))?;
+        .map_err(|e| connect_error(e.into()))?;
     match rustix::net::connect(&socket, &address) {
         Ok(()) | Err(rustix::io::Errno::INPROGRESS) => {}
-        Err(e) => return Err(because(e.into())),
+        Err(e) => return Err(connect_error(e.into())),
     }
-    let end = Instant::now() + CONNECTING;
-    let tick = Timespec { tv_sec: 0, tv_nsec: i64::from(TICK.subsec_nanos()) };
+    let deadline = Instant::now() + CONNECT_TIMEOUT;
+    let tick = Timespec { tv_sec: 0, tv_nsec: i64::from(CANCEL_POLL_INTERVAL.subsec_nanos()) };
     while !poll(&mut [PollFd::new(&socket, PollFlags::OUT)], Some(&tick)).is_ok_and(|n| n > 0) {
         if cancel.is_cancelled() {
             return Err(ConnectError::Cancelled);
         }
-        if Instant::now() >= end {
-            return Err(because(ErrorKind::TimedOut.into()));
+        if Instant::now() >= deadline {
+            return Err(connect_error(ErrorKind::TimedOut.into()));
         }
     }
     let socket = TcpStream::from(socket);
-    if let Some(error) = socket.take_error().map_err(because)? {
-        return Err(because(error));
+    if let Some(error) = socket.take_error().map_err(connect_error)? {
+        return Err(connect_error(error));
     }
-    tune(&socket).map_err(|e| because(e.into()))?;
+    set_tcp_options(&socket).map_err(|e| connect_error(e.into()))?;
     Ok(socket.into())
 }
 
-/// Small packets at once (12 times faster), and a peer that vanished is noticed in about 9 s
-/// (tcp(7)); an outage of 5 s is survived.
-fn tune(socket: &TcpStream) -> rustix::io::Result<()> {
+/// Disables Nagle's algorithm (12 times faster), and enables keepalives. They detect a dead peer in
+/// about 9 s, but tolerate a 5 s outage (tcp(7)).
+fn set_tcp_options(socket: &TcpStream) -> rustix::io::Result<()> {
     sockopt::set_tcp_nodelay(socket, true)?;
     sockopt::set_socket_keepalive(socket, true)?;
     sockopt::set_tcp_keepidle(socket, Duration::from_secs(3))?;
@@ -98,12 +96,12 @@ fn tune(socket: &TcpStream) -> rustix::io::Result<()> {
     sockopt::set_tcp_user_timeout(socket, 8000)
 }
 
-/// A running proxy command, ended and reaped when dropped.
+/// A running proxy command, killed and reaped when dropped.
 pub(super) struct Proxy(Child);
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        // Gone already is as good.
+        // The process may have exited already.
         drop(self.0.kill());
         drop(self.0.wait());
     }

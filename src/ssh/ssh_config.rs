@@ -1,7 +1,7 @@
-//! What `~/.ssh/config` says of a host: read by `ssh -G` itself, so that `Match`, `Include` and
-//! wildcards mean what they mean to ssh. Only what we honour is looked at.
+//! Resolves a host's `~/.ssh/config` settings with `ssh -G`, so that `Match`, `Include` and
+//! wildcards behave as in ssh. Only the supported options are read.
 //!
-//! `StrictHostKeyChecking` is not: a host key is always checked, and never accepted silently.
+//! `StrictHostKeyChecking` is ignored: a host key is always checked, and never accepted silently.
 
 use std::{
     ffi::OsStr,
@@ -15,58 +15,55 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::Cancel;
 
-/// How long ssh may take to read its configuration; a `Match exec` or a name service may hang.
-const ANSWERING: Duration = Duration::from_secs(15);
+/// `ssh -G` can hang in a `Match exec` or a DNS lookup.
+const SSH_CONFIG_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// How to reach a host.
+/// The effective SSH settings for a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// What is called: a name or an IP address.
+    /// The host name or IP address to connect to.
     pub host: String,
-    /// The TCP port.
     pub port: u16,
-    /// Who logs in.
     pub user: String,
-    /// Who says so.
     pub user_by: UserBy,
     /// Private key files, some of which may not exist.
     pub identities: Vec<PathBuf>,
     /// Use only the agent's keys that are also in `identities`.
     pub identities_only: bool,
-    /// The agent's socket; `None` is no agent.
+    /// The agent's socket; `None` disables the agent.
     pub agent: Option<PathBuf>,
-    /// The name in `known_hosts`, if it is not the host's.
+    /// The name to use in `known_hosts` instead of `host` (`HostKeyAlias`).
     pub alias: Option<String>,
     /// The user's own `known_hosts` files; new keys go to the first.
     pub known_hosts: Vec<PathBuf>,
-    /// The machine's `known_hosts` files.
+    /// The system-wide `known_hosts` files.
     pub global_known_hosts: Vec<PathBuf>,
-    /// Hosts to go through, nearest first, as `ProxyJump` writes them.
+    /// Jump hosts in `ProxyJump` syntax, nearest first.
     pub jump: Vec<String>,
     /// A command whose standard input and output are the connection.
     pub proxy_command: Option<String>,
 }
 
-/// Where the name comes from that logs in.
+/// The source of the login user name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UserBy {
     /// The user's name on this computer.
     Computer,
-    /// That file of ssh's configuration.
+    /// An ssh configuration file.
     Config(PathBuf),
-    /// The cluster, as its file says or as was typed in the wizard.
+    /// The cluster file or the wizard.
     Cluster,
 }
 
-/// What `ssh -G` could not tell.
+/// `ssh -G` failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`ssh -G {host}` fails, so ~/.ssh/config cannot be followed: {said}")]
-pub struct BadConfig {
+pub struct ConfigError {
     host: String,
     said: String,
 }
 
-/// Our own keywords in ssh's configuration files: only if one of them is used need ssh be asked.
+/// The supported options. `ssh -G` runs only if a configuration file uses one of them.
 const KEYWORDS: [&str; 13] = [
     "hostname",
     "port",
@@ -84,7 +81,7 @@ const KEYWORDS: [&str; 13] = [
 ];
 
 impl Settings {
-    /// ssh's defaults for that host, without any configuration file.
+    /// ssh's defaults for `host`, ignoring all configuration files.
     #[must_use]
     pub fn defaults(host: &str) -> Self {
         let ssh = home().join(".ssh");
@@ -95,7 +92,7 @@ impl Settings {
             user_by: UserBy::Computer,
             identities: ["id_rsa", "id_ecdsa", "id_ed25519"].iter().map(|f| ssh.join(f)).collect(),
             identities_only: false,
-            agent: agent_of_environment(),
+            agent: agent_from_env(),
             alias: None,
             known_hosts: vec![ssh.join("known_hosts"), ssh.join("known_hosts2")],
             global_known_hosts: vec![
@@ -107,77 +104,82 @@ impl Settings {
         }
     }
 
-    /// What ssh would do, asked for that host, user and port.
+    /// Resolves the settings that ssh would use for `host`, `user` and `port`.
     ///
     /// # Errors
     /// If ssh cannot read its own configuration.
-    pub fn of(host: &str, user: Option<&str>, port: Option<u16>) -> Result<Self, BadConfig> {
-        Self::asked(host, user, port, &Cancel::default())
+    pub fn of(host: &str, user: Option<&str>, port: Option<u16>) -> Result<Self, ConfigError> {
+        Self::resolve(host, user, port, &Cancel::default())
     }
 
-    /// The same, unless cancelled meanwhile: a `Match exec` or a name service may hang.
-    pub(super) fn asked(
+    /// Like [`Self::of`], but cancelable, because a `Match exec` or a DNS lookup can hang.
+    pub(super) fn resolve(
         host: &str,
         user: Option<&str>,
         port: Option<u16>,
         cancel: &Cancel,
-    ) -> Result<Self, BadConfig> {
-        let [own, global] = files();
-        let mut settings = if says(&own, &KEYWORDS) || says(&global, &KEYWORDS) {
-            match answer(host, user, port, cancel)? {
-                Some(output) => read(host, &output),
+    ) -> Result<Self, ConfigError> {
+        let [user_config, system_config] = config_files();
+        let mut settings = if may_set(&user_config, &KEYWORDS) || may_set(&system_config, &KEYWORDS)
+        {
+            match query_ssh(host, user, port, cancel)? {
+                Some(output) => parse(host, &output),
                 None => Self::defaults(host),
             }
         } else {
             Self::defaults(host)
         };
-        // ssh does not tell which file it was; it takes the first word, and reads the person's first.
+        // ssh does not report which file set the user. The first value wins, and the user's file is
+        // read first.
         if settings.user != local_user() {
-            let by_global = !says(&own, &["user"]) && says(&global, &["user"]);
-            settings.user_by = UserBy::Config(if by_global { global } else { own });
+            let by_global = !may_set(&user_config, &["user"]) && may_set(&system_config, &["user"]);
+            settings.user_by = UserBy::Config(if by_global { system_config } else { user_config });
         }
         settings.user = user.map_or(settings.user, str::to_owned);
         settings.port = port.unwrap_or(settings.port);
         Ok(settings)
     }
 
-    /// Whether ssh's configuration says something of that very host: a name of its own, or a way
-    /// that others do not go.
+    /// Returns the settings if ssh's configuration gives `host` its own host name, jump host or
+    /// proxy command.
     ///
     /// # Errors
     /// If ssh cannot read its own configuration.
-    pub fn named(host: &str) -> Result<Option<Self>, BadConfig> {
+    pub fn named(host: &str) -> Result<Option<Self>, ConfigError> {
         let settings = Self::of(host, None, None)?;
         if settings.host != host {
             return Ok(Some(settings));
         }
-        // What `Host *` says is said of a name nobody has too (RFC 2606).
-        let others = Self::of("nobody.invalid", None, None)?;
-        let own = settings.jump != others.jump || settings.proxy_command != others.proxy_command;
-        Ok(own.then_some(settings))
+        // A reserved name (RFC 2606) shows which settings come from `Host *`.
+        let wildcard = Self::of("nobody.invalid", None, None)?;
+        let has_own_route =
+            settings.jump != wildcard.jump || settings.proxy_command != wildcard.proxy_command;
+        Ok(has_own_route.then_some(settings))
     }
 }
 
 /// The user's configuration, and the system's.
-fn files() -> [PathBuf; 2] {
+fn config_files() -> [PathBuf; 2] {
     [home().join(".ssh/config"), "/etc/ssh/ssh_config".into()]
 }
 
-/// Whether ssh would hide that host's name in `known_hosts` (`HashKnownHosts`).
+/// Whether ssh would hash the name of `host` in `known_hosts` (`HashKnownHosts`).
 pub(super) fn hashes_names(host: &str) -> bool {
     let keywords = ["hashknownhosts"];
-    files().iter().any(|file| says(file, &keywords))
-        && answer(host, None, None, &Cancel::default())
-            .is_ok_and(|said| said.is_some_and(|s| s.lines().any(|l| l == "hashknownhosts yes")))
+    config_files().iter().any(|file| may_set(file, &keywords))
+        && query_ssh(host, None, None, &Cancel::default()).is_ok_and(|output| {
+            output.is_some_and(|s| s.lines().any(|l| l == "hashknownhosts yes"))
+        })
 }
 
-/// What `ssh -G` says (12 ms). Without ssh there is nobody the file is for.
-fn answer(
+/// Returns the output of `ssh -G`, which takes 12 ms. Without ssh, its configuration does not
+/// apply, and the result is `None`.
+fn query_ssh(
     host: &str,
     user: Option<&str>,
     port: Option<u16>,
     cancel: &Cancel,
-) -> Result<Option<String>, BadConfig> {
+) -> Result<Option<String>, ConfigError> {
     let mut ssh = Command::new("ssh");
     ssh.arg("-G").stdin(Stdio::null());
     if let Some(user) = user {
@@ -186,15 +188,15 @@ fn answer(
     if let Some(port) = port {
         ssh.arg("-p").arg(port.to_string());
     }
-    let failed = |said: String| BadConfig { host: host.to_owned(), said };
+    let failed = |said: String| ConfigError { host: host.to_owned(), said };
     ssh.arg("--").arg(host).stdout(Stdio::piped()).stderr(Stdio::piped());
     let Ok(child) = ssh.spawn() else { return Ok(None) };
     let pid = Pid::from_child(&child);
-    let output = cancel.alone("ssh-config", ANSWERING, move || child.wait_with_output());
+    let output = cancel.alone("ssh-config", SSH_CONFIG_TIMEOUT, move || child.wait_with_output());
     let Some(output) = output else {
-        // The thread that waits for it ends with it.
+        // Killing the process also ends the thread that waits for it.
         let _ = kill_process(pid, Signal::KILL);
-        return Err(failed(format!("no answer within {} s", ANSWERING.as_secs())));
+        return Err(failed(format!("no answer within {} s", SSH_CONFIG_TIMEOUT.as_secs())));
     };
     let output = output.map_err(|error| failed(error.to_string()))?;
     if !output.status.success() {
@@ -204,11 +206,11 @@ fn answer(
     Ok(Some(String::from_utf8_lossy(&output.stdout).into_owned()))
 }
 
-/// Reads what `ssh -G` prints: a keyword and its value per line.
-fn read(asked: &str, output: &str) -> Settings {
-    let mut settings = Settings { identities: Vec::new(), ..Settings::defaults(asked) };
+/// Parses the output of `ssh -G`: one keyword and its value per line.
+fn parse(original_host: &str, output: &str) -> Settings {
+    let mut settings = Settings { identities: Vec::new(), ..Settings::defaults(original_host) };
     let lines = || output.lines().filter_map(|line| line.split_once(' '));
-    // These first: the tokens of the others stand for them.
+    // Parse these options first, because tokens in the others expand to their values.
     for (keyword, value) in lines() {
         match keyword {
             "hostname" => value.clone_into(&mut settings.host),
@@ -221,7 +223,7 @@ fn read(asked: &str, output: &str) -> Settings {
             _ => {}
         }
     }
-    let tokens = Tokens::of(asked, &settings);
+    let tokens = Tokens::of(original_host, &settings);
     for (keyword, value) in lines() {
         let path = || tokens.path(value);
         let paths = || match value {
@@ -234,7 +236,7 @@ fn read(asked: &str, output: &str) -> Settings {
             "identityagent" => {
                 settings.agent = match value {
                     "none" => None,
-                    "SSH_AUTH_SOCK" => agent_of_environment(),
+                    "SSH_AUTH_SOCK" => agent_from_env(),
                     _ => match value.strip_prefix('$') {
                         Some(name) => {
                             std::env::var_os(name.trim_matches(['{', '}'])).map(Into::into)
@@ -254,9 +256,9 @@ fn read(asked: &str, output: &str) -> Settings {
     settings
 }
 
-/// What `%h` and its like stand for (`ssh_config(5)`, TOKENS).
+/// The values of `%h` and the other tokens (`ssh_config(5)`, TOKENS).
 struct Tokens<'a> {
-    asked: &'a str,
+    original_host: &'a str,
     host: String,
     port: u16,
     user: String,
@@ -265,22 +267,22 @@ struct Tokens<'a> {
 }
 
 impl<'a> Tokens<'a> {
-    fn of(asked: &'a str, settings: &Settings) -> Self {
+    fn of(original_host: &'a str, settings: &Settings) -> Self {
         Self {
-            asked,
+            original_host,
             host: settings.host.clone(),
             port: settings.port,
             user: settings.user.clone(),
-            key_alias: settings.alias.clone().unwrap_or_else(|| asked.to_owned()),
+            key_alias: settings.alias.clone().unwrap_or_else(|| original_host.to_owned()),
             jump: settings.jump.join(","),
         }
     }
 
-    /// What `%C` stands for: one short word for the whole connection.
-    fn connection(&self) -> String {
-        let whole =
-            format!("{}{}{}{}{}", this_computer(), self.host, self.port, self.user, self.jump);
-        let hash = openssl::hash::hash(MessageDigest::sha1(), whole.as_bytes());
+    /// The value of `%C`.
+    fn connection_hash(&self) -> String {
+        let input =
+            format!("{}{}{}{}{}", local_hostname(), self.host, self.port, self.user, self.jump);
+        let hash = openssl::hash::hash(MessageDigest::sha1(), input.as_bytes());
         hash.map(|hash| hash.iter().map(|byte| format!("{byte:02x}")).collect()).unwrap_or_default()
     }
 
@@ -294,7 +296,7 @@ impl<'a> Tokens<'a> {
             }
             match chars.next() {
                 Some('h') => expanded.push_str(&self.host),
-                Some('n') => expanded.push_str(self.asked),
+                Some('n') => expanded.push_str(self.original_host),
                 Some('p') => expanded.push_str(&self.port.to_string()),
                 Some('r') => expanded.push_str(&self.user),
                 Some('u') => expanded.push_str(&local_user()),
@@ -302,11 +304,11 @@ impl<'a> Tokens<'a> {
                 Some('i') => expanded.push_str(&rustix::process::getuid().as_raw().to_string()),
                 Some('j') => expanded.push_str(&self.jump),
                 Some('k') => expanded.push_str(&self.key_alias),
-                Some('l') => expanded.push_str(&this_computer()),
+                Some('l') => expanded.push_str(&local_hostname()),
                 Some('L') => {
-                    expanded.push_str(this_computer().split('.').next().unwrap_or_default());
+                    expanded.push_str(local_hostname().split('.').next().unwrap_or_default());
                 }
-                Some('C') => expanded.push_str(&self.connection()),
+                Some('C') => expanded.push_str(&self.connection_hash()),
                 Some('%') | None => expanded.push('%'),
                 Some(other) => expanded.extend(['%', other]),
             }
@@ -326,8 +328,8 @@ pub fn in_home(path: &str) -> PathBuf {
     path.strip_prefix("~/").map_or_else(|| path.into(), |rest| home().join(rest))
 }
 
-/// Whether a configuration file says anything of these, or includes others that may.
-fn says(file: &Path, keywords: &[&str]) -> bool {
+/// Whether a configuration file uses any of `keywords`, or includes files that might.
+fn may_set(file: &Path, keywords: &[&str]) -> bool {
     let Ok(text) = std::fs::read(file) else { return false };
     String::from_utf8_lossy(&text).lines().any(|line| {
         let mut words = line.trim().splitn(2, |c: char| c.is_whitespace() || c == '=');
@@ -337,7 +339,7 @@ fn says(file: &Path, keywords: &[&str]) -> bool {
     })
 }
 
-/// An include of `FOLDER/*.conf` where no such file is, as a fresh Debian has it.
+/// Whether `pattern` is a `FOLDER/*.conf` that matches no file, as on a fresh Debian system.
 fn includes_nothing(pattern: &str) -> bool {
     let Some(folder) = pattern.strip_suffix("/*.conf").filter(|f| f.starts_with('/')) else {
         return false;
@@ -346,17 +348,16 @@ fn includes_nothing(pattern: &str) -> bool {
     !files.flatten().any(|file| file.path().extension() == Some(OsStr::new("conf")))
 }
 
-/// The user's home directory.
 #[must_use]
 pub fn home() -> PathBuf {
     std::env::home_dir().unwrap_or_else(|| "/".into())
 }
 
-fn agent_of_environment() -> Option<PathBuf> {
+fn agent_from_env() -> Option<PathBuf> {
     std::env::var_os("SSH_AUTH_SOCK").filter(|path| !path.is_empty()).map(Into::into)
 }
 
-fn this_computer() -> String {
+fn local_hostname() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
@@ -370,8 +371,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_answer_of_ssh_is_read_with_its_tokens() {
-        let settings = read(
+    fn parses_ssh_output_and_expands_tokens() {
+        let settings = parse(
             "n1",
             "user etcd\nhostname n1.lab\nport 2201\nidentityfile ~/.ssh/%r@%h\nidentityfile /k%%1\n\
              identitiesonly yes\nidentityagent none\nhostkeyalias lab\nproxyjump a@j1:22,j2\n\
@@ -397,32 +398,32 @@ mod tests {
 
     #[test]
     fn no_known_hosts_file_is_none() {
-        let settings = read("n1", "userknownhostsfile none\nglobalknownhostsfile none\n");
+        let settings = parse("n1", "userknownhostsfile none\nglobalknownhostsfile none\n");
         assert_eq!((settings.known_hosts, settings.global_known_hosts), (vec![], vec![]));
     }
 
     #[test]
     fn a_connection_has_the_hash_that_ssh_gives_it() {
         // ssh expands the tokens of a control path itself.
-        let asked = ["-G", "-F", "none", "-l", "ops", "-p", "2201", "-o", "ControlPath=/%C", "n1"];
-        let output = Command::new("ssh").args(asked).output().unwrap();
+        let args = ["-G", "-F", "none", "-l", "ops", "-p", "2201", "-o", "ControlPath=/%C", "n1"];
+        let output = Command::new("ssh").args(args).output().unwrap();
         let output = String::from_utf8(output.stdout).unwrap();
         let path = output.lines().find_map(|line| line.strip_prefix("controlpath ")).unwrap();
-        let settings = read("n1", &format!("{output}identityfile /%C\n"));
+        let settings = parse("n1", &format!("{output}identityfile /%C\n"));
         assert_eq!(settings.identities.last(), Some(&PathBuf::from(path)));
     }
 
     #[test]
-    fn a_proxy_command_names_the_host_as_asked_and_as_called() {
-        let settings = read("n1", "hostname 10.0.0.1\nport 22\nproxycommand nc %h %p # %n %x\n");
+    fn a_proxy_command_expands_the_original_and_resolved_host() {
+        let settings = parse("n1", "hostname 10.0.0.1\nport 22\nproxycommand nc %h %p # %n %x\n");
         assert_eq!(settings.proxy_command.as_deref(), Some("nc 10.0.0.1 22 # n1 %x"));
     }
 
     #[test]
-    fn ssh_is_asked_only_if_a_file_says_something() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = place.path().display();
-        let file = place.path().join("config");
+    fn ssh_runs_only_if_a_supported_option_may_be_set() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = dir.path().display();
+        let file = dir.path().join("config");
         let conf = format!("Include {folder}/*.conf");
         for (text, want) in [
             ("Host *\n  SendEnv LANG\n  HashKnownHosts yes\n", false),
@@ -434,11 +435,11 @@ mod tests {
             ("Include other\n", true),
         ] {
             std::fs::write(&file, text).unwrap();
-            assert_eq!(says(&file, &KEYWORDS), want, "{text}");
+            assert_eq!(may_set(&file, &KEYWORDS), want, "{text}");
         }
         std::fs::write(&file, &conf).unwrap();
-        std::fs::write(place.path().join("a.conf"), "").unwrap();
-        assert!(says(&file, &KEYWORDS));
-        assert!(!says(&place.path().join("none"), &KEYWORDS));
+        std::fs::write(dir.path().join("a.conf"), "").unwrap();
+        assert!(may_set(&file, &KEYWORDS));
+        assert!(!may_set(&dir.path().join("none"), &KEYWORDS));
     }
 }

@@ -1,6 +1,6 @@
-//! The real [`Host`]: a node over SSH, with its host key checked and root access.
+//! The SSH implementation of [`Host`], with host key verification and root access.
 //!
-//! One thread owns it. It combines the other modules of this folder.
+//! One thread owns each host. This module ties the other `ssh` modules together.
 
 use std::{
     net::SocketAddr,
@@ -14,8 +14,8 @@ use super::{
     keys::Keys,
     login,
     prompt::{Nobody, Prompter},
-    script_runner::{OPENING, ScriptRunner},
-    session::{SshSession, Stop},
+    script_runner::{REQUEST_TIMEOUT, ScriptRunner},
+    session::{SshSession, WaitError},
     socket::Proxy,
     sudo::{self, SudoError},
     tunnel::{self, Tunnel},
@@ -23,45 +23,46 @@ use super::{
 };
 use crate::cluster::Secret;
 
-/// How long a shell that idles may take to say so, behind what a slow network still has to carry.
-const IDLE: Duration = Duration::from_mins(1);
+/// The time an idle shell has to answer a heartbeat, which can queue behind an upload on a slow
+/// network.
+const HEARTBEAT_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// A node we are logged in to.
+/// An authenticated connection to a node.
 pub struct SshHost {
-    // In this order they are dropped: lines, their session, what carries it.
-    root_line: Option<ScriptRunner>,
-    own_line: Option<ScriptRunner>,
+    // Drop order matters: the runners, then their session, then the proxy.
+    sudo_runner: Option<ScriptRunner>,
+    user_runner: Option<ScriptRunner>,
     pub(super) session: SshSession,
-    /// A tunnel that was given up while the node was still trying; libssh2 wants it ended first.
-    unsettled: Option<SocketAddr>,
-    /// The server refused to forward a connection: it is not asked again.
+    /// A tunnel that timed out while opening. libssh2 must finish it before opening another
+    /// channel.
+    pending_tunnel: Option<SocketAddr>,
+    /// Set once the server refuses port forwarding, so that it is not requested again.
     no_forwarding: bool,
     _proxy: Option<Proxy>,
     spec: HostSpec,
     pub(super) sudo_password: Option<Secret>,
-    /// What came about.
     pub connected: Connected,
 }
 
 impl SshHost {
-    /// Connects, checks the host key, logs in and becomes root. Asks the person for what is
-    /// missing; if that takes longer than the server waits, connects again with the answer.
+    /// Connects, checks the host key, logs in and becomes root. Prompts the user for missing
+    /// credentials, and reconnects if the server times out meanwhile.
     ///
     /// # Errors
-    /// [`ConnectError`] says which of these failed, and what would be right.
+    /// A [`ConnectError`] that names the failed stage and suggests a fix.
     pub fn connect(
         spec: &HostSpec,
         keys: &Keys,
         prompter: &dyn Prompter,
         cancel: &Cancel,
     ) -> Result<Self, ConnectError> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let logged_in = login::log_in(spec, keys, prompter, cancel)?;
         let mut ssh = Self {
-            root_line: None,
-            own_line: None,
+            sudo_runner: None,
+            user_runner: None,
             session: logged_in.session,
-            unsettled: None,
+            pending_tunnel: None,
             no_forwarding: false,
             _proxy: logged_in.proxy,
             spec: spec.clone(),
@@ -77,18 +78,18 @@ impl SshHost {
             },
         };
         if ssh.connected.user != "root" {
-            ssh.root_line = Some(ssh.root(prompter)?);
-            let asked = ssh.sudo_password.is_some();
-            ssh.connected.root = if asked { RootBy::SudoPassword } else { RootBy::Sudo };
+            ssh.sudo_runner = Some(ssh.open_sudo(prompter)?);
+            let has_password = ssh.sudo_password.is_some();
+            ssh.connected.root = if has_password { RootBy::SudoPassword } else { RootBy::Sudo };
         }
         ssh.probe()?;
-        ssh.connected.took = began.elapsed();
+        ssh.connected.took = started_at.elapsed();
         Ok(ssh)
     }
 
-    /// Proves that texts run there, and as root.
+    /// Checks that scripts run on the node as root.
     fn probe(&mut self) -> Result<(), ConnectError> {
-        let call = Call { text: b"id -u", root: true, limit: OPENING };
+        let call = Call { text: b"id -u", root: true, limit: REQUEST_TIMEOUT };
         let answers = self.run(&[call], &mut |_, _, _| {}).map_err(|e| match e {
             HostError::Cancelled => ConnectError::Cancelled,
             other => ConnectError::NoShell(other),
@@ -102,62 +103,63 @@ impl SshHost {
             .into())
     }
 
-    fn root(&mut self, prompter: &dyn Prompter) -> Result<ScriptRunner, SudoError> {
+    fn open_sudo(&mut self, prompter: &dyn Prompter) -> Result<ScriptRunner, SudoError> {
         let (user, host) = (&self.connected.user, &self.spec.host);
         sudo::open(&self.session, user, host, &mut self.sudo_password, prompter)
     }
 
-    /// Another line as root. Nobody is asked in the middle of a run: the password is known.
-    fn root_again(&mut self) -> Result<ScriptRunner, HostError> {
-        self.settle(OPENING)?;
-        self.root(&Nobody).map_err(|error| match error {
+    /// Opens another root shell with the cached password, so that there is no prompt in the middle
+    /// of a run.
+    fn reopen_sudo(&mut self) -> Result<ScriptRunner, HostError> {
+        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
+        self.open_sudo(&Nobody).map_err(|error| match error {
             SudoError::Host(error) => error,
             other => HostError::NoRoot(other.to_string()),
         })
     }
 
-    /// Ends a tunnel that is still being opened, so that a new channel can be.
-    pub(super) fn settle(&mut self, limit: Duration) -> Result<(), HostError> {
-        if let Some(to) = self.unsettled {
-            match tunnel::open(&self.session, &to.ip().to_string(), to.port(), limit) {
+    /// Finishes and closes a tunnel that is still opening, so that a new channel can be opened.
+    pub(super) fn finish_pending_tunnel(&mut self, timeout: Duration) -> Result<(), HostError> {
+        if let Some(to) = self.pending_tunnel {
+            match tunnel::open(&self.session, &to.ip().to_string(), to.port(), timeout) {
                 Ok(mut channel) => self.session.close(&mut channel),
-                Err(Stop::Failed(_)) => {}
-                Err(Stop::TimedOut(_)) => {
+                Err(WaitError::Failed(_)) => {}
+                Err(WaitError::TimedOut(_)) => {
                     let reason = "the node is still trying an earlier connection".to_owned();
                     return Err(HostError::Unreachable { to, reason });
                 }
                 Err(stop) => return Err(stop.into()),
             }
-            self.unsettled = None;
+            self.pending_tunnel = None;
         }
         Ok(())
     }
 
-    /// Runs calls of one privilege.
-    fn run_all(
+    /// Runs calls that all have the same privilege level.
+    fn run_batch(
         &mut self,
         calls: &[Call<'_>],
-        first: usize,
+        first_index: usize,
         sink: &mut dyn FnMut(usize, Stream, &str),
     ) -> Result<Vec<Answer>, HostError> {
-        let by_sudo = calls.iter().any(|call| call.root) && self.connected.user != "root";
-        let kept = if by_sudo { self.root_line.take() } else { self.own_line.take() };
-        let mut line = match kept {
-            Some(line) => line,
-            None if by_sudo => self.root_again()?,
+        let needs_sudo = calls.iter().any(|call| call.root) && self.connected.user != "root";
+        let cached = if needs_sudo { self.sudo_runner.take() } else { self.user_runner.take() };
+        let mut runner = match cached {
+            Some(runner) => runner,
+            None if needs_sudo => self.reopen_sudo()?,
             None => {
-                self.settle(OPENING)?;
+                self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
                 ScriptRunner::open(&self.session)?
             }
         };
-        match line.run(&self.session, calls, first, sink) {
+        match runner.run(&self.session, calls, first_index, sink) {
             Ok(answers) => {
-                let place = if by_sudo { &mut self.root_line } else { &mut self.own_line };
-                *place = Some(line);
+                let slot = if needs_sudo { &mut self.sudo_runner } else { &mut self.user_runner };
+                *slot = Some(runner);
                 Ok(answers)
             }
             Err(error) => {
-                line.close(&self.session);
+                runner.close(&self.session);
                 Err(error)
             }
         }
@@ -177,62 +179,62 @@ impl Host for SshHost {
         let root = self.connected.user == "root";
         let mut answers = Vec::with_capacity(calls.len());
         for group in calls.chunk_by(|a, b| a.root == b.root || root) {
-            answers.extend(self.run_all(group, answers.len(), sink)?);
+            answers.extend(self.run_batch(group, answers.len(), sink)?);
         }
         Ok(answers)
     }
 
     fn keep_alive(&mut self) -> Result<(), HostError> {
-        Ok(self.session.patiently(OPENING, ssh2::Session::keepalive_send).map(drop)?)
+        Ok(self.session.with_retry(REQUEST_TIMEOUT, ssh2::Session::keepalive_send).map(drop)?)
     }
 
     fn upload(&mut self, file: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
-        self.settle(OPENING)?;
+        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
         let root = self.connected.user == "root";
-        let receiver = if root { ScriptRunner::open(&self.session)? } else { self.root_again()? };
+        let receiver = if root { ScriptRunner::open(&self.session)? } else { self.reopen_sudo()? };
         let mut channel = receiver.into_channel();
-        let kept = if root { &mut self.own_line } else { &mut self.root_line };
+        let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
         let session = &self.session;
-        let came = upload::send(session, &mut channel, file, sink, &mut || {
-            let Some(mut alive) = kept.take() else { return Ok(()) };
-            alive.run(
+        let result = upload::send(session, &mut channel, file, sink, &mut || {
+            let Some(mut runner) = cached.take() else { return Ok(()) };
+            runner.run(
                 session,
-                &[Call { text: b"", root: true, limit: IDLE }],
+                &[Call { text: b"", root: true, limit: HEARTBEAT_TIMEOUT }],
                 0,
                 &mut |_, _, _| (),
             )?;
-            *kept = Some(alive);
+            *cached = Some(runner);
             Ok(())
         });
         session.close(&mut channel);
-        came
+        result
     }
 
-    fn dial(&mut self, to: SocketAddr, limit: Duration) -> Result<Box<dyn Wire + '_>, HostError> {
+    fn dial(&mut self, to: SocketAddr, timeout: Duration) -> Result<Box<dyn Wire + '_>, HostError> {
         let reason = "no address was given".to_owned();
-        self.dial_all(&[to], limit).pop().unwrap_or(Err(HostError::Unreachable { to, reason }))
+        self.dial_all(&[to], timeout).pop().unwrap_or(Err(HostError::Unreachable { to, reason }))
     }
 
     fn dial_all(
         &mut self,
         to: &[SocketAddr],
-        limit: Duration,
+        timeout: Duration,
     ) -> Vec<Result<Box<dyn Wire + '_>, HostError>> {
-        if let Err(error) = self.settle(limit) {
+        if let Err(error) = self.finish_pending_tunnel(timeout) {
             return vec![Err(error)];
         }
-        let Self { session, unsettled, no_forwarding, .. } = self;
+        let Self { session, pending_tunnel, no_forwarding, .. } = self;
         let session: &SshSession = session;
         let mut dialed: Vec<Result<Box<dyn Wire + '_>, HostError>> = Vec::with_capacity(to.len());
         for &to in to {
             if !*no_forwarding {
-                match tunnel::open(session, &to.ip().to_string(), to.port(), limit) {
+                match tunnel::open(session, &to.ip().to_string(), to.port(), timeout) {
                     Ok(channel) => {
-                        dialed.push(Ok(Box::new(Tunnel::new(session, channel, limit))));
+                        dialed.push(Ok(Box::new(Tunnel::new(session, channel, timeout))));
                         continue;
                     }
-                    Err(Stop::TimedOut(after)) => {
-                        *unsettled = Some(to);
+                    Err(WaitError::TimedOut(after)) => {
+                        *pending_tunnel = Some(to);
                         let reason = format!("no answer within {} ms", after.as_millis());
                         dialed.push(Err(HostError::Unreachable { to, reason }));
                         return dialed;
@@ -246,7 +248,7 @@ impl Host for SshHost {
                     },
                 }
             }
-            let wire = tunnel::through_bash(session, to, limit);
+            let wire = tunnel::through_bash(session, to, timeout);
             dialed.push(wire.map(|wire| Box::new(wire) as Box<dyn Wire>));
         }
         dialed

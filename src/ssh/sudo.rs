@@ -1,8 +1,8 @@
-//! Becoming root with sudo, without ever sending a password where none was asked for.
+//! Becomes root through sudo, sending the password only if sudo prompts for it.
 //!
-//! `sudo -S` reads the password from where the texts come from. Where it wants none, the password
-//! would be read by the shell instead. So sudo gets a prompt nobody can guess, and the password is
-//! sent only when that shows; texts are sent only once the shell has said that it listens.
+//! `sudo -S` reads the password from the same stdin as the scripts. If sudo needed no password, the
+//! shell would read it instead. So sudo gets an unguessable prompt, and the password is sent only
+//! after that prompt appears. Scripts are sent only after the shell reports that it is ready.
 
 use std::time::{Duration, Instant};
 
@@ -16,63 +16,54 @@ use super::{
 };
 use crate::{cluster::Secret, sanitize};
 
-/// Why sudo gave no root.
+/// A failure to get root access through sudo.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SudoError {
-    /// It is not installed.
+    /// sudo is not installed.
     #[error("sudo is not installed there; log in as root, or install sudo")]
     Missing,
     /// `requiretty` is set.
     #[error("sudo needs a terminal (requiretty); log in as root, or turn that off in sudoers")]
     NeedsTty,
-    /// sudo refused.
     #[error("sudo refuses {user}: {said}")]
     Refused {
-        /// Who asked.
         user: String,
-        /// sudo's words.
+        /// sudo's error message.
         said: String,
     },
-    /// A password is needed, and nobody can be asked for it.
+    /// A password is needed, but prompting is unavailable.
     #[error(
         "sudo needs {user}'s password, and there is no terminal to ask for it; log in as root, or \
          give {user} NOPASSWD"
     )]
-    NobodyToAsk {
-        /// Whose password.
-        user: String,
-    },
+    NobodyToAsk { user: String },
     /// Three different wrong passwords.
     #[error("sudo rejected {user}'s password")]
-    Wrong {
-        /// Whose password.
-        user: String,
-    },
-    /// What runs there instead of what we asked for (`ForceCommand`).
+    Wrong { user: String },
+    /// The server ran another program instead of the requested command (`ForceCommand`).
     #[error("neither sudo nor a shell answers there; it says {said:?} and closes the connection")]
     NoShell {
-        /// Its first words, made harmless.
+        /// The program's first output line, sanitized.
         said: String,
     },
     /// The user declined to answer.
     #[error("no password was given for sudo")]
     Declined,
-    /// Something else went wrong on the way.
     #[error(transparent)]
     Host(#[from] HostError),
 }
 
-/// How long sudo may think about a question (PAM waits two seconds after a wrong password).
-const THINKING: Duration = Duration::from_secs(20);
-/// Passwords asked for; every wrong one counts against the account (`pam_faillock`).
-const TRIES: usize = 3;
-/// New sudos after one did not wait for the person (`passwd_timeout`).
-const RETURNS: usize = 4;
-/// What sudo says then; sudo-rs says only this (its `pam/error.rs`), sudo adds "reading password".
-const TOO_LATE: &str = "timed out";
+/// The time sudo has to respond. PAM waits two seconds after a wrong password.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// Every wrong password counts against the account (`pam_faillock`).
+const MAX_PASSWORD_ATTEMPTS: usize = 3;
+/// The limit on restarting sudo after its prompt timed out (`passwd_timeout`).
+const MAX_RESTARTS: usize = 4;
+/// sudo-rs prints only this (its `pam/error.rs`); sudo adds "reading password".
+const PROMPT_TIMEOUT_MESSAGE: &str = "timed out";
 
-/// Opens a line as root. `password` is the one that worked before, and is filled in with the one
-/// that works now; it stays `None` if sudo wants none.
+/// Opens a root shell. `password` is tried first, and is updated to the password that worked. It
+/// stays `None` if sudo needs none.
 pub(super) fn open(
     session: &SshSession,
     user: &str,
@@ -80,15 +71,17 @@ pub(super) fn open(
     password: &mut Option<Secret>,
     prompter: &dyn Prompter,
 ) -> Result<ScriptRunner, SudoError> {
-    let (mut wrong, mut late) = (0, 0);
-    while wrong < TRIES {
-        match once(session, user, host, password, wrong > 0, prompter)? {
-            Came::Root(shell) => return Ok(shell),
-            // The answer is for the next sudo.
-            Came::TooLate if late < RETURNS => late += 1,
-            Came::TooLate => return Err(refusal(user, None, TOO_LATE.as_bytes(), &[])),
-            Came::Wrong => {
-                wrong += 1;
+    let (mut failures, mut restarts) = (0, 0);
+    while failures < MAX_PASSWORD_ATTEMPTS {
+        match try_sudo(session, user, host, password, failures > 0, prompter)? {
+            Attempt::Root(shell) => return Ok(shell),
+            // Keep the password for the next attempt.
+            Attempt::PromptTimedOut if restarts < MAX_RESTARTS => restarts += 1,
+            Attempt::PromptTimedOut => {
+                return Err(classify_failure(user, None, PROMPT_TIMEOUT_MESSAGE.as_bytes(), &[]));
+            }
+            Attempt::WrongPassword => {
+                failures += 1;
                 *password = None;
             }
         }
@@ -96,100 +89,103 @@ pub(super) fn open(
     Err(SudoError::Wrong { user: user.to_owned() })
 }
 
-/// What came of one sudo.
-enum Came {
-    /// The shell listens.
+/// The result of one sudo invocation.
+enum Attempt {
+    /// The root shell is ready.
     Root(ScriptRunner),
-    /// The password was wrong.
-    Wrong,
-    /// It had ended when there was an answer.
-    TooLate,
+    WrongPassword,
+    /// sudo timed out before the user answered.
+    PromptTimedOut,
 }
 
-/// One sudo, one password at most.
-fn once(
+/// Runs sudo once, sending at most one password.
+fn try_sudo(
     session: &SshSession,
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
     again: bool,
     prompter: &dyn Prompter,
-) -> Result<Came, SudoError> {
+) -> Result<Attempt, SudoError> {
     let nonce = script_runner::nonce()?;
     let (prompt, go) = (format!("[[password-{nonce}]]"), format!("[[go-{nonce}]]"));
-    // sudo's words in English, whatever the machine's language is.
+    // `LC_ALL=C` keeps sudo's messages in English.
     let command = format!(
         "exec env LC_ALL=C sudo -S -p '{prompt}' sh -c 'printf %s \"{go}\" >&2; exec sh -s'"
     );
     let mut channel = script_runner::exec(session, &command)?;
-    let (mut said, mut heard) = (Vec::new(), Vec::new());
+    let (mut stderr, mut stdout) = (Vec::new(), Vec::new());
     let mut answer: Zeroizing<Vec<u8>>;
     let mut sent = false;
     let mut input: &[u8] = &[];
-    let mut end = Instant::now() + THINKING;
+    let mut deadline = Instant::now() + RESPONSE_TIMEOUT;
     loop {
-        let over =
-            channel_io::turn(session, &mut channel, &mut input, end, &mut |stream, bytes| {
-                let words = if stream == Stream::Err { &mut said } else { &mut heard };
-                if words.len() < Answered::LONGEST {
-                    words.extend_from_slice(bytes);
+        let eof =
+            channel_io::pump(session, &mut channel, &mut input, deadline, &mut |stream, bytes| {
+                let output = if stream == Stream::Err { &mut stderr } else { &mut stdout };
+                if output.len() < SudoState::MAX_OUTPUT_BYTES {
+                    output.extend_from_slice(bytes);
                 }
             })?;
-        match Answered::by(&said, &prompt, &go) {
-            Answered::Go => return Ok(Came::Root(ScriptRunner::over(channel)?)),
-            Answered::Prompts(n) if n > usize::from(sent) => {
+        match SudoState::parse(&stderr, &prompt, &go) {
+            SudoState::Ready => return Ok(Attempt::Root(ScriptRunner::from_channel(channel)?)),
+            SudoState::Prompts(n) if n > usize::from(sent) => {
                 if sent {
                     session.close(&mut channel);
-                    return Ok(Came::Wrong);
+                    return Ok(Attempt::WrongPassword);
                 }
-                answer = answer_to(user, host, password, again, prompter).inspect_err(|_| {
-                    session.close(&mut channel);
-                })?;
+                answer =
+                    password_line(user, host, password, again, prompter).inspect_err(|_| {
+                        session.close(&mut channel);
+                    })?;
                 (sent, input) = (true, &answer);
-                end = Instant::now() + THINKING;
+                deadline = Instant::now() + RESPONSE_TIMEOUT;
             }
-            Answered::Prompts(_) if over => {
-                if sent && String::from_utf8_lossy(&said).contains(TOO_LATE) {
-                    return Ok(Came::TooLate);
+            SudoState::Prompts(_) if eof => {
+                if sent && String::from_utf8_lossy(&stderr).contains(PROMPT_TIMEOUT_MESSAGE) {
+                    return Ok(Attempt::PromptTimedOut);
                 }
-                let status = session.patiently(script_runner::OPENING, |_| channel.wait_close());
+                let status =
+                    session.with_retry(script_runner::REQUEST_TIMEOUT, |_| channel.wait_close());
                 let status = status.ok().and_then(|()| channel.exit_status().ok());
-                return Err(refusal(user, status, &said, &heard));
+                return Err(classify_failure(user, status, &stderr, &stdout));
             }
-            Answered::Prompts(_) if Instant::now() >= end || is_no_sudo(&said, &heard) => {
+            SudoState::Prompts(_)
+                if Instant::now() >= deadline || is_flooding(&stderr, &stdout) =>
+            {
                 session.close(&mut channel);
-                return Err(refusal(user, None, &said, &heard));
+                return Err(classify_failure(user, None, &stderr, &stdout));
             }
-            Answered::Prompts(_) => {}
+            SudoState::Prompts(_) => {}
         }
     }
 }
 
-/// Whether it says more than any lecture: what floods is no sudo.
-fn is_no_sudo(said: &[u8], heard: &[u8]) -> bool {
-    said.len().max(heard.len()) >= Answered::LONGEST
+/// Whether the output is longer than any sudo lecture, and so comes from another program.
+fn is_flooding(stderr: &[u8], stdout: &[u8]) -> bool {
+    stderr.len().max(stdout.len()) >= SudoState::MAX_OUTPUT_BYTES
 }
 
-/// What sudo has said so far.
-enum Answered {
-    /// The shell listens.
-    Go,
-    /// It asked that many times.
+/// sudo's progress, parsed from its stderr.
+enum SudoState {
+    /// The root shell is ready.
+    Ready,
+    /// The number of password prompts so far.
     Prompts(usize),
 }
 
-impl Answered {
-    /// More than any lecture, in bytes.
-    const LONGEST: usize = 64 * 1024;
+impl SudoState {
+    /// Larger than any sudo lecture.
+    const MAX_OUTPUT_BYTES: usize = 64 * 1024;
 
-    fn by(said: &[u8], prompt: &str, go: &str) -> Self {
-        let text = String::from_utf8_lossy(said);
-        if text.contains(go) { Self::Go } else { Self::Prompts(text.matches(prompt).count()) }
+    fn parse(stderr: &[u8], prompt: &str, go: &str) -> Self {
+        let text = String::from_utf8_lossy(stderr);
+        if text.contains(go) { Self::Ready } else { Self::Prompts(text.matches(prompt).count()) }
     }
 }
 
-/// The password as it is sent.
-fn answer_to(
+/// Returns the password followed by a newline, prompting the user if necessary.
+fn password_line(
     user: &str,
     host: &str,
     password: &mut Option<Secret>,
@@ -213,9 +209,9 @@ fn answer_to(
     Ok(answer)
 }
 
-/// Why sudo ended without a shell, from its exit status and its words.
-fn refusal(user: &str, status: Option<i32>, said: &[u8], heard: &[u8]) -> SudoError {
-    let mut lines = said.split(|&b| b == b'\n').map(sanitize::line);
+/// Classifies a sudo failure by its exit status and output.
+fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8]) -> SudoError {
+    let mut lines = stderr.split(|&b| b == b'\n').map(sanitize::line);
     let last = lines.rfind(|line| !line.trim().is_empty()).unwrap_or_default();
     if status == Some(127) {
         return SudoError::Missing;
@@ -224,7 +220,7 @@ fn refusal(user: &str, status: Option<i32>, said: &[u8], heard: &[u8]) -> SudoEr
         return SudoError::NeedsTty;
     }
     if status == Some(0) {
-        let first = heard.split(|&b| b == b'\n').next().unwrap_or_default();
+        let first = stdout.split(|&b| b == b'\n').next().unwrap_or_default();
         return SudoError::NoShell { said: sanitize::line(first) };
     }
     let said = if last.is_empty() { "it says nothing".to_owned() } else { last };
@@ -236,7 +232,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_is_told_apart() {
+    fn classifies_sudo_failures() {
         let refused =
             |said: &str| SudoError::Refused { user: "eve".to_owned(), said: said.to_owned() };
         for (status, said, want) in [
@@ -250,7 +246,7 @@ mod tests {
             (None, "", refused("it says nothing")),
             (Some(0), "", SudoError::NoShell { said: "hello".to_owned() }),
         ] {
-            assert_eq!(refusal("eve", status, said.as_bytes(), b"hello\n"), want);
+            assert_eq!(classify_failure("eve", status, said.as_bytes(), b"hello\n"), want);
         }
     }
 }

@@ -1,61 +1,61 @@
-//! Files over SSH: as base64, in the texts and answers of the one line each node has, so that
-//! root, jump hosts and cancels are what they are for every text.
+//! Transfers files as base64 in scripts and their output. Using the node's existing shell makes
+//! root access, jump hosts and cancellation work as for any script.
 
 use super::{Answer, Call, Host, HostError, Stream};
 
-/// Characters of base64 in a line; the line of an answer may have 4096 bytes.
-const WIDTH: usize = 4000;
-/// Files that one text may say.
-const MOST_FILES: usize = 1000;
-/// What follows each file that a text says.
-const END: &str = ".";
+/// Base64 characters per line; an output line is limited to 4096 bytes.
+const LINE_WIDTH: usize = 4000;
+const MAX_FILES_PER_SCRIPT: usize = 1000;
+/// The line that follows each file in a script's output.
+const END_MARKER: &str = ".";
 
-/// Runs a text that says files as base64, a line with a dot after each; gives them with how it
-/// ended. `most` is how many bytes all of them may have; `sink` hears how many have come.
+/// Runs a script that prints files as base64, each followed by a line with a dot. Returns the
+/// script's result and the files. `max_bytes` limits their total size, and `sink` receives the
+/// running byte count.
 ///
 /// # Errors
-/// If it did not come to an end.
+/// If the script did not finish.
 pub fn fetch(
     host: &mut dyn Host,
     call: Call<'_>,
-    most: usize,
+    max_bytes: usize,
     sink: &mut dyn FnMut(usize),
 ) -> Result<(Answer, Vec<Vec<u8>>), HostError> {
-    let (mut files, mut open, mut came) = (Vec::new(), String::new(), 0);
+    let (mut files, mut current, mut received) = (Vec::new(), String::new(), 0);
     let mut answers = host.run(&[call], &mut |_, stream, line| {
         if stream == Stream::Err {
             return;
         }
-        if line == END {
-            // Empty files without end fill memory too.
-            if files.len() < MOST_FILES {
-                files.push(decoded(&std::mem::take(&mut open)));
+        if line == END_MARKER {
+            // An endless stream of empty files would also exhaust memory.
+            if files.len() < MAX_FILES_PER_SCRIPT {
+                files.push(decoded(&std::mem::take(&mut current)));
             }
-        } else if came <= most {
-            came += line.len() / 4 * 3;
-            open.push_str(line);
-            sink(came);
+        } else if received <= max_bytes {
+            received += line.len() / 4 * 3;
+            current.push_str(line);
+            sink(received);
         }
     })?;
     let answer = answers.pop().ok_or(HostError::Lost { reason: "no answer came".to_owned() })?;
-    // What is no base64 is not the file that was asked for.
+    // Invalid base64 cannot be the requested file, so it becomes an empty one.
     let files = files.into_iter().map(Option::unwrap_or_default).collect();
     Ok((answer, files))
 }
 
-/// These bytes as lines of base64, for a here-document.
+/// Encodes `bytes` as lines of base64, for a here-document.
 #[must_use]
 pub fn encoded(bytes: &[u8]) -> String {
     let all = openssl::base64::encode_block(bytes);
-    let mut lines = String::with_capacity(all.len() + all.len() / WIDTH + 1);
-    for line in all.as_bytes().chunks(WIDTH) {
+    let mut lines = String::with_capacity(all.len() + all.len() / LINE_WIDTH + 1);
+    for line in all.as_bytes().chunks(LINE_WIDTH) {
         lines.push_str(&String::from_utf8_lossy(line));
         lines.push('\n');
     }
     lines
 }
 
-/// The bytes that base64 stands for, without line ends in it. `None` if it is none.
+/// Decodes base64 that has no line breaks; `None` if it is invalid.
 #[must_use]
 pub fn decoded(text: &str) -> Option<Vec<u8>> {
     openssl::base64::decode_block(text).ok()
@@ -73,22 +73,22 @@ mod tests {
     }
 
     #[test]
-    fn files_of_any_bytes_come_as_they_are() {
+    fn binary_files_round_trip() {
         let bytes: Vec<u8> = (0..=255).cycle().take(9001).collect();
-        let said = format!("{}.\n{}.\n.\n!!\n.\n", encoded(&bytes), encoded(b"a"));
-        assert!(said.lines().all(|line| line.len() <= WIDTH));
-        let mut host = ScriptedHost::default().expect("give", 0, &said);
-        let mut came = 0;
-        let (_, files) = fetch(&mut host, call(), 20_000, &mut |bytes| came = bytes).unwrap();
+        let output = format!("{}.\n{}.\n.\n!!\n.\n", encoded(&bytes), encoded(b"a"));
+        assert!(output.lines().all(|line| line.len() <= LINE_WIDTH));
+        let mut host = ScriptedHost::default().expect("give", 0, &output);
+        let mut received = 0;
+        let (_, files) = fetch(&mut host, call(), 20_000, &mut |bytes| received = bytes).unwrap();
         assert_eq!(files, [bytes, b"a".to_vec(), vec![], vec![]]);
-        assert!(came >= 9002);
+        assert!(received >= 9002);
     }
 
     #[test]
-    fn who_says_more_than_was_asked_for_is_not_stored() {
-        let said = format!("{}.\n", encoded(&vec![7; 60_000]));
-        let mut host = ScriptedHost::default().expect("give", 0, &said);
+    fn output_over_the_limit_is_dropped() {
+        let output = format!("{}.\n", encoded(&vec![7; 60_000]));
+        let mut host = ScriptedHost::default().expect("give", 0, &output);
         let (_, files) = fetch(&mut host, call(), 9000, &mut |_| ()).unwrap();
-        assert!(files[0].len() < 9000 + WIDTH, "{}", files[0].len());
+        assert!(files[0].len() < 9000 + LINE_WIDTH, "{}", files[0].len());
     }
 }

@@ -1,4 +1,4 @@
-//! Connections from a node to somewhere else, through its SSH session.
+//! TCP connections that originate on a node, tunneled through its SSH session.
 
 use std::{
     io::{self, ErrorKind, Read, Write},
@@ -16,7 +16,7 @@ use ssh2::{Channel, ExtendedData};
 
 use super::{
     HostError, script_runner,
-    session::{SshSession, Stop, reason},
+    session::{SshSession, WaitError, reason},
 };
 use crate::sanitize;
 
@@ -25,18 +25,18 @@ pub(super) fn open(
     session: &SshSession,
     host: &str,
     port: u16,
-    limit: Duration,
-) -> Result<Channel, Stop> {
-    session.patiently(limit, |session| session.channel_direct_tcpip(host, port, None))
+    timeout: Duration,
+) -> Result<Channel, WaitError> {
+    session.with_retry(timeout, |session| session.channel_direct_tcpip(host, port, None))
 }
 
-/// What a refused tunnel means.
-pub(super) fn refused(stop: Stop, to: SocketAddr) -> HostError {
+/// Classifies a failure to open a tunnel.
+pub(super) fn refused(stop: WaitError, to: SocketAddr) -> HostError {
     match stop {
-        Stop::Failed(e) if e.message().contains("prohibited") => {
+        WaitError::Failed(e) if e.message().contains("prohibited") => {
             HostError::NoForwarding { reason: reason(&e) }
         }
-        Stop::Failed(e)
+        WaitError::Failed(e)
             if e.code() == ssh2::ErrorCode::Session(libssh2_sys::LIBSSH2_ERROR_CHANNEL_FAILURE) =>
         {
             HostError::Unreachable { to, reason: reason(&e) }
@@ -45,87 +45,89 @@ pub(super) fn refused(stop: Stop, to: SocketAddr) -> HostError {
     }
 }
 
-/// Connects to $0, port $1, says $2, and carries bytes both ways. When either side hangs up, so does
-/// the other, and no process stays behind.
+/// Connects to host $0 on port $1, prints $2, and relays bytes both ways. When either side closes,
+/// so does the other, and no process is left behind.
 const BASH: &str = "exec 3<>\"/dev/tcp/$0/$1\" || exit; printf %s \"$2\"; cat <&3 2>/dev/null & \
                     exec >&- 2>&-; cat >&3; kill %1";
 
-/// The most that a login may say, in bytes, before the connection is there.
-const LOUDEST: usize = 64 * 1024;
+/// The limit on login output before the connection is established.
+const MAX_BANNER_BYTES: usize = 64 * 1024;
 
-/// The same connection where sshd forwards none (`AllowTcpForwarding no`): bash on the node makes it.
+/// Opens a tunnel through bash on the node, for servers with `AllowTcpForwarding no`.
 pub(super) fn through_bash(
     session: &SshSession,
     to: SocketAddr,
-    limit: Duration,
+    timeout: Duration,
 ) -> Result<Tunnel<'_>, HostError> {
-    let (nonce, end) = (script_runner::nonce()?, Instant::now() + limit);
+    let (nonce, deadline) = (script_runner::nonce()?, Instant::now() + timeout);
     let command = format!("exec bash -c '{BASH}' {} {} {nonce}", to.ip(), to.port());
     let mut channel = script_runner::exec(session, &command)?;
-    // What is unread on standard error would hide the end.
-    session.patiently(limit, |_| channel.handle_extended_data(ExtendedData::Merge))?;
-    let mut tunnel = Tunnel::new(session, channel, limit);
+    // Unread data on stderr would hide the EOF.
+    session.with_retry(timeout, |_| channel.handle_extended_data(ExtendedData::Merge))?;
+    let mut tunnel = Tunnel::new(session, channel, timeout);
     let unreachable = |reason: String| HostError::Unreachable { to, reason };
-    // A chatty login comes first.
-    let (mut heard, mut byte) = (Vec::new(), [0]);
-    while !heard.ends_with(nonce.as_bytes()) {
+    // Skip any login banner.
+    let (mut banner, mut byte) = (Vec::new(), [0]);
+    while !banner.ends_with(nonce.as_bytes()) {
         match tunnel.read(&mut byte) {
-            Ok(1) if heard.len() < LOUDEST && Instant::now() < end => heard.extend(byte),
+            Ok(1) if banner.len() < MAX_BANNER_BYTES && Instant::now() < deadline => {
+                banner.extend(byte);
+            }
             Ok(1) => return Err(unreachable("the login there says too much".to_owned())),
             Ok(_) => {
-                let mut lines = heard.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
-                let said = sanitize::line(lines.next_back().unwrap_or_default());
-                if said.contains("not found") {
-                    return Err(HostError::NoForwarding { reason: said });
+                let mut lines = banner.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
+                let last_line = sanitize::line(lines.next_back().unwrap_or_default());
+                if last_line.contains("not found") {
+                    return Err(HostError::NoForwarding { reason: last_line });
                 }
-                return Err(unreachable(said));
+                return Err(unreachable(last_line));
             }
             Err(_) if session.cancel.is_cancelled() => return Err(HostError::Cancelled),
             Err(e) if e.kind() == ErrorKind::TimedOut => {
-                return Err(unreachable(format!("no answer within {} ms", limit.as_millis())));
+                return Err(unreachable(format!("no answer within {} ms", timeout.as_millis())));
             }
             Err(e) => return Err(HostError::Lost { reason: e.to_string() }),
         }
     }
-    // From here on, only the connection's own bytes count.
-    session.patiently(limit, |_| tunnel.channel.handle_extended_data(ExtendedData::Ignore))?;
+    // From here on, stderr must not mix with the tunneled data.
+    session.with_retry(timeout, |_| tunnel.channel.handle_extended_data(ExtendedData::Ignore))?;
     Ok(tunnel)
 }
 
-/// A tunnel as a stream: reads and writes wait, but not for ever.
+/// A tunnel as a blocking stream with a timeout.
 pub(super) struct Tunnel<'a> {
     session: &'a SshSession,
     channel: Channel,
-    /// How long an answer may take.
-    limit: Duration,
-    /// When the one that is awaited must be here.
-    due: Instant,
-    /// Something of it was read: what is written now begins the next.
+    /// The time allowed for each response.
+    timeout: Duration,
+    /// The deadline for the current response.
+    deadline: Instant,
+    /// Whether part of the response has been read, so that the next write starts a new request.
     answered: bool,
 }
 
-/// An answer has this much more time for each byte: 16 KiB a second are slow, but not for ever.
-const PER_BYTE: Duration = Duration::from_micros(61);
+/// Each byte received extends the deadline, which allows links as slow as 16 KiB/s.
+const TIME_PER_BYTE: Duration = Duration::from_micros(61);
 
 impl<'a> Tunnel<'a> {
-    pub(super) fn new(session: &'a SshSession, channel: Channel, limit: Duration) -> Self {
-        Self { session, channel, limit, due: Instant::now() + limit, answered: true }
+    pub(super) fn new(session: &'a SshSession, channel: Channel, timeout: Duration) -> Self {
+        Self { session, channel, timeout, deadline: Instant::now() + timeout, answered: true }
     }
 
-    fn waiting(
+    fn with_retry(
         &mut self,
-        mut act: impl FnMut(&mut Channel) -> io::Result<usize>,
+        mut operation: impl FnMut(&mut Channel) -> io::Result<usize>,
     ) -> io::Result<usize> {
-        let end = self.due;
+        let deadline = self.deadline;
         loop {
-            match act(&mut self.channel) {
+            match operation(&mut self.channel) {
                 Err(e) if e.kind() == ErrorKind::WouldBlock => {
-                    if Instant::now() >= end {
+                    if Instant::now() >= deadline {
                         return Err(ErrorKind::TimedOut.into());
                     }
-                    // Not `Interrupted`: who reads on after that would never stop.
+                    // Not `Interrupted`: callers retry on that error, and would never stop.
                     let cancelled = |_| io::Error::new(ErrorKind::TimedOut, "stopped on request");
-                    self.session.wait(end).map_err(cancelled)?;
+                    self.session.wait(deadline).map_err(cancelled)?;
                 }
                 other => return other,
             }
@@ -135,15 +137,15 @@ impl<'a> Tunnel<'a> {
 
 impl Read for Tunnel<'_> {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
-        self.waiting(|channel| match channel.read(buf) {
-            // libssh2 gives no bytes both for "not yet" and for "no more".
+        self.with_retry(|channel| match channel.read(buf) {
+            // libssh2 returns 0 both at EOF and when no data is available yet.
             Ok(0) if !buf.is_empty() && !channel.eof() => Err(ErrorKind::WouldBlock.into()),
             other => other,
         })
         .inspect(|n| {
             self.answered = true;
-            self.due += PER_BYTE * u32::try_from(*n).unwrap_or(u32::MAX);
-            self.session.was_read(*n);
+            self.deadline += TIME_PER_BYTE * u32::try_from(*n).unwrap_or(u32::MAX);
+            self.session.mark_consumed(*n);
         })
     }
 }
@@ -151,9 +153,9 @@ impl Read for Tunnel<'_> {
 impl Write for Tunnel<'_> {
     fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
         if std::mem::take(&mut self.answered) {
-            self.due = Instant::now() + self.limit;
+            self.deadline = Instant::now() + self.timeout;
         }
-        self.waiting(|channel| match channel.write(buf) {
+        self.with_retry(|channel| match channel.write(buf) {
             Ok(0) if !buf.is_empty() => Err(ErrorKind::WouldBlock.into()),
             other => other,
         })
@@ -170,66 +172,68 @@ impl Drop for Tunnel<'_> {
     }
 }
 
-/// A thread that owns the session with a jump host and carries another session's bytes through it.
-/// It ends when either end does.
+/// Spawns a thread that owns a jump host's session, and relays another session through it. The
+/// thread exits when either side closes.
 pub(super) fn relay(session: SshSession, channel: Channel) -> io::Result<OwnedFd> {
     let (ours, theirs) = UnixStream::pair()?;
     theirs.set_nonblocking(true)?;
     thread::Builder::new().name("jump".to_owned()).spawn(move || {
-        // However it ends, the other session sees its connection closed.
-        drop(carry(&session, channel, &theirs));
+        // On success or failure, the inner session sees a closed connection.
+        drop(run_relay(&session, channel, &theirs));
         drop(theirs.shutdown(Shutdown::Both));
     })?;
     Ok(ours.into())
 }
 
-fn carry(session: &SshSession, mut channel: Channel, mut near: &UnixStream) -> io::Result<()> {
-    let (mut inward, mut outward) = (Half::default(), Half::default());
+fn run_relay(session: &SshSession, mut channel: Channel, mut local: &UnixStream) -> io::Result<()> {
+    let (mut inbound, mut outbound) = (RelayBuffer::default(), RelayBuffer::default());
     loop {
         let moved =
-            inward.turn(&mut channel, &mut near)? | outward.turn(&mut near, &mut channel)?;
-        session.was_read(std::mem::take(&mut inward.read));
-        if outward.over || inward.over && inward.pending.is_empty() || channel.eof() && !moved {
+            inbound.pump(&mut channel, &mut local)? | outbound.pump(&mut local, &mut channel)?;
+        session.mark_consumed(std::mem::take(&mut inbound.read));
+        if outbound.eof || inbound.eof && inbound.pending.is_empty() || channel.eof() && !moved {
             return Ok(());
         }
         if !moved {
-            let flags = match (inward.pending.is_empty(), outward.pending.is_empty()) {
+            let flags = match (inbound.pending.is_empty(), outbound.pending.is_empty()) {
                 (true, true) => PollFlags::IN,
                 (false, true) => PollFlags::IN | PollFlags::OUT,
                 (true, false) => PollFlags::empty(),
                 (false, false) => PollFlags::OUT,
             };
             drop(session.inner.keepalive_send());
-            let end = Instant::now() + Duration::from_secs(1);
-            session.wait_also(end, Some((near.as_fd(), flags))).map_err(|_| ErrorKind::TimedOut)?;
+            let deadline = Instant::now() + Duration::from_secs(1);
+            session
+                .wait_with_fd(deadline, Some((local.as_fd(), flags)))
+                .map_err(|_| ErrorKind::TimedOut)?;
         }
     }
 }
 
 /// One direction of a relay.
 #[derive(Default)]
-struct Half {
+struct RelayBuffer {
     pending: Vec<u8>,
-    over: bool,
-    /// Bytes that came since this was last looked at.
+    eof: bool,
+    /// Bytes read since the counter was last reset.
     read: usize,
 }
 
-impl Half {
-    /// Moves what can be moved; true if anything did.
-    fn turn(&mut self, from: &mut impl Read, to: &mut impl Write) -> io::Result<bool> {
+impl RelayBuffer {
+    /// Relays available data without blocking. Returns `true` on progress.
+    fn pump(&mut self, from: &mut impl Read, to: &mut impl Write) -> io::Result<bool> {
         let mut moved = false;
         if self.pending.is_empty() {
             let mut buffer = [0; 16 * 1024];
             match from.read(&mut buffer) {
-                Ok(0) => self.over = true,
+                Ok(0) => self.eof = true,
                 Ok(n) => {
-                    self.over = false;
+                    self.eof = false;
                     self.read += n;
                     self.pending.extend_from_slice(buffer.get(..n).unwrap_or_default());
                     moved = true;
                 }
-                Err(e) if e.kind() == ErrorKind::WouldBlock => self.over = false,
+                Err(e) if e.kind() == ErrorKind::WouldBlock => self.eof = false,
                 Err(e) => return Err(e),
             }
         }

@@ -1,6 +1,7 @@
-//! A file of this computer goes to a node as it is, on a channel of its own.
+//! Uploads a local file to a node as raw bytes, on a dedicated channel.
 //!
-//! A text with the file in it would be a third larger, and the shell would read it byte by byte.
+//! Embedding the file in a script would make it a third larger, and the shell would read it byte by
+//! byte.
 
 use std::{
     fs::File,
@@ -14,56 +15,53 @@ use ssh2::Channel;
 
 use super::{
     Cancel, HostError, Stream, channel_io, script_runner,
-    session::{SshSession, Stop},
+    session::{SshSession, WaitError},
 };
 use crate::sanitize;
 
-/// A file of this computer, and its place on a node.
+/// A local file and its destination on a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Upload<'a> {
-    /// The file here.
+    /// The local path.
     pub from: &'a Path,
-    /// Its size, in bytes.
+    /// The file size.
     pub bytes: u64,
-    /// Its path there. The folder is created if necessary, and must be writable by root only.
+    /// The remote path. The folder is created if necessary, and must be writable by root only.
     pub to: &'a str,
-    /// Ends it between two bytes: it changes nothing before it is whole.
+    /// Aborts the upload at any point. The destination changes only once the file is complete.
     pub stop: &'a Cancel,
 }
 
-/// The shell text that takes the file in. Pieces of the conversation begin with its mark.
-const RECEIVE: &str = include_str!("receive.sh");
-/// Read from the file at a time, in bytes.
-const PORTION: usize = 256 * 1024;
-/// How long nothing may move, and how long the other side may take to look at its disk.
-const STALLED: Duration = Duration::from_secs(30);
-/// 16 KiB a second are slow, but not for ever.
-const PER_BYTE: Duration = Duration::from_micros(61);
-/// How often the other shell of this connection is told that somebody is there: it holds the node's
-/// lock, which ends after a minute of silence.
-const KEEP_LOCK: Duration = Duration::from_secs(15);
-/// How soon a stop is heard.
-const TICK: Duration = Duration::from_millis(50);
-/// How long a packet may take that is halfway there when it is to stop.
-const LEAVING: Duration = Duration::from_secs(1);
-/// What is kept of the other side's words, in bytes.
-const HEARD: usize = 64 * 1024;
+/// The script that receives the file. It prefixes its protocol messages with a marker.
+const RECEIVE_SCRIPT: &str = include_str!("receive.sh");
+const CHUNK_BYTES: usize = 256 * 1024;
+/// Applies to a transfer without progress, and to the receiver's disk checks.
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
+/// Extends the total timeout, which allows links as slow as 16 KiB/s.
+const TIME_PER_BYTE: Duration = Duration::from_micros(61);
+/// How often to ping the connection's other shell. That shell holds the node lock, which expires
+/// after a minute of silence.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
+const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The time a partially sent packet has to finish after cancellation.
+const CANCEL_GRACE_PERIOD: Duration = Duration::from_secs(1);
+/// The limit on buffered output from the receiver, per stream.
+const MAX_OUTPUT_BYTES: usize = 64 * 1024;
 
-/// A shell that takes a file in.
+/// The remote shell that receives a file.
 struct Receiver<'a> {
     session: &'a SshSession,
     channel: &'a mut Channel,
     stop: &'a Cancel,
-    mark: String,
-    said: Vec<u8>,
-    complaints: Vec<u8>,
-    over: bool,
-    /// Since when it is to stop.
-    stopped: Option<Instant>,
+    marker: String,
+    stdout: Vec<u8>,
+    stderr: Vec<u8>,
+    eof: bool,
+    cancelled_at: Option<Instant>,
 }
 
-/// Sends the file to a channel on which `sh -s` listens. `sink` hears how many bytes are on their way;
-/// `keep_lock` is called now and then.
+/// Sends the file over a channel that is running `sh -s`. `sink` receives the number of bytes sent,
+/// and `keep_lock` is called periodically.
 pub(super) fn send(
     session: &SshSession,
     channel: &mut Channel,
@@ -71,63 +69,63 @@ pub(super) fn send(
     sink: &mut dyn FnMut(u64),
     keep_lock: &mut dyn FnMut() -> Result<(), HostError>,
 ) -> Result<(), HostError> {
-    let here = |error: io::Error| {
+    let read_error = |error: io::Error| {
         HostError::NotUploaded(format!("{} cannot be read: {error}", upload.from.display()))
     };
-    let mut file = File::open(upload.from).map_err(here)?;
-    let mark = script_runner::nonce()?;
-    let text = RECEIVE.replace("@MARK@", &mark);
-    let (said, complaints) = (Vec::new(), Vec::new());
-    let mut there = Receiver {
+    let mut file = File::open(upload.from).map_err(read_error)?;
+    let marker = script_runner::nonce()?;
+    let script = RECEIVE_SCRIPT.replace("@MARK@", &marker);
+    let (stdout, stderr) = (Vec::new(), Vec::new());
+    let mut receiver = Receiver {
         session,
         channel,
         stop: upload.stop,
-        mark,
-        said,
-        complaints,
-        over: false,
-        stopped: None,
+        marker,
+        stdout,
+        stderr,
+        eof: false,
+        cancelled_at: None,
     };
-    there.write(text.as_bytes())?;
-    there.answer(STALLED)?;
-    there.write(format!("{}\n{}\n", upload.to, upload.bytes).as_bytes())?;
-    let has = there.answer(STALLED)?;
-    let mut sent = begins(&mut file, &has, upload.bytes).map_err(here)?;
-    there.write(format!("{sent}\n").as_bytes())?;
+    receiver.write(script.as_bytes())?;
+    receiver.read_message(STALL_TIMEOUT)?;
+    receiver.write(format!("{}\n{}\n", upload.to, upload.bytes).as_bytes())?;
+    let remote_partial = receiver.read_message(STALL_TIMEOUT)?;
+    let mut sent = resume_offset(&mut file, &remote_partial, upload.bytes).map_err(read_error)?;
+    receiver.write(format!("{sent}\n").as_bytes())?;
 
-    let limit = STALLED + PER_BYTE * u32::try_from(upload.bytes).unwrap_or(u32::MAX);
-    let end = Instant::now() + limit;
-    let mut buffer = vec![0; PORTION];
-    let mut kept = Instant::now();
-    while sent < upload.bytes && !there.over {
-        let most = usize::try_from(upload.bytes - sent).unwrap_or(PORTION).min(PORTION);
-        let portion = buffer.get_mut(..most).unwrap_or_default();
-        file.read_exact(portion).map_err(here)?;
-        there.write(portion)?;
-        sent += most as u64;
+    let timeout = STALL_TIMEOUT + TIME_PER_BYTE * u32::try_from(upload.bytes).unwrap_or(u32::MAX);
+    let deadline = Instant::now() + timeout;
+    let mut buffer = vec![0; CHUNK_BYTES];
+    let mut last_heartbeat = Instant::now();
+    while sent < upload.bytes && !receiver.eof {
+        let len = usize::try_from(upload.bytes - sent).unwrap_or(CHUNK_BYTES).min(CHUNK_BYTES);
+        let chunk = buffer.get_mut(..len).unwrap_or_default();
+        file.read_exact(chunk).map_err(read_error)?;
+        receiver.write(chunk)?;
+        sent += len as u64;
         sink(sent);
-        if Instant::now() >= end {
-            return Err(HostError::TimedOut { after: limit });
+        if Instant::now() >= deadline {
+            return Err(HostError::TimedOut { after: timeout });
         }
-        if kept.elapsed() >= KEEP_LOCK {
+        if last_heartbeat.elapsed() >= HEARTBEAT_INTERVAL {
             keep_lock()?;
-            kept = Instant::now();
+            last_heartbeat = Instant::now();
         }
     }
-    there.end()?;
-    // What is on its way may be seconds of a slow network.
-    there.answer(end.saturating_duration_since(Instant::now())).map(drop)
+    receiver.send_eof()?;
+    // On a slow network, the data in flight can take seconds to arrive.
+    receiver.read_message(deadline.saturating_duration_since(Instant::now())).map(drop)
 }
 
-/// Where to begin, with the file at that place: after what the other side has of it already, if its
-/// size and SHA-256 show that it is the beginning of this very file.
-fn begins(file: &mut File, has: &str, bytes: u64) -> io::Result<u64> {
-    let mut words = has.split_whitespace();
-    let size = words.next().and_then(|size| size.parse().ok()).filter(|size| *size <= bytes);
-    if let (Some(size @ 1..), Some(sum)) = (size, words.next()) {
-        let (mut hash, mut buffer) = (Sha256::new(), vec![0; PORTION]);
-        let mut beginning = file.take(size);
-        while let n @ 1.. = beginning.read(&mut buffer)? {
+/// Seeks to the offset at which to resume, and returns it. The remote partial file is reused only
+/// if its size and SHA-256 match a prefix of `file`.
+fn resume_offset(file: &mut File, remote_partial: &str, bytes: u64) -> io::Result<u64> {
+    let mut fields = remote_partial.split_whitespace();
+    let size = fields.next().and_then(|size| size.parse().ok()).filter(|size| *size <= bytes);
+    if let (Some(size @ 1..), Some(sum)) = (size, fields.next()) {
+        let (mut hash, mut buffer) = (Sha256::new(), vec![0; CHUNK_BYTES]);
+        let mut prefix = file.take(size);
+        while let n @ 1.. = prefix.read(&mut buffer)? {
             hash.update(buffer.get(..n).unwrap_or_default());
         }
         let digits: String = hash.finish().iter().map(|byte| format!("{byte:02x}")).collect();
@@ -140,78 +138,78 @@ fn begins(file: &mut File, has: &str, bytes: u64) -> io::Result<u64> {
 }
 
 impl Receiver<'_> {
-    /// Moves what can be moved, and waits a moment if that is nothing.
-    fn turn(&mut self, input: &mut &[u8], end: Instant) -> Result<(), HostError> {
+    /// Exchanges available data, or waits briefly if there is none.
+    fn pump(&mut self, input: &mut &[u8], deadline: Instant) -> Result<(), HostError> {
         if self.stop.is_cancelled() {
-            let stopped = *self.stopped.get_or_insert_with(Instant::now);
-            // Between two packets, the connection remains of use.
-            if !self.session.half_sent.get() || stopped.elapsed() >= LEAVING {
+            let cancelled_at = *self.cancelled_at.get_or_insert_with(Instant::now);
+            // Stopping between packets keeps the connection usable.
+            if !self.session.half_sent.get() || cancelled_at.elapsed() >= CANCEL_GRACE_PERIOD {
                 return Err(HostError::Cancelled);
             }
         }
-        if Instant::now() >= end {
-            return Err(HostError::TimedOut { after: STALLED });
+        if Instant::now() >= deadline {
+            return Err(HostError::TimedOut { after: STALL_TIMEOUT });
         }
-        let (said, complaints) = (&mut self.said, &mut self.complaints);
-        self.over =
-            channel_io::turn(self.session, self.channel, input, end, &mut |stream, bytes| {
-                let words = if stream == Stream::Out { &mut *said } else { &mut *complaints };
-                if words.len() < HEARD {
-                    words.extend_from_slice(bytes);
+        let (stdout, stderr) = (&mut self.stdout, &mut self.stderr);
+        self.eof =
+            channel_io::pump(self.session, self.channel, input, deadline, &mut |stream, bytes| {
+                let output = if stream == Stream::Out { &mut *stdout } else { &mut *stderr };
+                if output.len() < MAX_OUTPUT_BYTES {
+                    output.extend_from_slice(bytes);
                 }
             })?;
         Ok(())
     }
 
-    /// Writes all of it, unless the other side has ended.
+    /// Writes all of `input`, unless the receiver has exited.
     fn write(&mut self, mut input: &[u8]) -> Result<(), HostError> {
-        let mut end = Instant::now() + STALLED;
-        while !input.is_empty() && !self.over {
+        let mut deadline = Instant::now() + STALL_TIMEOUT;
+        while !input.is_empty() && !self.eof {
             let before = input.len();
-            self.turn(&mut input, end)?;
+            self.pump(&mut input, deadline)?;
             if input.len() < before {
-                end = Instant::now() + STALLED;
+                deadline = Instant::now() + STALL_TIMEOUT;
             }
         }
         Ok(())
     }
 
-    /// Says that this was all.
-    fn end(&mut self) -> Result<(), HostError> {
-        let end = Instant::now() + STALLED;
-        // Where that fails otherwise, the other side has ended, and says why.
-        while let Err(Stop::TimedOut(_)) = self.session.patiently(TICK, |_| self.channel.send_eof())
+    fn send_eof(&mut self) -> Result<(), HostError> {
+        let deadline = Instant::now() + STALL_TIMEOUT;
+        // Any other error means that the receiver has exited, and its output has the reason.
+        while let Err(WaitError::TimedOut(_)) =
+            self.session.with_retry(CANCEL_POLL_INTERVAL, |_| self.channel.send_eof())
         {
             self.session.half_sent.set(true);
-            self.turn(&mut &[][..], end)?;
+            self.pump(&mut &[][..], deadline)?;
         }
         self.session.half_sent.set(false);
         Ok(())
     }
 
-    /// The next thing that it says; a chatty login says more.
-    fn answer(&mut self, limit: Duration) -> Result<String, HostError> {
-        let end = Instant::now() + limit;
+    /// Reads the next protocol message, skipping other output such as a login banner.
+    fn read_message(&mut self, timeout: Duration) -> Result<String, HostError> {
+        let deadline = Instant::now() + timeout;
         loop {
-            while let Some(at) = self.said.iter().position(|byte| *byte == b'\n') {
-                let line: Vec<u8> = self.said.drain(..=at).collect();
+            while let Some(newline) = self.stdout.iter().position(|byte| *byte == b'\n') {
+                let line: Vec<u8> = self.stdout.drain(..=newline).collect();
                 let line = sanitize::line(line.strip_suffix(b"\n").unwrap_or_default());
-                if let Some((_, words)) = line.split_once(&self.mark) {
-                    return Ok(words.trim().to_owned());
+                if let Some((_, message)) = line.split_once(&self.marker) {
+                    return Ok(message.trim().to_owned());
                 }
             }
-            if self.over {
-                return Err(self.last_words());
+            if self.eof {
+                return Err(self.exit_error());
             }
-            self.turn(&mut &[][..], end)?;
+            self.pump(&mut &[][..], deadline)?;
         }
     }
 
-    /// Why it ended too early: its own words, or the connection.
-    fn last_words(&self) -> HostError {
-        let complaints = String::from_utf8_lossy(&self.complaints);
-        let own = complaints.split_once(&self.mark).map(|(_, own)| own.lines());
-        let line = own.and_then(|lines| lines.rev().find(|line| !line.trim().is_empty()));
+    /// The error for an early exit: the receiver's own message, or else a lost connection.
+    fn exit_error(&self) -> HostError {
+        let stderr = String::from_utf8_lossy(&self.stderr);
+        let messages = stderr.split_once(&self.marker).map(|(_, messages)| messages.lines());
+        let line = messages.and_then(|lines| lines.rev().find(|line| !line.trim().is_empty()));
         match line.map(|line| sanitize::line(line.as_bytes())) {
             Some(line) => HostError::NotUploaded(line),
             None => HostError::Lost { reason: "the file was cut off on its way".to_owned() },

@@ -1,4 +1,4 @@
-//! Answers to what a server asks by itself (keyboard-interactive, RFC 4256).
+//! Answers keyboard-interactive prompts (RFC 4256).
 
 use ssh2::KeyboardInteractivePrompt;
 
@@ -12,58 +12,58 @@ use crate::{
     },
 };
 
-/// Answers to the server's questions.
-pub(super) struct Answers<'a> {
+/// Relays the server's prompts to the user, reusing a known password once.
+pub(super) struct Responder<'a> {
     pub(super) settings: &'a Settings,
     pub(super) hop: bool,
     pub(super) prompter: &'a dyn Prompter,
-    /// The password, if the person gave one already.
+    /// The password, if the user has already entered one.
     pub(super) password: Option<Secret>,
-    /// It was answered with: it is not right if it is wanted again.
-    pub(super) repeated: bool,
-    /// What was wanted, if anything was.
-    pub(super) wanted: Wanted,
+    /// Whether the known password was sent. A second password prompt means that it was wrong.
+    pub(super) password_reused: bool,
+    pub(super) prompted: PromptKind,
     pub(super) again: bool,
     pub(super) session: &'a SshSession,
-    pub(super) ended: Option<Ended>,
+    pub(super) aborted: Option<AbortReason>,
 }
 
-/// What the server asked for.
+/// The kind of prompts that the server has sent so far.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum PromptKind {
     Nothing,
     Password,
-    /// Something else, too.
-    More,
+    /// At least one prompt for something other than the password.
+    Other,
 }
 
-/// Why there is no answer, or none for this session.
-pub(super) enum Ended {
-    Nobody,
+/// The reason why a prompt could not be answered on this session.
+pub(super) enum AbortReason {
+    NoPrompter,
     Declined,
-    TooLate,
+    Disconnected,
 }
 
-impl KeyboardInteractivePrompt for Answers<'_> {
+impl KeyboardInteractivePrompt for Responder<'_> {
     fn prompt(&mut self, _: &str, _: &str, prompts: &[ssh2::Prompt<'_>]) -> Vec<String> {
         prompts.iter().map(|prompt| self.answer(prompt).unwrap_or_default()).collect()
     }
 }
 
-impl Answers<'_> {
+impl Responder<'_> {
     fn answer(&mut self, prompt: &ssh2::Prompt<'_>) -> Option<String> {
         let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
-        let is_password = !prompt.echo && wants_password(&prompt.text);
+        let is_password = !prompt.echo && is_password_prompt(&prompt.text);
         if !is_password {
-            self.wanted = Wanted::More;
-        } else if self.wanted == Wanted::Nothing {
-            self.wanted = Wanted::Password;
+            self.prompted = PromptKind::Other;
+        } else if self.prompted == PromptKind::Nothing {
+            self.prompted = PromptKind::Password;
         }
-        if let Some(known) = self.password.as_ref().filter(|_| is_password && !self.repeated) {
-            self.repeated = true;
+        if let Some(known) = self.password.as_ref().filter(|_| is_password && !self.password_reused)
+        {
+            self.password_reused = true;
             return Some(String::from_utf8_lossy(known.reveal()).into_owned());
         }
-        let ask = if is_password {
+        let question = if is_password {
             Prompt::Password { user, host, hop: self.hop, again: self.again }
         } else {
             let text = sanitize::line(prompt.text.trim().as_bytes());
@@ -75,25 +75,25 @@ impl Answers<'_> {
                 again: self.again,
             }
         };
-        match self.prompter.ask(&ask) {
+        match self.prompter.ask(&question) {
             Some(Reply::Secret(secret)) => {
                 let text = String::from_utf8_lossy(secret.reveal()).into_owned();
                 if is_password {
                     self.password = Some(secret);
                 }
-                self.ended = self.session.is_over().then_some(Ended::TooLate);
+                self.aborted = self.session.is_closed().then_some(AbortReason::Disconnected);
                 return Some(text);
             }
-            Some(_) => self.ended = Some(Ended::Declined),
-            None => self.ended = Some(Ended::Nobody),
+            Some(_) => self.aborted = Some(AbortReason::Declined),
+            None => self.aborted = Some(AbortReason::NoPrompter),
         }
         None
     }
 }
 
-/// Whether it is the login's password that is wanted: PAM says `Password: ` then (`PAM_AUTHTOK`). A
-/// one-time password is none: it is right once.
-fn wants_password(prompt: &str) -> bool {
+/// Whether `prompt` asks for the login password, for which PAM prints `Password: ` (`PAM_AUTHTOK`).
+/// A one-time password does not count, because it cannot be reused.
+fn is_password_prompt(prompt: &str) -> bool {
     let start = prompt.trim_start().get(..8);
     start.is_some_and(|start| start.eq_ignore_ascii_case("password"))
 }
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_one_time_password_is_no_password() {
+    fn a_one_time_password_is_not_the_login_password() {
         for (prompt, want) in [
             ("Password: ", true),
             ("Password for alice@n1:", true),
@@ -112,7 +112,7 @@ mod tests {
             ("пароль: ", false),
             ("", false),
         ] {
-            assert_eq!(wants_password(prompt), want, "{prompt:?}");
+            assert_eq!(is_password_prompt(prompt), want, "{prompt:?}");
         }
     }
 }

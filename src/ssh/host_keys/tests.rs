@@ -1,4 +1,4 @@
-//! Every rule of `known_hosts`, as a table.
+//! Tests for parsing, matching and updating `known_hosts`.
 
 use super::*;
 
@@ -15,54 +15,61 @@ fn verdict(text: &str, host: &str) -> Verdict {
     known(text).verdict(host, &ED.parse().unwrap())
 }
 
-fn at(line: usize) -> Place {
+fn at_line(line: usize) -> Place {
     Place { file: "kh".into(), line }
 }
 
-/// The fingerprint of the other key.
-fn second() -> String {
+fn other_fingerprint() -> String {
     fingerprint(&ED2.parse().unwrap())
 }
 
 #[test]
-fn every_rule_of_the_file_holds() {
+fn matching_follows_openssh() {
     let hash = |name: &str| {
         let salt = [7; 20];
         let base64 = openssl::base64::encode_block;
-        format!("|1|{}|{}", base64(&salt), base64(&hashed(&salt, name).unwrap()))
+        format!("|1|{}|{}", base64(&salt), base64(&hash_name(&salt, name).unwrap()))
     };
     let ecdsa = fingerprint(&ECDSA.parse().unwrap());
-    let changed = Verdict::Changed(at(1), second());
+    let changed = Verdict::Changed(at_line(1), other_fingerprint());
     for (text, host, want) in [
-        (format!("n1 {ED}"), "n1", Verdict::Known(at(1))),
-        (format!("N1,10.0.0.1 {ED} comment\r\n"), "n1", Verdict::Known(at(1))),
+        (format!("n1 {ED}"), "n1", Verdict::Known(at_line(1))),
+        (format!("N1,10.0.0.1 {ED} comment\r\n"), "n1", Verdict::Known(at_line(1))),
         (format!("n1 {ED}"), "n2", Verdict::Unknown),
-        (format!("n1 {ED2}"), "n1", Verdict::Changed(at(1), second())),
-        (format!("n1 {ED2}\nn1 {ED}"), "n1", Verdict::Known(at(2))),
-        (format!("n1 {ECDSA}"), "n1", Verdict::Changed(at(1), ecdsa)),
-        (format!("n1 {ECDSA}\nn1 {ED}"), "n1", Verdict::Known(at(2))),
-        (format!("n1 {ECDSA}\nn1 {ED2}"), "n1", Verdict::Changed(at(2), second())),
-        (format!("*.lab {ED}"), "a.lab", Verdict::Known(at(1))),
+        (format!("n1 {ED2}"), "n1", Verdict::Changed(at_line(1), other_fingerprint())),
+        (format!("n1 {ED2}\nn1 {ED}"), "n1", Verdict::Known(at_line(2))),
+        (format!("n1 {ECDSA}"), "n1", Verdict::Changed(at_line(1), ecdsa)),
+        (format!("n1 {ECDSA}\nn1 {ED}"), "n1", Verdict::Known(at_line(2))),
+        (format!("n1 {ECDSA}\nn1 {ED2}"), "n1", Verdict::Changed(at_line(2), other_fingerprint())),
+        (format!("*.lab {ED}"), "a.lab", Verdict::Known(at_line(1))),
         (format!("*.lab,!a.lab {ED}"), "a.lab", Verdict::Unknown),
-        (format!("n? {ED}"), "n1", Verdict::Known(at(1))),
+        (format!("n? {ED}"), "n1", Verdict::Known(at_line(1))),
         (format!("n? {ED}"), "n11", Verdict::Unknown),
-        (format!("[n1]:2201 {ED}"), "[n1]:2201", Verdict::Known(at(1))),
-        (format!("n1 {ED}"), "[n1]:2201", Verdict::Known(at(1))),
+        (format!("[n1]:2201 {ED}"), "[n1]:2201", Verdict::Known(at_line(1))),
+        (format!("n1 {ED}"), "[n1]:2201", Verdict::Known(at_line(1))),
         (format!("n1 {ED2}"), "[n1]:2201", Verdict::Unknown),
-        (format!("n1 {ED}\n[n1]:2201 {ED2}"), "[n1]:2201", Verdict::Changed(at(2), second())),
-        (format!("::1 {ED}"), "[::1]:2201", Verdict::Known(at(1))),
+        (
+            format!("n1 {ED}\n[n1]:2201 {ED2}"),
+            "[n1]:2201",
+            Verdict::Changed(at_line(2), other_fingerprint()),
+        ),
+        (format!("::1 {ED}"), "[::1]:2201", Verdict::Known(at_line(1))),
         (format!("[n1]:2201 {ED}"), "n1", Verdict::Unknown),
         (format!("\tn1\t {}\tcomment", ED2.replace(' ', " \t ")), "n1", changed.clone()),
-        (format!("@revoked\t*  {ED}"), "n1", Verdict::Revoked(at(1))),
-        (format!("[::1]:2201 {ED}"), "[::1]:2201", Verdict::Known(at(1))),
-        (format!("{} {ED}", hash("n1")), "n1", Verdict::Known(at(1))),
+        (format!("@revoked\t*  {ED}"), "n1", Verdict::Revoked(at_line(1))),
+        (format!("[::1]:2201 {ED}"), "[::1]:2201", Verdict::Known(at_line(1))),
+        (format!("{} {ED}", hash("n1")), "n1", Verdict::Known(at_line(1))),
         (format!("{} {ED}", hash("n1")), "n2", Verdict::Unknown),
-        (format!("{} {ED2}", hash("[n1]:22")), "[n1]:22", Verdict::Changed(at(1), second())),
-        (format!("n1 {ED}\n@revoked * {ED}"), "n1", Verdict::Revoked(at(2))),
-        (format!("n1 {ED}\n@revoked * {ED2}"), "n1", Verdict::Known(at(1))),
+        (
+            format!("{} {ED2}", hash("[n1]:22")),
+            "[n1]:22",
+            Verdict::Changed(at_line(1), other_fingerprint()),
+        ),
+        (format!("n1 {ED}\n@revoked * {ED}"), "n1", Verdict::Revoked(at_line(2))),
+        (format!("n1 {ED}\n@revoked * {ED2}"), "n1", Verdict::Known(at_line(1))),
         (format!("@cert-authority * {ED2}"), "n1", Verdict::Unknown),
         (format!("# n1 {ED}"), "n1", Verdict::Unknown),
-        (format!("garbage\n{}\n\nn1 {ED}", "x".repeat(5000)), "n1", Verdict::Known(at(4))),
+        (format!("garbage\n{}\n\nn1 {ED}", "x".repeat(5000)), "n1", Verdict::Known(at_line(4))),
         (String::new(), "n1", Verdict::Unknown),
     ] {
         assert_eq!(verdict(&text, host), want, "{text}");
@@ -74,13 +81,13 @@ fn a_comment_in_another_encoding_hides_no_key() {
     let line = [b"n1 ", ED2.as_bytes(), b" caf\xe9\n"].concat();
     let known = KnownHosts(entries(Path::new("kh"), &line).collect());
     let verdict = known.verdict("n1", &ED.parse().unwrap());
-    assert_eq!(verdict, Verdict::Changed(at(1), second()));
+    assert_eq!(verdict, Verdict::Changed(at_line(1), other_fingerprint()));
 }
 
 #[test]
 fn a_hashed_name_is_found_again_and_cannot_be_read() {
-    let place = tempfile::tempdir().unwrap();
-    let file = place.path().join("known_hosts");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("known_hosts");
     let key: PublicKey = ED.parse().unwrap();
     for name in ["n1.example", "[n2.example]:2201"] {
         add(&file, name, &key, true).unwrap();
@@ -111,25 +118,25 @@ fn known_types_are_asked_for_first_and_certificates_never() {
 }
 
 #[test]
-fn adding_keeps_what_is_there_and_mends_a_missing_line_end() {
-    let place = tempfile::tempdir().unwrap();
-    let file = place.path().join("new/known_hosts");
+fn add_keeps_existing_entries_and_fixes_a_missing_newline() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("new/known_hosts");
     let key: PublicKey = format!("{ED} a comment").parse().unwrap();
     add(&file, "n1", &key, false).unwrap();
     fs::write(&file, format!("# mine\nn0 {ED2}")).unwrap();
     add(&file, "[n1]:2201", &key, false).unwrap();
     assert_eq!(fs::read_to_string(&file).unwrap(), format!("# mine\nn0 {ED2}\n[n1]:2201 {ED}\n"));
     let known = KnownHosts::read(std::slice::from_ref(&file)).unwrap();
-    let place = Place { file: file.clone(), line: 3 };
-    assert_eq!(known.verdict("[n1]:2201", &key), Verdict::Known(place));
+    let location = Place { file: file.clone(), line: 3 };
+    assert_eq!(known.verdict("[n1]:2201", &key), Verdict::Known(location));
     add(&file, "[n1]:2201", &key, false).unwrap();
     assert_eq!(fs::read_to_string(&file).unwrap().lines().count(), 3, "it is there once");
 }
 
 #[test]
 fn a_file_that_cannot_be_read_is_an_error_and_a_missing_one_is_not() {
-    let place = tempfile::tempdir().unwrap();
-    assert!(KnownHosts::read(&[place.path().join("none")]).is_ok());
-    let error = KnownHosts::read(&[place.path().to_owned()]).unwrap_err();
+    let dir = tempfile::tempdir().unwrap();
+    assert!(KnownHosts::read(&[dir.path().join("none")]).is_ok());
+    let error = KnownHosts::read(&[dir.path().to_owned()]).unwrap_err();
     assert!(error.to_string().contains("cannot be read"), "{error}");
 }

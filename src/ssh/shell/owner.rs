@@ -1,7 +1,8 @@
-//! The thread that owns a shell: keys and sizes go in, bytes and its end come out.
+//! The thread that owns a shell. It receives keystrokes and resizes, and emits output and the exit
+//! status.
 //!
-//! Whoever is told may block: then nothing more is read, the node's programs wait, and memory
-//! stays as it is. A key wakes the thread at once.
+//! The event callback can block to apply backpressure: reading stops, the remote programs wait, and
+//! memory use stays flat. A keystroke wakes the thread immediately.
 
 use std::{
     io::{self, Read, Write},
@@ -11,22 +12,19 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Exit, Heard, Shell, Size};
+use super::{Exit, ReadOutcome, Shell, Size};
 use crate::ssh::{Cancel, HostError};
 
-/// The most that one event holds, in bytes.
-const CHUNK: usize = 16 * 1024;
-/// Keys that may wait to be sent; more are read when these are gone.
-const KEYS: usize = 64 * 1024;
-/// How long the thread waits when nothing happens.
-const IDLE: Duration = Duration::from_mins(1);
+const MAX_EVENT_BYTES: usize = 16 * 1024;
+/// The thread stops accepting input while this many bytes are queued.
+const MAX_UNSENT_BYTES: usize = 64 * 1024;
+const IDLE_WAIT: Duration = Duration::from_mins(1);
 
-/// What happens in a shell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShellEvent {
-    /// It is there, and keys may come.
+    /// The shell is ready for input.
     Opened,
-    /// It wrote these bytes, hostile as they may be: for a terminal emulator.
+    /// Raw, untrusted output, meant for a terminal emulator.
     Output(Vec<u8>),
     /// The last event.
     Ended(ShellEnd),
@@ -35,50 +33,48 @@ pub enum ShellEvent {
 /// How a shell ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShellEnd {
-    /// By itself.
+    /// The shell process exited.
     Exit(Exit),
-    /// We closed it.
+    /// quorate closed the shell.
     Closed,
-    /// It could not be opened, or its connection is gone; why, as a clause.
+    /// The shell failed to open, or lost its connection. The reason is a clause.
     Lost(String),
 }
 
-/// What a shell is told.
+/// A command for a shell's thread.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShellInput {
     /// Bytes, as a terminal sends them for keys and pastes.
     Keys(Vec<u8>),
-    /// Its window has another size.
     Resize(Size),
-    /// Hang up.
     Close,
 }
 
-/// The way to a shell's thread. Dropped, it closes the shell.
+/// A handle to a shell's thread. Dropping it closes the shell.
 pub struct ShellHandle {
     inputs: Sender<ShellInput>,
-    wake: UnixStream,
+    wake_tx: UnixStream,
     cancel: Cancel,
     thread: Option<JoinHandle<()>>,
 }
 
 impl ShellHandle {
-    /// Tells the shell something. One that has ended hears nothing: its last event says so.
+    /// Sends input to the shell. Does nothing after [`ShellEvent::Ended`].
     pub fn send(&self, input: ShellInput) {
         if input == ShellInput::Close {
             self.cancel.cancel();
         }
         let _ = self.inputs.send(input);
-        // Full means that it is woken already.
-        let _ = (&self.wake).write(&[0]);
+        // If the socket is full, a wake-up is already pending.
+        let _ = (&self.wake_tx).write(&[0]);
     }
 
-    /// Closes the shell and waits for its thread. Not for whoever is told events: it may be waiting
-    /// for just that one.
+    /// Closes the shell and joins its thread. Do not call this from the event consumer: the thread
+    /// may be blocked on it.
     pub fn join(mut self) {
         self.send(ShellInput::Close);
         if let Some(thread) = self.thread.take() {
-            // A panic there was told already, by the hook.
+            // The panic hook has already reported any panic.
             let _ = thread.join();
         }
     }
@@ -90,59 +86,59 @@ impl Drop for ShellHandle {
     }
 }
 
-/// Starts the thread. `open` logs in and opens the shell; `tell` hears what happens, may block as
-/// long as it likes, and says false when nobody listens any more.
+/// Starts a shell's thread. `open` logs in and opens the shell. `emit` receives the events, can
+/// block indefinitely, and returns `false` once the consumer is gone.
 ///
 /// # Errors
-/// If the system has no thread or socket to give.
+/// If the thread or its wake-up socket cannot be created.
 pub fn spawn(
     name: &str,
     open: impl FnOnce(&Cancel) -> Result<Shell, String> + Send + 'static,
-    mut tell: impl FnMut(ShellEvent) -> bool + Send + 'static,
+    mut emit: impl FnMut(ShellEvent) -> bool + Send + 'static,
 ) -> io::Result<ShellHandle> {
-    let (inputs, wanted) = mpsc::channel();
-    let (wake, woken) = UnixStream::pair()?;
-    wake.set_nonblocking(true)?;
-    woken.set_nonblocking(true)?;
+    let (inputs, input_rx) = mpsc::channel();
+    let (wake_tx, wake_rx) = UnixStream::pair()?;
+    wake_tx.set_nonblocking(true)?;
+    wake_rx.set_nonblocking(true)?;
     let cancel = Cancel::default();
     let stop = cancel.clone();
     let thread = thread::Builder::new().name(format!("shell-{name}")).spawn(move || {
         let end = match open(&stop) {
-            Ok(shell) if tell(ShellEvent::Opened) => carry(shell, &wanted, &woken, &mut tell),
+            Ok(shell) if emit(ShellEvent::Opened) => run(shell, &input_rx, &wake_rx, &mut emit),
             Ok(_) => ShellEnd::Closed,
             Err(_) if stop.is_cancelled() => ShellEnd::Closed,
             Err(reason) => ShellEnd::Lost(reason),
         };
-        // Nobody listens: there is no one to tell.
-        let _ = tell(ShellEvent::Ended(end));
+        // The consumer may already be gone.
+        let _ = emit(ShellEvent::Ended(end));
     })?;
-    Ok(ShellHandle { inputs, wake, cancel, thread: Some(thread) })
+    Ok(ShellHandle { inputs, wake_tx, cancel, thread: Some(thread) })
 }
 
-fn carry(
+fn run(
     mut shell: Shell,
     inputs: &Receiver<ShellInput>,
-    woken: &UnixStream,
-    tell: &mut impl FnMut(ShellEvent) -> bool,
+    wake_rx: &UnixStream,
+    emit: &mut impl FnMut(ShellEvent) -> bool,
 ) -> ShellEnd {
-    match turns(&mut shell, inputs, woken, tell) {
+    match relay(&mut shell, inputs, wake_rx, emit) {
         Ok(end) => end,
         Err(HostError::Cancelled) => ShellEnd::Closed,
         Err(error) => ShellEnd::Lost(error.to_string()),
     }
 }
 
-fn turns(
+fn relay(
     shell: &mut Shell,
     inputs: &Receiver<ShellInput>,
-    mut woken: &UnixStream,
-    tell: &mut impl FnMut(ShellEvent) -> bool,
+    mut wake_rx: &UnixStream,
+    emit: &mut impl FnMut(ShellEvent) -> bool,
 ) -> Result<ShellEnd, HostError> {
-    let mut buffer = vec![0; CHUNK];
+    let mut buffer = vec![0; MAX_EVENT_BYTES];
     loop {
-        // Emptied before the inputs are read: what comes after wakes again.
-        while woken.read(&mut buffer).is_ok_and(|n| n > 0) {}
-        while shell.unsent() < KEYS {
+        // Drain wake-ups before reading the inputs, so that a later input wakes the thread again.
+        while wake_rx.read(&mut buffer).is_ok_and(|n| n > 0) {}
+        while shell.unsent() < MAX_UNSENT_BYTES {
             match inputs.try_recv() {
                 Ok(ShellInput::Keys(keys)) => shell.write(&keys),
                 Ok(ShellInput::Resize(size)) => shell.resize(size)?,
@@ -153,14 +149,16 @@ fn turns(
             }
         }
         match shell.read(&mut buffer)? {
-            Heard::Bytes(n) => {
+            ReadOutcome::Bytes(n) => {
                 let bytes = buffer.get(..n).unwrap_or_default().to_vec();
-                if !tell(ShellEvent::Output(bytes)) {
+                if !emit(ShellEvent::Output(bytes)) {
                     return Ok(ShellEnd::Closed);
                 }
             }
-            Heard::Nothing => shell.wait(Instant::now() + IDLE, Some(woken.as_fd()))?,
-            Heard::Over => return shell.exit().map(ShellEnd::Exit),
+            ReadOutcome::Pending => {
+                shell.wait(Instant::now() + IDLE_WAIT, Some(wake_rx.as_fd()))?;
+            }
+            ReadOutcome::Eof => return shell.exit().map(ShellEnd::Exit),
         }
     }
 }
