@@ -43,10 +43,10 @@ use crate::{
     steps::mishap::Mishap,
 };
 
-/// Saves something as files; returns the path, or a clause saying why not.
+/// Saves an artifact to disk, and returns its path. The error is a clause.
 pub type Keeps = dyn Fn(&Keep) -> Result<String, String> + Send + Sync;
 
-/// Breaks these practice machines; the error is a clause.
+/// Injects a fault into practice machines. The error is a clause.
 pub type Damages = dyn Fn(Mishap, &[MemberName]) -> Result<(), String> + Send + Sync;
 
 /// The screen's connection to a run.
@@ -85,13 +85,13 @@ pub trait Archive: Send + Sync {
     /// Opens a recorded run for a replay.
     ///
     /// # Errors
-    /// A sentence, if it cannot be read.
-    fn tape(&self, which: Watch) -> Result<(RunLogReader, Showing), String>;
+    /// If the run log cannot be read. The message is a sentence.
+    fn tape(&self, source: Watch) -> Result<(RunLogReader, Showing), String>;
 
     /// Writes this run's report to a new file.
     ///
     /// # Errors
-    /// A sentence, if nothing could be written.
+    /// If the report cannot be written. The message is a sentence.
     fn report(&self) -> Result<PathBuf, String>;
 }
 
@@ -105,7 +105,7 @@ pub struct Outcome {
 
 /// Shows a run until the user leaves. The session prints a summary at its end.
 ///
-/// The run may still be going on then: see [`Outcome::ended`].
+/// The run may still be in progress on return: see [`Outcome::ended`].
 ///
 /// # Errors
 /// If the terminal cannot be set up or written to.
@@ -129,43 +129,43 @@ pub fn run_screen_with(
     model.can.keep = keep.is_some();
     model.can.by_hand = hands.is_some();
     model.can.archive = archive.is_some();
-    let mut again: Option<Sender<u64>> = None;
-    let mut open: Option<by_hand::Open> = None;
+    let mut replay_seek_tx: Option<Sender<u64>> = None;
+    let mut shell: Option<by_hand::OpenShell> = None;
     let pending = Pending::default();
-    let asked = pending.clone();
-    let begin = move |messages: &SyncSender<Msg>| {
+    let forwarded = pending.clone();
+    let start_threads = move |messages: &SyncSender<Msg>| {
         forward_events(events, messages.clone())?;
-        prompter::forward(questions, asked, messages.clone())
+        prompter::forward(questions, forwarded, messages.clone())
     };
-    let exit = session.show(&mut model, view, begin, |effect, messages| match effect {
+    let exit = session.show(&mut model, view, start_threads, |effect, messages| match effect {
         // The send fails once the run has ended, which is harmless.
         Effect::Order(order) => drop(orders.send(order)),
         Effect::Reply { id, reply } => pending.answer(id, reply),
         Effect::TakeOver { node, rows, columns } => {
             // Only one shell can be open at a time.
-            open = None;
-            let start = |hands| by_hand::Open::start(hands, &node, (rows, columns), messages);
+            shell = None;
+            let start = |hands| by_hand::OpenShell::start(hands, &node, (rows, columns), messages);
             match hands.as_ref().map(start).transpose() {
-                Ok(started) => open = started,
+                Ok(started) => shell = started,
                 Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
             }
         }
         Effect::FitShell { rows, columns } => {
-            if let Some(open) = &open {
-                open.fit(rows, columns);
+            if let Some(shell) = &shell {
+                shell.resize(rows, columns);
             }
         }
         Effect::Type(bytes) => {
-            if let Some(open) = &open {
-                open.type_in(bytes);
+            if let Some(shell) = &shell {
+                shell.send_keys(bytes);
             }
         }
-        Effect::LetGo => open = None,
-        Effect::Keep(what) => {
+        Effect::LetGo => shell = None,
+        Effect::Keep(artifact) => {
             if let Some(keep) = keep.clone() {
                 meanwhile("keep", messages, move || {
-                    let how = keep(&what);
-                    Some(Msg::Kept { keep: what, how })
+                    let how = keep(&artifact);
+                    Some(Msg::Kept { keep: artifact, how })
                 });
             }
         }
@@ -184,25 +184,25 @@ pub fn run_screen_with(
                 meanwhile("report", messages, move || Some(Msg::Reported(archive.report())));
             }
         }
-        Effect::Watch(which) => {
+        Effect::Watch(source) => {
             if let Some(archive) = archive.clone() {
-                match replay::inside(move || archive.tape(which), messages.clone()) {
-                    Ok(ask) => again = Some(ask),
+                match replay::spawn_embedded(move || archive.tape(source), messages.clone()) {
+                    Ok(seek_tx) => replay_seek_tx = Some(seek_tx),
                     Err(error) => tracing::error!("failed to show a run again: {error}"),
                 }
             }
         }
         Effect::Wind { to_ms } => {
-            if let Some(ask) = &again {
+            if let Some(seek_tx) = &replay_seek_tx {
                 // The send fails once the replay is closed.
-                let _ = ask.send(to_ms);
+                let _ = seek_tx.send(to_ms);
             }
         }
         _ => {}
     })?;
-    drop(open);
+    drop(shell);
     if matches!(exit, Exit::Left | Exit::Saved) {
-        session.say_at_the_end(farewell::lines(&model));
+        session.print_on_exit(farewell::lines(&model));
     }
     Ok(Outcome { exit, ended: model.run.ended })
 }
@@ -238,7 +238,7 @@ fn forward_events(events: Receiver<Stamped>, messages: SyncSender<Msg>) -> io::R
     Ok(())
 }
 
-/// What this terminal can display, judging by its environment.
+/// Detects the terminal's capabilities from environment variables.
 ///
 /// `NO_COLOR` counts if it is set and not empty (no-color.org). The Linux console's font lacks most
 /// of the symbols, and a locale without UTF-8 has none.
@@ -259,7 +259,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_environment_says_what_the_terminal_can_do() {
+    fn detects_capabilities_from_the_environment() {
         for (environment, colour, ascii) in [
             (vec![("LANG", "C.UTF-8"), ("TERM", "xterm")], true, false),
             (vec![("LANG", "C.UTF-8"), ("TERM", "xterm"), ("NO_COLOR", "")], true, false),

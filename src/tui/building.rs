@@ -1,14 +1,14 @@
-//! Long-running work behind a page worth looking at.
+//! Shows an interactive page during long-running work.
 
 use std::{io, sync::mpsc::SyncSender, thread};
 
 use super::Session;
 use crate::screen::{Exit, Model, Msg, PageId, view};
 
-/// Runs `work` on its own thread while the page with the quorum toy is shown, until the user
-/// continues. `work` reports its progress, 0 to 100, and what it is doing; an error is shown.
+/// Runs `work` on its own thread, and shows the quorum demo until the user continues. `work`
+/// reports a percentage and its current activity. If it fails, the page shows the error.
 ///
-/// If the user leaves early, the work is not waited for.
+/// If the user leaves early, this function returns without waiting for `work`.
 ///
 /// # Errors
 /// If the terminal cannot be set up or written to.
@@ -18,17 +18,17 @@ pub fn while_building(
     work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
 ) -> io::Result<(Exit, Model)> {
     model.page = PageId::Building;
-    let begin = move |messages: &SyncSender<Msg>| {
+    let start_threads = move |messages: &SyncSender<Msg>| {
         let messages = messages.clone();
         thread::Builder::new().name("build".to_owned()).spawn(move || {
-            let how = work(&mut |percent, doing| {
+            let result = work(&mut |percent, doing| {
                 // The send fails once the screen is closed.
                 drop(messages.send(Msg::Building { percent, doing }));
             });
-            drop(messages.send(Msg::Built(how)));
+            drop(messages.send(Msg::Built(result)));
         })?;
         Ok(())
     };
-    let exit = session.show(&mut model, view, begin, |_, _| {})?;
+    let exit = session.show(&mut model, view, start_threads, |_, _| {})?;
     Ok((exit, model))
 }

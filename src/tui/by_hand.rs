@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// The same diagnosis is not repeated within this time.
-const ONCE: Duration = Duration::from_secs(1);
+const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 
 /// Opens shells on nodes.
 #[derive(Clone)]
@@ -27,51 +27,50 @@ pub struct ShellOpener {
 }
 
 /// An open shell; dropping it ends the shell.
-pub(crate) struct Open(ShellHandle);
+pub(crate) struct OpenShell(ShellHandle);
 
-impl Open {
+impl OpenShell {
     pub(crate) fn start(
-        hands: &ShellOpener,
+        opener: &ShellOpener,
         node: &MemberName,
         (rows, cols): (u16, u16),
         messages: &SyncSender<Msg>,
     ) -> io::Result<Self> {
-        let member = hands.cluster.member(node).ok_or(io::ErrorKind::NotFound)?.clone();
-        let connect = Arc::clone(&hands.connect);
+        let member = opener.cluster.member(node).ok_or(io::ErrorKind::NotFound)?.clone();
+        let connect = Arc::clone(&opener.connect);
         let size = Size { cols, rows };
-        let (mut ears, mut told) = (ShellDiagnosis::of(node.clone()), BTreeMap::new());
-        let telling = messages.clone();
-        let tell = move |event| match event {
+        let (mut diagnosis, mut last_seen) = (ShellDiagnosis::of(node.clone()), BTreeMap::new());
+        let sender = messages.clone();
+        let emit = move |event| match event {
             ShellEvent::Opened => true,
             ShellEvent::Output(bytes) => {
-                let found = ears.read(&bytes);
-                let fresh = found.into_iter().filter(|f| {
-                    let last = told.insert(f.id.clone(), Instant::now());
-                    last.is_none_or(|at| at.elapsed() > ONCE)
+                let findings = diagnosis.read(&bytes);
+                let fresh = findings.into_iter().filter(|f| {
+                    let last = last_seen.insert(f.id.clone(), Instant::now());
+                    last.is_none_or(|seen_at| seen_at.elapsed() > DEDUP_WINDOW)
                 });
                 // Show the output first, then the explanation.
                 let all = std::iter::once(Msg::Shell(bytes)).chain(fresh.map(Msg::Overheard));
-                all.into_iter().all(|msg| telling.send(msg).is_ok())
+                all.into_iter().all(|msg| sender.send(msg).is_ok())
             }
-            ShellEvent::Ended(end) => telling.send(Msg::ShellEnded(how(end))).is_ok(),
+            ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
         };
         let open = move |cancel: &_| connect.shell(&member, size, cancel);
-        owner::spawn(node.as_str(), open, tell).map(Self)
+        owner::spawn(node.as_str(), open, emit).map(Self)
     }
 
-    /// Sends keystrokes to the node.
-    pub(crate) fn type_in(&self, bytes: Vec<u8>) {
+    pub(crate) fn send_keys(&self, bytes: Vec<u8>) {
         self.0.send(ShellInput::Keys(bytes));
     }
 
     /// Tells the shell the new size of its pane.
-    pub(crate) fn fit(&self, rows: u16, cols: u16) {
+    pub(crate) fn resize(&self, rows: u16, cols: u16) {
         self.0.send(ShellInput::Resize(Size { cols, rows }));
     }
 }
 
-/// How the shell ended, as a clause.
-fn how(end: ShellEnd) -> String {
+/// Describes how the shell ended, as a clause.
+fn describe_end(end: ShellEnd) -> String {
     match end {
         ShellEnd::Exit(_) | ShellEnd::Closed => "has ended".to_owned(),
         ShellEnd::Lost(reason) => format!("could not be opened: {reason}"),

@@ -65,8 +65,8 @@ impl<W: Write> Backend for DedupBackend<W> {
     }
 
     fn get_cursor_position(&mut self) -> io::Result<Position> {
-        // Asking the terminal would take the answer from the thread that reads keys. ratatui only
-        // wants to restore the cursor, and every frame sets it anyway.
+        // Querying the terminal would race with the input thread for the reply. ratatui only needs
+        // the position to restore the cursor, and every frame sets it anyway.
         Ok(match self.cursor {
             Cursor::At(position) => position,
             Cursor::Unknown | Cursor::Hidden => Position::ORIGIN,
@@ -127,8 +127,8 @@ mod tests {
                     screen
                         .draw(|frame| {
                             frame.render_widget("quorate", frame.area());
-                            if let Some(at) = cursor {
-                                frame.set_cursor_position(at);
+                            if let Some(position) = cursor {
+                                frame.set_cursor_position(position);
                             }
                         })
                         .unwrap();

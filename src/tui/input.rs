@@ -12,39 +12,39 @@ use rustix::event::{PollFd, PollFlags, poll};
 
 use crate::screen::Msg;
 
-/// How long to wait for the thread to end. It ends at once, unless crossterm is spinning on a
-/// terminal that has just closed (crossterm #793); the program exits then anyway.
-const PATIENCE: Duration = Duration::from_millis(100);
+/// The thread exits immediately, unless crossterm is spinning on a terminal that has just closed
+/// (crossterm #793). In that case, the program is exiting anyway.
+const JOIN_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Not zero: crossterm 0.29 would not check at all. It is built with `use-dev-tty`, because its
-/// other way to wait holds back the rest of a long paste until the next key.
-const AT_ONCE: Duration = Duration::from_millis(1);
+/// With a zero timeout, crossterm 0.29 would not poll at all. It is built with `use-dev-tty`,
+/// because its default backend delays the rest of a long paste until the next key.
+const MIN_POLL_TIMEOUT: Duration = Duration::from_millis(1);
 
 /// Reads the terminal until dropped.
 pub(crate) struct Input {
     stop: Option<PipeWriter>,
-    ended: Receiver<()>,
+    exit_rx: Receiver<()>,
 }
 
 impl Input {
     pub(crate) fn start(messages: SyncSender<Msg>) -> io::Result<Self> {
-        let (stopped, stop) = io::pipe()?;
-        let (ending, ended) = sync_channel(0);
+        let (stop_rx, stop) = io::pipe()?;
+        let (exit_tx, exit_rx) = sync_channel(0);
         thread::Builder::new().name("input".to_owned()).spawn(move || {
-            let _ending: SyncSender<()> = ending;
-            if let Err(error) = forward(&messages, &stopped) {
+            let _exit_tx: SyncSender<()> = exit_tx;
+            if let Err(error) = forward(&messages, &stop_rx) {
                 tracing::error!("failed to read keys: {error}");
                 drop(messages.send(Msg::Terminate));
             }
         })?;
-        Ok(Self { stop: Some(stop), ended })
+        Ok(Self { stop: Some(stop), exit_rx })
     }
 }
 
 impl Drop for Input {
     fn drop(&mut self) {
         drop(self.stop.take());
-        if self.ended.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout) {
+        if self.exit_rx.recv_timeout(JOIN_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
             tracing::warn!("the input thread did not end");
         }
     }
@@ -54,10 +54,10 @@ impl Drop for Input {
 ///
 /// Waits with its own `poll`, because crossterm's wait spins forever once the terminal is gone.
 /// Resizes arrive as a signal, so there are no needless wake-ups.
-fn forward(messages: &SyncSender<Msg>, stopped: &PipeReader) -> io::Result<()> {
+fn forward(messages: &SyncSender<Msg>, stop_rx: &PipeReader) -> io::Result<()> {
     let stdin = rustix::stdio::stdin();
     loop {
-        let mut fds = [PollFd::new(&stdin, PollFlags::IN), PollFd::new(stopped, PollFlags::IN)];
+        let mut fds = [PollFd::new(&stdin, PollFlags::IN), PollFd::new(stop_rx, PollFlags::IN)];
         match poll(&mut fds, None) {
             Ok(_) | Err(rustix::io::Errno::INTR) => {}
             Err(error) => return Err(error.into()),
@@ -71,7 +71,7 @@ fn forward(messages: &SyncSender<Msg>, stopped: &PipeReader) -> io::Result<()> {
             drop(messages.send(Msg::Terminate));
             return Ok(());
         }
-        while event::poll(AT_ONCE)? {
+        while event::poll(MIN_POLL_TIMEOUT)? {
             if let Some(msg) = translate(event::read()?)
                 && messages.send(msg).is_err()
             {

@@ -14,9 +14,9 @@ use ratatui::{Frame, Terminal, backend::Backend};
 use crate::screen::{Effect, Exit, Model, Msg, update};
 
 /// Faster than the eye can follow, slow enough for a serial line.
-const FRAME: Duration = Duration::from_millis(33);
-/// Keys are answered sooner, even while a node floods its log.
-const ANSWER: Duration = Duration::from_millis(5);
+const FRAME_INTERVAL: Duration = Duration::from_millis(33);
+/// User input triggers a redraw sooner, even while a node floods its log.
+const INPUT_FRAME_INTERVAL: Duration = Duration::from_millis(5);
 /// A node that floods its log must not hold up drawing.
 const MAX_BATCH: usize = 512;
 
@@ -29,20 +29,20 @@ pub(crate) fn run<B: Backend>(
     mut view: impl FnMut(&Model, &mut Frame<'_>),
     mut perform: impl FnMut(Effect, &mut Terminal<B>) -> Result<ControlFlow<Exit>, B::Error>,
 ) -> Result<Exit, B::Error> {
-    let opened = Instant::now();
-    let (mut dirty, mut answers) = (true, false);
-    let mut drawn: Option<Instant> = None;
+    let started_at = Instant::now();
+    let (mut dirty, mut has_input) = (true, false);
+    let mut last_draw: Option<Instant> = None;
     loop {
-        let pause = if answers { ANSWER } else { FRAME };
-        let wait = drawn.map_or(Duration::ZERO, |at| pause.saturating_sub(at.elapsed()));
+        let interval = if has_input { INPUT_FRAME_INTERVAL } else { FRAME_INTERVAL };
+        let wait = last_draw.map_or(Duration::ZERO, |at| interval.saturating_sub(at.elapsed()));
         if dirty && wait.is_zero() {
             screen.draw(|frame| view(model, frame))?;
-            (dirty, answers, drawn) = (false, false, Some(Instant::now()));
+            (dirty, has_input, last_draw) = (false, false, Some(Instant::now()));
             continue;
         }
         let first = match (dirty, model.still_for()) {
             (true, _) => inbox.recv_timeout(wait),
-            (false, Some(still)) => inbox.recv_timeout(still),
+            (false, Some(timeout)) => inbox.recv_timeout(timeout),
             (false, None) => inbox.recv().map_err(RecvTimeoutError::from),
         };
         let first = match first {
@@ -51,10 +51,10 @@ pub(crate) fn run<B: Backend>(
             // The threads that wait for keys and signals have both ended.
             Err(RecvTimeoutError::Disconnected) => Some(Msg::Terminate),
         };
-        let tick = Msg::Tick(opened.elapsed());
+        let tick = Msg::Tick(started_at.elapsed());
         let batch = std::iter::once(tick).chain(first).chain(inbox.try_iter().take(MAX_BATCH));
         for msg in batch {
-            answers |= matches!(msg, Msg::Key(_) | Msg::Paste(_) | Msg::Resized(..));
+            has_input |= matches!(msg, Msg::Key(_) | Msg::Paste(_) | Msg::Resized(..));
             for effect in update(model, msg) {
                 if let ControlFlow::Break(exit) = perform(effect, screen)? {
                     return Ok(exit);

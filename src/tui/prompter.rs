@@ -1,4 +1,4 @@
-//! Shows the questions of the run's threads on the screen.
+//! Shows prompts from the run's threads on the screen.
 
 use std::{
     collections::BTreeMap,
@@ -17,11 +17,11 @@ use crate::{
 };
 
 /// A question with the channel for its answer, or a host key to display.
-pub struct Question(Word);
+pub struct Question(Request);
 
-enum Word {
-    Ask(Prompt, SyncSender<Reply>),
-    Saw(PresentedHostKey),
+enum Request {
+    Prompt(Prompt, SyncSender<Reply>),
+    HostKey(PresentedHostKey),
 }
 
 /// Asks on the screen, and blocks the calling thread until there is an answer.
@@ -36,16 +36,16 @@ pub fn prompter() -> (ScreenPrompter, Receiver<Question>) {
 }
 
 impl Prompter for ScreenPrompter {
-    fn ask(&self, ask: &Prompt) -> Option<Reply> {
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
         let (answer, reply) = sync_channel(1);
-        self.0.send(Question(Word::Ask(ask.clone(), answer))).ok()?;
+        self.0.send(Question(Request::Prompt(prompt.clone(), answer))).ok()?;
         // Fails once the screen is closed.
         reply.recv().ok()
     }
 
-    fn saw(&self, seen: &PresentedHostKey) {
+    fn saw(&self, key: &PresentedHostKey) {
         // The send fails once the screen is closed.
-        drop(self.0.send(Question(Word::Saw(seen.clone()))));
+        drop(self.0.send(Question(Request::HostKey(key.clone()))));
     }
 }
 
@@ -55,23 +55,23 @@ impl Prompter for ScreenPrompter {
 pub struct PrompterSlot(Mutex<Option<Arc<dyn Prompter>>>);
 
 impl PrompterSlot {
-    /// Sets who is asked from now on.
+    /// Replaces the prompter that receives questions.
     pub fn to(&self, prompter: Option<Arc<dyn Prompter>>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = prompter;
     }
 }
 
 impl Prompter for PrompterSlot {
-    fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        // Do not hold the lock while the user thinks.
-        let now = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        now?.ask(ask)
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+        // Do not hold the lock while waiting for the user.
+        let current = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        current?.ask(prompt)
     }
 
-    fn saw(&self, seen: &PresentedHostKey) {
-        let now = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some(now) = now {
-            now.saw(seen);
+    fn saw(&self, key: &PresentedHostKey) {
+        let current = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some(current) = current {
+            current.saw(key);
         }
     }
 }
@@ -80,24 +80,24 @@ impl Prompter for PrompterSlot {
 /// always passed on.
 pub struct GatedPrompter {
     screen: ScreenPrompter,
-    asked: Arc<AtomicBool>,
+    enabled: Arc<AtomicBool>,
 }
 
 impl GatedPrompter {
-    /// Asks on `screen` while `asked` is true.
+    /// Prompts on `screen` while `enabled` is true.
     #[must_use]
-    pub fn new(screen: ScreenPrompter, asked: Arc<AtomicBool>) -> Self {
-        Self { screen, asked }
+    pub fn new(screen: ScreenPrompter, enabled: Arc<AtomicBool>) -> Self {
+        Self { screen, enabled }
     }
 }
 
 impl Prompter for GatedPrompter {
-    fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        self.asked.load(Ordering::SeqCst).then(|| self.screen.ask(ask))?
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+        self.enabled.load(Ordering::SeqCst).then(|| self.screen.ask(prompt))?
     }
 
-    fn saw(&self, seen: &PresentedHostKey) {
-        self.screen.saw(seen);
+    fn saw(&self, key: &PresentedHostKey) {
+        self.screen.saw(key);
     }
 }
 
@@ -133,8 +133,8 @@ pub(crate) fn forward(
     thread::Builder::new().name("questions".to_owned()).spawn(move || {
         for (id, question) in (0..).zip(questions) {
             let msg = match question.0 {
-                Word::Saw(seen) => Msg::KeySeen(seen),
-                Word::Ask(ask, answer) => {
+                Request::HostKey(key) => Msg::KeySeen(key),
+                Request::Prompt(ask, answer) => {
                     pending.add(id, answer);
                     Msg::Asked { id, ask }
                 }

@@ -1,4 +1,4 @@
-//! Replays a run: a thread reads the log up to the moment that the screen asks for.
+//! Replays a run. A background thread reads the log up to the position that the screen requests.
 
 use std::{
     io,
@@ -23,11 +23,11 @@ use crate::{
 };
 
 /// How often to check a growing log.
-const LOOK: Duration = Duration::from_millis(250);
+const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
 /// With more new events than this, a replay jumps to the new state at once.
-const MANY: usize = 4000;
+const MAX_BATCH_EVENTS: usize = 4000;
 /// How many events of a long log to read before checking whether the user wants to seek.
-const MORE: usize = 10_000;
+const READ_AHEAD_EVENTS: usize = 10_000;
 
 /// The settings of a replay.
 #[derive(Clone, Debug, Default)]
@@ -46,10 +46,10 @@ pub struct Showing {
 }
 
 impl Showing {
-    fn timeline(&self, tape: &RunLogReader) -> (Timeline, Vec<(Chapter, Option<String>)>) {
+    fn timeline(&self, reader: &RunLogReader) -> (Timeline, Vec<(Chapter, Option<String>)>) {
         let idle = self.idle.filter(|_| !self.follows);
-        let timeline = Timeline::new(tape.gaps(), tape.end_ms(), idle);
-        let mut chapters = self.narration.told(tape.chapters());
+        let timeline = Timeline::new(reader.gaps(), reader.end_ms(), idle);
+        let mut chapters = self.narration.told(reader.chapters());
         for (chapter, _) in &mut chapters {
             chapter.ms = timeline.shown(chapter.ms);
         }
@@ -64,49 +64,52 @@ impl Showing {
 pub fn replay(
     session: &mut Session,
     model: Model,
-    mut tape: RunLogReader,
+    mut reader: RunLogReader,
     showing: &Showing,
 ) -> io::Result<Exit> {
-    let (state, run, mut events) = begin(&tape, showing)?;
-    let (follows, stops, was) = (state.follows, state.stops, state.run_ms());
+    let (state, run, mut events) = initial_state(&reader, showing)?;
+    let (follows, stops, position_ms) = (state.follows, state.stops, state.run_ms());
     let mut model = replay::open(model, state, run, !stops);
-    let notes = tape.notes().join(" ");
-    if !notes.is_empty() && !follows && tape.whole() {
+    let notes = reader.notes().join(" ");
+    if !notes.is_empty() && !follows && reader.whole() {
         model.said = Some(notes);
     }
-    let (ask, asked) = channel();
+    let (seek_tx, seek_rx) = channel();
     let showing = showing.clone();
-    let wound = move |messages: &SyncSender<Msg>| {
+    let start_threads = move |messages: &SyncSender<Msg>| {
         let messages = messages.clone();
         thread::Builder::new().name("tape".to_owned()).spawn(move || {
             // `None` only means that the screen is closed.
             let _ = if follows {
-                grow(&mut tape, &mut events, &showing, &asked, &messages)
+                follow(&mut reader, &mut events, &showing, &seek_rx, &messages)
             } else {
-                wind(&mut tape, (was, events), &showing, &asked, &messages)
+                serve_seeks(&mut reader, (position_ms, events), &showing, &seek_rx, &messages)
             };
         })?;
         Ok(())
     };
-    session.show(&mut model, view, wound, |effect, _| {
+    session.show(&mut model, view, start_threads, |effect, _| {
         if let Effect::Wind { to_ms } = effect {
             // The send fails once the thread has ended.
-            let _ = ask.send(to_ms);
+            let _ = seek_tx.send(to_ms);
         }
     })
 }
 
-/// The first moment of a replay.
-fn begin(tape: &RunLogReader, showing: &Showing) -> io::Result<(State, RunState, Events)> {
-    let follows = showing.follows && tape.ended().is_none();
-    let (timeline, chapters) = showing.timeline(tape);
+/// Builds the initial state of a replay.
+fn initial_state(
+    reader: &RunLogReader,
+    showing: &Showing,
+) -> io::Result<(State, RunState, Events)> {
+    let follows = showing.follows && reader.ended().is_none();
+    let (timeline, chapters) = showing.timeline(reader);
     let from = showing.from.as_ref().and_then(|from| chapters.iter().find(|(c, _)| c.key == *from));
     let at = match from {
         _ if follows => timeline.length(),
         from => from.map_or(0, |(chapter, _)| chapter.ms),
     };
-    let begins_ms = tape.events(0).next_ms()?.unwrap_or_default();
-    let (run, mut events) = tape.seek(timeline.run(at).max(begins_ms));
+    let begins_ms = reader.events(0).next_ms()?.unwrap_or_default();
+    let (run, mut events) = reader.seek(timeline.run(at).max(begins_ms));
     let next_ms = events.next_ms()?;
     let (speed, stops) = (showing.speed, showing.stops && !follows);
     let state = State {
@@ -123,84 +126,85 @@ fn begin(tape: &RunLogReader, showing: &Showing) -> io::Result<(State, RunState,
     Ok((state, run, events))
 }
 
-/// Replays a run on top of a screen, on its own thread. The sender asks for a moment of the run, in
-/// milliseconds.
-pub(super) fn inside(
+/// Starts the thread for a replay inside another screen. The returned sender takes seek positions,
+/// in milliseconds since the run began.
+pub(super) fn spawn_embedded(
     open: impl FnOnce() -> Result<(RunLogReader, Showing), String> + Send + 'static,
     messages: SyncSender<Msg>,
 ) -> io::Result<Sender<u64>> {
-    let (ask, asked) = channel();
+    let (seek_tx, seek_rx) = channel();
     thread::Builder::new().name("tape".to_owned()).spawn(move || {
-        let opened = open().and_then(|(tape, showing)| {
-            let (state, run, events) = begin(&tape, &showing).map_err(|e| e.to_string())?;
-            let was = state.run_ms();
-            Ok((Box::new(Opened { state, run }), tape, (was, events), showing))
+        let opened = open().and_then(|(reader, showing)| {
+            let (state, run, events) =
+                initial_state(&reader, &showing).map_err(|e| e.to_string())?;
+            let position_ms = state.run_ms();
+            Ok((Box::new(Opened { state, run }), reader, (position_ms, events), showing))
         });
         // `None` only means that the screen is closed.
         let _ = match opened {
-            Ok((opened, mut tape, events, showing)) => messages
+            Ok((opened, mut reader, events, showing)) => messages
                 .send(Msg::Opened(Ok(opened)))
                 .ok()
-                .and_then(|()| wind(&mut tape, events, &showing, &asked, &messages)),
-            Err(says) => messages.send(Msg::Opened(Err(says))).ok(),
+                .and_then(|()| serve_seeks(&mut reader, events, &showing, &seek_rx, &messages)),
+            Err(error) => messages.send(Msg::Opened(Err(error))).ok(),
         };
     })?;
-    Ok(ask)
+    Ok(seek_tx)
 }
 
-/// Reads up to each moment that the screen asks for, and the rest of the log in between. All events
-/// before `was` have been read. Returns `None` once the screen is closed.
-fn wind(
-    tape: &mut RunLogReader,
-    (mut was, mut events): (u64, Events),
+/// Serves seek requests, and reads the rest of the log between them. All events before
+/// `position_ms` have been read. Returns `None` once the screen is closed.
+fn serve_seeks(
+    reader: &mut RunLogReader,
+    (mut position_ms, mut events): (u64, Events),
     showing: &Showing,
-    asked: &Receiver<u64>,
+    seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<()> {
     loop {
-        let to_ms = next(tape, showing, asked, messages)?;
-        let mut how = Vec::new();
-        let on = to_ms >= was && read(&mut events, to_ms, &mut how);
-        let how = if on {
-            StateUpdate::On(how)
+        let to_ms = next_seek(reader, showing, seek_rx, messages)?;
+        let mut batch = Vec::new();
+        let incremental = to_ms >= position_ms && read_until(&mut events, to_ms, &mut batch);
+        let how = if incremental {
+            StateUpdate::On(batch)
         } else {
-            let (run, rest) = tape.seek(to_ms);
+            let (run, rest) = reader.seek(to_ms);
             events = rest;
             StateUpdate::Anew(Box::new(run))
         };
-        was = to_ms;
+        position_ms = to_ms;
         let next_ms = events.next_ms().ok().flatten();
         messages.send(Msg::Sought(Box::new(SeekResult { to_ms, how, next_ms }))).ok()?;
     }
 }
 
-/// The next moment that the screen asks for; reads the rest of the log while waiting.
-fn next(
-    tape: &mut RunLogReader,
+/// Returns the next seek position, reading more of the log while waiting.
+fn next_seek(
+    reader: &mut RunLogReader,
     showing: &Showing,
-    asked: &Receiver<u64>,
+    seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<u64> {
-    while !tape.whole() {
-        match asked.try_recv() {
+    while !reader.whole() {
+        match seek_rx.try_recv() {
             Ok(to_ms) => return Some(to_ms),
             Err(TryRecvError::Disconnected) => return None,
-            Err(TryRecvError::Empty) => tape.read_more(MORE).ok()?,
+            Err(TryRecvError::Empty) => reader.read_more(READ_AHEAD_EVENTS).ok()?,
         }
-        if tape.whole() {
-            let (timeline, chapters) = showing.timeline(tape);
-            let notes = tape.notes().join(" ");
+        if reader.whole() {
+            let (timeline, chapters) = showing.timeline(reader);
+            let notes = reader.notes().join(" ");
             messages.send(Msg::Grown { timeline, chapters, goes_on: false, notes }).ok()?;
         }
     }
-    asked.recv().ok()
+    seek_rx.recv().ok()
 }
 
-/// Whether all events up to `to_ms` have been read.
-fn read(events: &mut Events, to_ms: u64, into: &mut Vec<Stamped>) -> bool {
-    while into.len() < MANY {
+/// Reads events up to `to_ms`. Returns `false` if `batch` fills up first.
+fn read_until(events: &mut Events, to_ms: u64, batch: &mut Vec<Stamped>) -> bool {
+    while batch.len() < MAX_BATCH_EVENTS {
         match events.until(to_ms) {
-            Ok(Some(stamped)) => into.push(stamped),
+            Ok(Some(stamped)) => batch.push(stamped),
             _ => return true,
         }
     }
@@ -208,30 +212,31 @@ fn read(events: &mut Events, to_ms: u64, into: &mut Vec<Stamped>) -> bool {
 }
 
 /// Shows new events as they arrive, until the run has ended.
-fn grow(
-    tape: &mut RunLogReader,
+fn follow(
+    reader: &mut RunLogReader,
     events: &mut Events,
     showing: &Showing,
-    asked: &Receiver<u64>,
+    seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<()> {
-    while tape.ended().is_none() {
-        match asked.recv_timeout(LOOK) {
+    while reader.ended().is_none() {
+        match seek_rx.recv_timeout(FOLLOW_INTERVAL) {
             Err(RecvTimeoutError::Disconnected) => return None,
             Ok(_) | Err(RecvTimeoutError::Timeout) => {}
         }
-        if !tape.grow().ok()? {
+        if !reader.grow().ok()? {
             continue;
         }
-        let (timeline, chapters) = showing.timeline(tape);
-        let goes_on = tape.ended().is_none();
+        let (timeline, chapters) = showing.timeline(reader);
+        let goes_on = reader.ended().is_none();
         messages.send(Msg::Grown { timeline, chapters, goes_on, notes: String::new() }).ok()?;
-        let mut how = Vec::new();
-        while !read(events, u64::MAX, &mut how) {}
-        let reel = SeekResult { to_ms: tape.end_ms(), how: StateUpdate::On(how), next_ms: None };
-        messages.send(Msg::Sought(Box::new(reel))).ok()?;
+        let mut batch = Vec::new();
+        while !read_until(events, u64::MAX, &mut batch) {}
+        let result =
+            SeekResult { to_ms: reader.end_ms(), how: StateUpdate::On(batch), next_ms: None };
+        messages.send(Msg::Sought(Box::new(result))).ok()?;
     }
-    let (_, rest) = tape.seek(tape.end_ms());
-    let was = tape.end_ms();
-    wind(tape, (was, rest), showing, asked, messages)
+    let (_, rest) = reader.seek(reader.end_ms());
+    let position_ms = reader.end_ms();
+    serve_seeks(reader, (position_ms, rest), showing, seek_rx, messages)
 }

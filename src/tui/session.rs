@@ -1,4 +1,4 @@
-//! The terminal from the first page to the last, so that no shell shows between two of them.
+//! Keeps the terminal set up across screens, so that the user's shell never shows between them.
 
 use std::{
     io::{self, Stdout, Write, stdout},
@@ -18,27 +18,27 @@ use super::{
 use crate::screen::{Effect, Exit, Model, Msg};
 
 /// Bounded, so that a node flooding its log is slowed down instead of filling the memory.
-const INBOX: usize = 256;
+const INBOX_CAPACITY: usize = 256;
 
-/// Takes the terminal when the first screen opens, and gives it back when dropped.
+/// Takes over the terminal when the first screen opens, and restores it when dropped.
 #[derive(Default)]
 pub struct Session {
-    taken: Option<Taken>,
-    /// Printed once the terminal is given back.
-    last_words: Vec<String>,
+    active: Option<ActiveTerminal>,
+    /// Printed once the terminal is restored.
+    exit_lines: Vec<String>,
 }
 
-/// In this order they are dropped: no signal finds the terminal half restored.
-struct Taken {
+/// The fields' drop order ensures that no signal finds the terminal half restored.
+struct ActiveTerminal {
     screen: Terminal<DedupBackend<FrameWriter<Stdout>>>,
     _guard: Guard,
     signals: SignalThread,
 }
 
-impl Taken {
-    fn take() -> io::Result<Self> {
+impl ActiveTerminal {
+    fn acquire() -> io::Result<Self> {
         terminal::install_panic_hook();
-        terminal::leave_colours_to_the_theme();
+        terminal::force_color_output();
         let guard = Guard::take()?;
         let signals = SignalThread::start()?;
         let backend = CrosstermBackend::new(FrameWriter::new(stdout()));
@@ -48,42 +48,43 @@ impl Taken {
 
 impl Session {
     /// Prints these lines after the last screen.
-    pub fn say_at_the_end(&mut self, lines: impl IntoIterator<Item = String>) {
-        self.last_words.extend(lines);
+    pub fn print_on_exit(&mut self, lines: impl IntoIterator<Item = String>) {
+        self.exit_lines.extend(lines);
     }
 
-    /// Gives the terminal back, for work that uses it or takes long. The next screen takes it again.
+    /// Restores the terminal, for work that needs it or takes long. The next screen takes it over
+    /// again.
     ///
     /// # Errors
     /// If the terminal cannot be written to.
     pub fn release(&mut self) -> io::Result<()> {
-        self.taken = None;
+        self.active = None;
         let mut out = stdout().lock();
-        for line in self.last_words.drain(..) {
+        for line in self.exit_lines.drain(..) {
             writeln!(out, "{line}")?;
         }
         out.flush()
     }
 
-    /// Runs the main loop until the user leaves this screen. `begin` starts the threads that send messages;
-    /// `outside` performs all effects that do not concern the terminal.
+    /// Runs the main loop until the user leaves this screen. `start_threads` starts the message
+    /// producers, and `perform` handles all effects that do not concern the terminal.
     pub(super) fn show(
         &mut self,
         model: &mut Model,
         view: impl FnMut(&Model, &mut Frame<'_>),
-        begin: impl FnOnce(&SyncSender<Msg>) -> io::Result<()>,
-        mut outside: impl FnMut(Effect, &SyncSender<Msg>),
+        start_threads: impl FnOnce(&SyncSender<Msg>) -> io::Result<()>,
+        mut perform: impl FnMut(Effect, &SyncSender<Msg>),
     ) -> io::Result<Exit> {
-        let taken = match self.taken.take() {
-            Some(taken) => taken,
-            None => Taken::take()?,
+        let active = match self.active.take() {
+            Some(active) => active,
+            None => ActiveTerminal::acquire()?,
         };
-        let Taken { screen, signals, .. } = self.taken.insert(taken);
+        let ActiveTerminal { screen, signals, .. } = self.active.insert(active);
         model.window = crossterm::terminal::size()?;
-        let (messages, inbox) = sync_channel(INBOX);
-        signals.tell(messages.clone());
+        let (messages, inbox) = sync_channel(INBOX_CAPACITY);
+        signals.set_listener(messages.clone());
         let input = Input::start(messages.clone())?;
-        begin(&messages)?;
+        start_threads(&messages)?;
         let exit = main_loop::run(screen, model, inbox, view, |effect, screen| {
             match effect {
                 Effect::Suspend => {
@@ -91,11 +92,11 @@ impl Session {
                     screen.clear()?;
                 }
                 Effect::Redraw => {
-                    terminal::take_again_if_lost()?;
+                    terminal::reacquire_if_lost()?;
                     screen.clear()?;
                 }
                 Effect::Exit(exit) => return Ok(ControlFlow::Break(exit)),
-                other => outside(other, &messages),
+                other => perform(other, &messages),
             }
             Ok(ControlFlow::Continue(()))
         });

@@ -1,5 +1,5 @@
-//! Turns signals into messages while a screen is open. Without one, they have their usual effect, after the
-//! terminal is restored.
+//! Turns signals into messages while a screen is open. Otherwise, a signal restores the terminal
+//! and has its default effect.
 
 use std::{
     io,
@@ -22,11 +22,11 @@ use super::terminal;
 use crate::screen::Msg;
 
 /// Whether signals have their default effect: true while the terminal is not taken.
-static USUAL: OnceLock<Arc<AtomicBool>> = OnceLock::new();
+static USE_DEFAULT_ACTION: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 /// Handles signals until dropped.
 pub(crate) struct SignalThread {
-    /// The current screen.
+    /// The inbox of the current screen.
     listener: Arc<Mutex<Option<SyncSender<Msg>>>>,
     handle: Handle,
     thread: Option<JoinHandle<()>>,
@@ -34,9 +34,9 @@ pub(crate) struct SignalThread {
 
 impl SignalThread {
     pub(crate) fn start() -> io::Result<Self> {
-        let usual = usual()?;
+        let use_default = default_action_flag()?;
         let mut signals = Signals::new([SIGTERM, SIGHUP, SIGINT, SIGTSTP, SIGCONT, SIGWINCH])?;
-        usual.store(false, Ordering::SeqCst);
+        use_default.store(false, Ordering::SeqCst);
         let handle = signals.handle();
         let listener = Arc::new(Mutex::new(None::<SyncSender<Msg>>));
         let current = Arc::clone(&listener);
@@ -52,11 +52,11 @@ impl SignalThread {
                     SIGINT => Msg::Interrupt,
                     _ => Msg::Terminate,
                 };
-                let ends = matches!(msg, Msg::Terminate | Msg::Interrupt);
+                let is_fatal = matches!(msg, Msg::Terminate | Msg::Interrupt);
                 let screen = current.lock().unwrap_or_else(PoisonError::into_inner).clone();
-                let heard = screen.is_some_and(|screen| screen.send(msg).is_ok());
-                if ends && !heard {
-                    terminal::give_back();
+                let delivered = screen.is_some_and(|screen| screen.send(msg).is_ok());
+                if is_fatal && !delivered {
+                    terminal::restore();
                     drop(emulate_default_handler(signal));
                 }
             }
@@ -64,16 +64,16 @@ impl SignalThread {
         Ok(Self { listener, handle, thread: Some(thread) })
     }
 
-    /// From now on, this screen is told.
-    pub(crate) fn tell(&self, screen: SyncSender<Msg>) {
+    /// Routes signals to `screen` from now on.
+    pub(crate) fn set_listener(&self, screen: SyncSender<Msg>) {
         *self.listener.lock().unwrap_or_else(PoisonError::into_inner) = Some(screen);
     }
 }
 
 impl Drop for SignalThread {
     fn drop(&mut self) {
-        if let Some(usual) = USUAL.get() {
-            usual.store(true, Ordering::SeqCst);
+        if let Some(use_default) = USE_DEFAULT_ACTION.get() {
+            use_default.store(true, Ordering::SeqCst);
         }
         self.handle.close();
         if let Some(thread) = self.thread.take() {
@@ -82,14 +82,15 @@ impl Drop for SignalThread {
     }
 }
 
-/// signal-hook never restores a signal's default action; this does, once for the whole program.
-fn usual() -> io::Result<Arc<AtomicBool>> {
-    if let Some(usual) = USUAL.get() {
-        return Ok(Arc::clone(usual));
+/// Registers conditional default actions once per process, because signal-hook never restores them
+/// itself.
+fn default_action_flag() -> io::Result<Arc<AtomicBool>> {
+    if let Some(use_default) = USE_DEFAULT_ACTION.get() {
+        return Ok(Arc::clone(use_default));
     }
-    let usual = Arc::new(AtomicBool::new(true));
+    let use_default = Arc::new(AtomicBool::new(true));
     for signal in [SIGTERM, SIGHUP, SIGINT, SIGTSTP] {
-        flag::register_conditional_default(signal, Arc::clone(&usual))?;
+        flag::register_conditional_default(signal, Arc::clone(&use_default))?;
     }
-    Ok(Arc::clone(USUAL.get_or_init(|| usual)))
+    Ok(Arc::clone(USE_DEFAULT_ACTION.get_or_init(|| use_default)))
 }

@@ -31,7 +31,7 @@ impl Guard {
     /// Takes over the terminal.
     ///
     /// # Errors
-    /// If there is none, or it cannot be set up; any change is undone then.
+    /// If there is no terminal, or it cannot be set up. A partial setup is undone.
     pub fn take() -> io::Result<Self> {
         // Created first, so that a partial setup is undone as well.
         let guard = Self(());
@@ -42,7 +42,7 @@ impl Guard {
 
 impl Drop for Guard {
     fn drop(&mut self) {
-        give_back();
+        restore();
     }
 }
 
@@ -54,7 +54,7 @@ fn take() -> io::Result<()> {
 
 /// Restores the terminal. Safe to call from anywhere, and more than once; errors are ignored, since
 /// there is no screen to show them on.
-pub(crate) fn give_back() {
+pub(crate) fn restore() {
     if TAKEN.swap(false, Ordering::SeqCst) {
         let _ = execute!(stdout(), DisableBracketedPaste, LeaveAlternateScreen, cursor::Show);
         let _ = disable_raw_mode();
@@ -63,39 +63,39 @@ pub(crate) fn give_back() {
 
 /// Suspends the program as Ctrl-Z does, and takes over the terminal again when it resumes.
 pub(crate) fn suspend() -> io::Result<()> {
-    give_back();
+    restore();
     // quorate handles SIGTSTP itself. SIGSTOP stops all threads, and execution resumes here.
     kill_process(getpid(), Signal::STOP)?;
     take()
 }
 
 /// After a SIGSTOP from outside, the shell may have changed the terminal.
-pub(crate) fn take_again_if_lost() -> io::Result<()> {
+pub(crate) fn reacquire_if_lost() -> io::Result<()> {
     let modes = tcgetattr(rustix::stdio::stdin())?;
     if modes.local_modes.contains(LocalModes::ICANON) {
-        give_back();
+        restore();
         take()?;
     }
     Ok(())
 }
 
-/// Restores the terminal before a panic on this thread, which draws, is reported.
+/// Installs a hook that restores the terminal before reporting a panic on the calling (UI) thread.
 ///
 /// A panic on a worker thread must not do that: the screen is in use, and the engine turns the
 /// panic into an event. Call this after installing other panic hooks; only the first call counts.
 pub fn install_panic_hook() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
-        let drawing: ThreadId = thread::current().id();
-        let report = panic::take_hook();
+        let ui_thread: ThreadId = thread::current().id();
+        let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            if thread::current().id() == drawing {
-                give_back();
+            if thread::current().id() == ui_thread {
+                restore();
             }
             if TAKEN.load(Ordering::SeqCst) {
                 tracing::error!("a worker panicked: {info}");
             } else {
-                report(info);
+                previous_hook(info);
             }
         }));
     });
@@ -103,7 +103,7 @@ pub fn install_panic_hook() {
 
 /// Leaves colors to the theme: with `NO_COLOR` set, crossterm 0.29 writes `ESC[;m` for a color,
 /// which turns off bold and reverse, too.
-pub(crate) fn leave_colours_to_the_theme() {
+pub(crate) fn force_color_output() {
     crossterm::style::force_color_output(true);
 }
 
