@@ -1,7 +1,7 @@
-//! Texts that programs on a node wrote, turned into findings a person can act on.
+//! Turns the output of programs on a node into actionable findings.
 //!
-//! Pure, and without knowledge of steps or SSH: lines come in, findings go out. What is known
-//! stands in `assets/findings/*.toml`, so that a new symptom is a few lines of data.
+//! This module is pure, and independent of steps and SSH. The known symptoms are listed in
+//! `assets/findings/*.toml`, so adding one takes a few lines of data.
 
 pub mod catalogue;
 pub mod journal;

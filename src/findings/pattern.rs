@@ -1,32 +1,32 @@
-//! Literal text with `{captures}`: enough to take a name out of a log line, and nothing to learn.
+//! Minimal patterns for extracting names from log lines: literal text with `{captures}`.
 
-/// What was captured, by name.
+/// Pairs of capture name and value.
 pub(super) type Captures = Vec<(String, String)>;
 
-/// Longest capture, in characters: a log line is anybody's text.
-const LONGEST: usize = 120;
+/// Captures are truncated because log lines are untrusted.
+const MAX_CAPTURE_CHARS: usize = 120;
 
-/// The captures, if the pattern's literal parts occur in the text in this order. A capture at the
-/// end takes what is left of the word.
+/// Returns the captures if the pattern's literals occur in `text` in order. A trailing capture
+/// extends to the end of the word.
 pub(super) fn find(pattern: &str, text: &str) -> Option<Captures> {
     let mut captures = Captures::new();
     let mut pieces = pattern.split('{');
     let mut rest = text.split_once(pieces.next()?)?.1;
     for piece in pieces {
         let (name, literal) = piece.split_once('}')?;
-        let (taken, after) = if literal.is_empty() {
+        let (value, after) = if literal.is_empty() {
             let end = rest.find(|c: char| c.is_whitespace() || "\"',;)".contains(c));
             rest.split_at(end.unwrap_or(rest.len()))
         } else {
             rest.split_once(literal)?
         };
-        captures.push((name.to_owned(), taken.chars().take(LONGEST).collect()));
+        captures.push((name.to_owned(), value.chars().take(MAX_CAPTURE_CHARS).collect()));
         rest = after;
     }
     Some(captures)
 }
 
-/// The text with its captures filled in; what was not captured is "…".
+/// Substitutes `captures` into `text`. A missing capture becomes "…".
 pub(super) fn fill(text: &str, captures: &[(String, String)]) -> String {
     let mut pieces = text.split('{');
     let mut filled = pieces.next().unwrap_or_default().to_owned();
