@@ -1,18 +1,18 @@
-//! Text from elsewhere made harmless, at the point where it enters.
+//! Sanitizes untrusted text where it enters the program.
 //!
-//! What a shell, etcd, a certificate or somebody else's run log says is data from a stranger: it may
-//! hold escape sequences that move the cursor, write to the clipboard or hide text. Pure; knows no
-//! terminal and no host.
+//! Text from a shell, etcd, a certificate or someone else's run log can contain escape sequences
+//! that move the cursor, write to the clipboard or hide text. This module is pure, and independent
+//! of terminals and hosts.
 
 use serde_json::Value;
 
-/// The longest string of an answer, in characters; etcd's own are far shorter.
-const LONGEST: usize = 4096;
-/// The most elements of a list in an answer; no cluster has as many members.
-const MOST: usize = 1000;
+/// The limit for a string in a server response; etcd's strings are far shorter.
+const MAX_STRING_CHARS: usize = 4096;
+/// The limit for an array or object in a server response; no cluster has this many members.
+const MAX_ELEMENTS: usize = 1000;
 
-/// One line, without anything but printable text: no escape sequence, no control character, no
-/// mark that reorders or hides text; invalid UTF-8 becomes U+FFFD, a tab becomes spaces.
+/// Reduces a line to printable text by removing escape sequences, control characters, and marks
+/// that reorder or hide text. Invalid UTF-8 becomes U+FFFD, and tabs become spaces.
 #[must_use]
 pub fn line(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
@@ -25,11 +25,11 @@ pub fn line(bytes: &[u8]) -> String {
             '\u{9b}' => skip_csi(&mut chars),
             '\u{90}' | '\u{98}' | '\u{9d}' | '\u{9e}' | '\u{9f}' => skip_string(&mut chars),
             '\t' => {
-                let width = TAB - column % TAB;
+                let width = TAB_WIDTH - column % TAB_WIDTH;
                 clean.extend(std::iter::repeat_n(' ', width));
                 column += width;
             }
-            c if c.is_control() || hides(c) => {}
+            c if c.is_control() || is_invisible(c) => {}
             c => {
                 clean.push(c);
                 column += 1;
@@ -39,28 +39,28 @@ pub fn line(bytes: &[u8]) -> String {
     clean
 }
 
-const TAB: usize = 8;
+const TAB_WIDTH: usize = 8;
 
-/// Several lines, each made harmless; text that is harmless already stays as it is, with its tabs.
+/// Sanitizes multi-line text. Text that is already safe is returned unchanged, including its tabs.
 #[must_use]
 pub fn text(text: &str) -> String {
-    if !text.chars().any(|c| c.is_control() && !matches!(c, '\n' | '\t') || hides(c)) {
+    if !text.chars().any(|c| c.is_control() && !matches!(c, '\n' | '\t') || is_invisible(c)) {
         return text.to_owned();
     }
     text.split('\n').map(|part| line(part.as_bytes())).collect::<Vec<_>>().join("\n")
 }
 
-/// A few words for a place that has room for so many characters.
+/// Sanitizes a line and truncates it to `max_chars`, plus an ellipsis.
 #[must_use]
-pub fn words(text: &str, most: usize) -> String {
+pub fn words(text: &str, max_chars: usize) -> String {
     let clean = line(text.as_bytes());
-    match clean.char_indices().nth(most) {
+    match clean.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", clean.get(..end).unwrap_or_default()),
         None => clean,
     }
 }
 
-/// All strings of a JSON value, made harmless.
+/// Sanitizes every string in a JSON value.
 #[must_use]
 pub fn json(value: Value) -> Value {
     match value {
@@ -73,30 +73,29 @@ pub fn json(value: Value) -> Value {
     }
 }
 
-/// The same for the answer of a server, whose lengths and counts are bounded too.
+/// Like [`json`], for a server response: also limits string lengths and element counts.
 #[must_use]
 pub fn answer(value: Value) -> Value {
     match value {
-        Value::String(string) => Value::String(words(&string, LONGEST)),
-        Value::Array(values) => values.into_iter().take(MOST).map(answer).collect(),
+        Value::String(string) => Value::String(words(&string, MAX_STRING_CHARS)),
+        Value::Array(values) => values.into_iter().take(MAX_ELEMENTS).map(answer).collect(),
         Value::Object(fields) => {
-            let fields = fields.into_iter().take(MOST);
-            fields.map(|(name, value)| (words(&name, LONGEST), answer(value))).collect()
+            let fields = fields.into_iter().take(MAX_ELEMENTS);
+            fields.map(|(name, value)| (words(&name, MAX_STRING_CHARS), answer(value))).collect()
         }
         other => other,
     }
 }
 
-/// Whether JSON text may have strings that are not harmless: most has none, and need not be looked
-/// through piece by piece.
+/// Whether raw JSON might need sanitizing. Most does not, so callers can skip walking the value.
 #[must_use]
 pub fn may_harm(json: &[u8]) -> bool {
     !json.is_ascii()
         || json.contains(&0x7f)
-        || json.windows(2).any(|two| matches!(two, [b'\\', b'u' | b'b' | b'f' | b'r']))
+        || json.windows(2).any(|pair| matches!(pair, [b'\\', b'u' | b'b' | b'f' | b'r']))
 }
 
-/// What follows ESC (ECMA-48): a control sequence, a string, or a short escape.
+/// Skips the control sequence, control string or short escape after an ESC (ECMA-48).
 fn skip_escape(chars: &mut std::str::Chars<'_>) {
     match chars.clone().next() {
         Some('[') => {
@@ -105,12 +104,12 @@ fn skip_escape(chars: &mut std::str::Chars<'_>) {
         }
         Some(']' | 'P' | 'X' | '^' | '_') => skip_string(chars),
         Some(' '..='~') => while let Some(' '..='/') = chars.next() {},
-        // ESC before anything else is a stray one.
+        // A stray ESC: keep the next character.
         _ => {}
     }
 }
 
-/// A control sequence: parameters and intermediates up to one final byte.
+/// Skips a control sequence: parameters, intermediates and one final byte.
 fn skip_csi(chars: &mut std::str::Chars<'_>) {
     while let Some(' '..='?') = chars.clone().next() {
         chars.next();
@@ -120,7 +119,7 @@ fn skip_csi(chars: &mut std::str::Chars<'_>) {
     }
 }
 
-/// A control string: everything up to BEL or ST; without one, the rest of the line.
+/// Skips a control string, up to BEL, ST or the end of the line.
 fn skip_string(chars: &mut std::str::Chars<'_>) {
     while let Some(c) = chars.next() {
         match c {
@@ -134,8 +133,8 @@ fn skip_string(chars: &mut std::str::Chars<'_>) {
     }
 }
 
-/// Characters that take no room, reorder text or break lines (Unicode, Bidi and format controls).
-fn hides(c: char) -> bool {
+/// Whether `c` has zero width, reorders text or breaks lines (Unicode bidi and format controls).
+fn is_invisible(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{180b}'..='\u{180f}'
         | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}'
@@ -150,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn escapes_controls_and_tricks_go_and_text_stays() {
+    fn strips_escapes_and_controls_but_keeps_text() {
         for (dirty, clean) in [
             (&b"plain"[..], "plain"),
             (b"\x1b[1;31mred\x1b[0m!", "red!"),
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn json_keeps_its_shape_and_harmless_text_every_byte() {
+    fn json_keeps_its_structure_and_safe_strings() {
         let dirty = r#"{"a\u001b[2J":["x\u001b]52;c;aGk=\u0007", 7, null],"b":"one\n\ttwo","c":"one\n\ttwo\r"}"#;
         assert!(may_harm(dirty.as_bytes()));
         let clean = json(serde_json::from_str(dirty).unwrap());
@@ -184,17 +183,20 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_has_bounds() {
+    fn a_server_response_is_truncated() {
         let long = Value::from(vec!["x".repeat(10_000); 5000]);
         let Value::Array(kept) = answer(long) else { unreachable!() };
-        assert_eq!((kept.len(), kept[0].as_str().unwrap().chars().count()), (MOST, LONGEST + 1));
+        assert_eq!(
+            (kept.len(), kept[0].as_str().unwrap().chars().count()),
+            (MAX_ELEMENTS, MAX_STRING_CHARS + 1)
+        );
     }
 
     proptest! {
         #[test]
         fn nothing_harmful_is_left_of_any_bytes(bytes: Vec<u8>) {
             let clean = line(&bytes);
-            prop_assert!(!clean.chars().any(|c| c.is_control() || hides(c)), "{clean:?}");
+            prop_assert!(!clean.chars().any(|c| c.is_control() || is_invisible(c)), "{clean:?}");
             prop_assert_eq!(line(clean.as_bytes()), clean);
         }
 
