@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use crate::event::Ended;
 
-/// How the program ends.
+/// The process exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// 0: done.
@@ -22,7 +22,6 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// The number.
     #[must_use]
     pub fn code(self) -> u8 {
         match self {
