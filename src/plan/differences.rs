@@ -183,7 +183,7 @@ fn dead_entries(s: Situation<'_>, members: &[Listed], next: &mut Next) {
             continue;
         }
         let reached = member.node.is_some_and(|at| s.node(at).is_some());
-        if reached || s.request.replace.contains(&member.id) {
+        if reached || damaged.is_some() || s.request.replace.contains(&member.id) {
             next.offer(s, Change::of(Kind::Remove, member));
         } else if member.node.is_none() {
             remove_if_agreed(s, member, next);

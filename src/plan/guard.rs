@@ -29,13 +29,22 @@ pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
     if s.observed.access == Some(Access::Denied) && change.kind.actions().any(Action::is_request) {
         return Err(Reason::AccessDenied);
     }
+    let can_send = |m: &Listed| !m.learner && s.is_healthy(m.id) && s.data_of(m).is_some();
+    if change.kind.actions().any(Action::is_request) && !members.iter().any(can_send) {
+        return Err(Reason::TooFewReached);
+    }
+    let has_to_move = |at: &NodeIndex| s.node(*at).is_some_and(|node| node.old_address.is_some());
     match change.kind {
         Kind::Remove => change.about.map_or(Ok(()), |id| remove(s, id, members)),
         Kind::FinishJoin if !accepts_newcomers(s, members) => Err(Reason::OldCa),
         Kind::JoinAsLearner => add(s, members),
         Kind::JoinAsVoter => add(s, members).and_then(|()| one_more_voter(s, members)),
         Kind::Promote => one_more_voter(s, members),
-        Kind::FreeAddress => keep_one_in_place(s, change.about, members),
+        Kind::FreeAddress => keep_one_in_place(s, change.about, members)
+            .and_then(|()| can_spare(s, change.about, members)),
+        Kind::MoveAddress if change.nodes.iter().any(has_to_move) => {
+            can_spare(s, change.about, members)
+        }
         Kind::Restart | Kind::TakeOver => restart(s, change, members),
         Kind::Upgrade => all_healthy(s, members).and_then(|()| restart(s, change, members)),
         _ => Ok(()),
@@ -95,7 +104,6 @@ fn remove(s: Situation<'_>, id: MemberId, members: &[Listed]) -> Result<(), Reas
     enough(healthy(s, members, Some(id)), quorum(left))
 }
 
-/// The others must have a quorum meanwhile. One or two members never have.
 fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
     if !s.rules.has(Rule::RestartWithQuorum) {
         return Ok(());
@@ -104,7 +112,11 @@ fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), 
         return Err(Reason::TooFewReached);
     }
     let own = change.nodes.first().and_then(|at| s.member_at(*at, members));
-    let own = own.map(|member| member.id);
+    can_spare(s, own.map(|member| member.id), members)
+}
+
+/// The others must have a quorum meanwhile. One or two members never have.
+fn can_spare(s: Situation<'_>, own: Option<MemberId>, members: &[Listed]) -> Result<(), Reason> {
     let voters = voters(members);
     if voters <= 2 && s.rules.has(Rule::InterruptSmallClusters) {
         return Ok(());

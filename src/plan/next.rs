@@ -49,9 +49,9 @@ fn change(s: Situation<'_>) -> Result<Option<Change>, Reason> {
         _ if s.request.recover => return Err(Reason::QuorumHasData),
         State::Running => return differences::next(s, &members),
         State::Stopped => {
-            reconnect::change(s, &members).unwrap_or_else(|| start_quorum(s, &members))
+            reconnect::change(s, &members)?.unwrap_or_else(|| start_quorum(s, &members))
         }
-        State::Disconnected => reconnect::change(s, &members).ok_or(Reason::Disconnected)?,
+        State::Disconnected => reconnect::change(s, &members)?.ok_or(Reason::Disconnected)?,
         State::Waiting => {
             let waiting = |member: &Listed| Some((state::can_join(s, member)?, member.id));
             let mut voters = members.iter().filter(|member| !member.learner);

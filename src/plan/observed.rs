@@ -15,6 +15,8 @@ pub struct Observed {
     pub unconfirmed: bool,
     /// `cluster.lock`: the members at the last consistent read.
     pub lock: Option<Lock>,
+    /// A current member list is at hand, which a joining member needs for its settings.
+    pub has_member_list: bool,
     /// Since this copy of the file was last applied, another copy has changed the cluster.
     pub older_file: bool,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.

@@ -117,6 +117,10 @@ impl Reconciler {
                 if s.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
                     guard::check(s, &change)?;
                 }
+                // Without the list, its settings would start a new cluster.
+                if actions.contains(&Action::SettingsToJoin) && !s.observed.has_member_list {
+                    return Err(Reason::NoQuorum);
+                }
                 return Ok(self.begin(change, index));
             }
             self.current = None;

@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 
 use super::{
     change::{Change, Kind},
-    observed::{Data, Listed, Node, NodeIndex, OldAddress, Unit},
+    observed::{Certificate, Data, Listed, Node, NodeIndex, OldAddress, Unit},
+    reason::Reason,
     rules::Rule,
     situation::{Situation, quorum, voters},
 };
@@ -12,7 +13,7 @@ use super::{
 type Voter<'a> = (NodeIndex, &'a Node, Data);
 
 /// `None`: enough members are still in place, or no move can help.
-pub(super) fn change(s: Situation<'_>, members: &[Listed]) -> Option<Change> {
+pub(super) fn change(s: Situation<'_>, members: &[Listed]) -> Result<Option<Change>, Reason> {
     let with_data = members.iter().filter(|member| !member.learner).filter_map(|member| {
         let (at, data) = s.data_of(member)?;
         Some((at, s.node(at)?, data))
@@ -20,17 +21,31 @@ pub(super) fn change(s: Situation<'_>, members: &[Listed]) -> Option<Change> {
     let nodes: Vec<Voter<'_>> = with_data.collect();
     let needed = quorum(voters(members));
     let moved = || nodes.iter().filter(|(_, node, _)| node.old_address.is_some());
-    if nodes.len() - moved().count() >= needed || !s.rules.has(Rule::BringBackAddress) {
-        return None;
+    // Those that have restarted at their new addresses still need one that is where the list says.
+    let is_in_place = |(at, node, data): &Voter<'_>| {
+        node.old_address.is_none()
+            && members.iter().any(|member| member.id == data.member && member.node == Some(*at))
+    };
+    let can_meet = nodes.len() - moved().count() >= needed && nodes.iter().any(is_in_place);
+    if can_meet || moved().count() == 0 || !s.rules.has(Rule::BringBackAddress) {
+        return Ok(None);
     }
-    if moved().any(|(_, node, _)| node.old_address != Some(OldAddress::Free)) {
-        return after_swap(nodes, needed, s);
-    }
+    // It keeps its certificate, since a new one would lack the old address.
+    let can_stay = moved().filter(|(_, node, _)| {
+        node.old_address == Some(OldAddress::Free) && node.certificate != Certificate::Unusable
+    });
     // It will lead, so nobody may have a newer log. If it could not, another one is tried next time.
-    let (stays, ..) =
-        moved().max_by_key(|(_, node, data)| (!node.second_address, data.revision))?;
-    let others = nodes.iter().map(|(at, ..)| *at).filter(|at| at != stays);
-    Some(Change::on(Kind::BringBackAddress, [*stays].into_iter().chain(others).collect()))
+    let stays = can_stay.max_by_key(|(_, node, data)| (!node.second_address, data.revision));
+    let is_swap = moved().any(|(_, node, _)| node.old_address != Some(OldAddress::Free));
+    if (is_swap || stays.is_none()) && (needed == 1 || nodes.iter().any(is_in_place)) {
+        return Ok(after_swap(nodes, needed, s));
+    }
+    // A restart at the new addresses would only lose track of the old ones.
+    let (stays, ..) = stays.ok_or(Reason::Disconnected)?;
+    let others =
+        nodes.iter().filter(|(at, node, _)| at != stays && !(node.second_address && s.runs(*at)));
+    let nodes = [*stays].into_iter().chain(others.map(|(at, ..)| *at));
+    Ok(Some(Change::on(Kind::BringBackAddress, nodes.collect())))
 }
 
 /// No member can have its old address back. But those that restart where they are now find one that has not
@@ -40,7 +55,7 @@ fn after_swap(nodes: Vec<Voter<'_>>, needed: usize, s: Situation<'_>) -> Option<
     let (up, mut down): (Vec<_>, Vec<_>) = nodes.into_iter().partition(is_up);
     down.sort_by_key(|(_, node, data)| (node.old_address.is_some(), Reverse(data.revision)));
     down.truncate(needed.saturating_sub(up.len()));
-    let is_found = up.iter().chain(&down).any(|(_, node, _)| node.old_address.is_none());
+
     let nodes: Vec<_> = down.into_iter().map(|(at, ..)| at).collect();
-    (is_found && !nodes.is_empty()).then(|| Change::on(Kind::StartQuorum, nodes))
+    (!nodes.is_empty()).then(|| Change::on(Kind::StartQuorum, nodes))
 }

@@ -60,6 +60,7 @@ fn healthy() -> Observed {
         cluster: Some(cluster),
         calculated: cluster,
         unconfirmed: false,
+        has_member_list: true,
         older_file: false,
         wanted: None,
         corrupt: false,

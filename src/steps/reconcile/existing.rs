@@ -170,17 +170,22 @@ pub(super) fn own_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
     listed.or(facts.peer_members.as_ref())
 }
 
-/// The member list of that cluster, if it can have no quorum before a member starts that was added and has never
-/// run: so nobody can have changed the list since.
+/// The member list of that cluster, if its quorum depends on a member that was added and has never run.
 fn waiting_for_new(all: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<Vec<KnownMember>> {
-    let members = all.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
-    let mut lists = members.filter_map(own_list);
+    let nodes = || all.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
+    let runs = |member: &&KnownMember| {
+        nodes().any(|facts| facts.owner() == Some((member.id, id)) && own_list(facts).is_some())
+            || answers(all).any(|etcd| etcd.id == member.id)
+    };
     let waits = |members: &&Vec<KnownMember>| {
         let voters = members.iter().filter(|member| !member.learner);
-        let started = voters.clone().filter(|member| !member.name.is_empty()).count();
-        started > 0 && started < quorum(voters.count())
+        let needed = quorum(voters.clone().count());
+        let (new, started): (Vec<_>, Vec<_>) = voters.partition(|member| member.name.is_empty());
+        let up = started.iter().copied().filter(runs).count();
+        (1..needed).contains(&started.len())
+            || (1..needed).contains(&up) && up + new.len() >= needed
     };
-    lists.find(waits).cloned()
+    nodes().filter_map(own_list).find(waits).cloned()
 }
 
 fn role(

@@ -43,6 +43,7 @@ impl<'a> Observer<'a> {
             calculated,
             unconfirmed: self.is_unconfirmed(calculated),
             lock: self.lock().map(|lock| Lock { index: lock.index, members: self.locked(lock) }),
+            has_member_list: self.existing.is_some_and(|existing| existing.members.is_some()),
             older_file: file_version::is_older(self.inputs, self.all),
             wanted: self.all.values().find_map(|facts| facts.etcd.version),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
@@ -174,18 +175,19 @@ impl<'a> Observer<'a> {
 
     /// In the order of the file, as people expect it.
     fn list(self, members: &[KnownMember]) -> Vec<Listed> {
-        let mut list: Vec<_> = members.iter().map(|known| self.entry(known)).collect();
+        let urls: Vec<_> =
+            self.inputs.cluster.members.iter().map(|m| m.address.peer_url()).collect();
+        let mut list: Vec<_> = members.iter().map(|known| self.entry(known, &urls)).collect();
         list.sort_by_key(|member| (member.node.is_none(), member.node));
         list
     }
 
     /// An entry belongs to the node that has its address; if it has a host name instead, to the node with its
     /// data. One with a placeholder, or that has not restarted at its new address, belongs to none yet.
-    fn entry(self, known: &KnownMember) -> Listed {
-        let has_address = |member: &Member| known.peer_urls.contains(&member.address.peer_url());
+    fn entry(self, known: &KnownMember, node_urls: &[String]) -> Listed {
         let is_name =
             |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(known.id);
-        let by_address = self.inputs.cluster.members.iter().position(has_address);
+        let by_address = node_urls.iter().position(|url| known.peer_urls.contains(url));
         let by_name = || self.member_with(known.id).filter(|_| known.peer_urls.iter().any(is_name));
         Listed {
             id: known.id,

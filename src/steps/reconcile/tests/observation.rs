@@ -23,7 +23,7 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster calculated unconfirmed lock older_file
-        wanted corrupt access space unmounted; nodes answers);
+        has_member_list wanted corrupt access space unmounted; nodes answers);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
@@ -87,6 +87,7 @@ fn cases() -> Vec<Case> {
         case("Observed.calculated", |w| w.cluster.members.truncate(3), world_of(3, |_| ()).id),
         case("Observed.unconfirmed", other_cluster, true),
         case("Observed.lock", |w| w.known = None, NONE),
+        case("Observed.has_member_list", |w| w.stop(1..=5), false),
         case("Observed.older_file", World::change_elsewhere, true),
         case("Observed.wanted", |w| w.want("3.6.17"), Some(V)),
         case("Observed.corrupt", |w| w.etcd(2).is_corrupt = true, true),
