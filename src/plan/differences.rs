@@ -81,7 +81,12 @@ pub(super) fn next(s: Situation<'_>, members: &[Listed]) -> Result<Option<Change
 /// Including those whose certificate has expired: the others refuse them.
 fn stopped_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     for member in members {
-        if let Some((at, _)) = s.stopped(member) {
+        // If no node can report its new address, a stranded member restarts there, and does that itself.
+        let must_move = |at| {
+            s.node(at).is_some_and(|node| node.old_address.is_some() && !node.second_address)
+                && !s.can_send_requests(members)
+        };
+        if let Some((at, _)) = s.data_of(member).filter(|(at, _)| !s.runs(*at) || must_move(*at)) {
             next.offer_with_release(s, Change::on(Kind::Start, vec![at]));
         }
     }
@@ -170,7 +175,7 @@ fn dead_entries(s: Situation<'_>, members: &[Listed], next: &mut Next) {
             continue;
         }
         if is_refused(s, member, members) {
-            next.offer(s, Change::of(Kind::Remove, member));
+            next.offer(s, removal(s, member));
             continue;
         }
         if !s.is_gone(member) {
@@ -184,7 +189,7 @@ fn dead_entries(s: Situation<'_>, members: &[Listed], next: &mut Next) {
         }
         let reached = member.node.is_some_and(|at| s.node(at).is_some());
         if reached || damaged.is_some() || s.request.replace.contains(&member.id) {
-            next.offer(s, Change::of(Kind::Remove, member));
+            next.offer(s, removal(s, member));
         } else if member.node.is_none() {
             remove_if_agreed(s, member, next);
         }
@@ -222,7 +227,9 @@ fn is_in_file(s: Situation<'_>, member: &Listed, members: &[Listed]) -> bool {
 
 fn other_certificates(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     let differs = s.nodes().filter(|(_, node)| {
-        node.certificate == Certificate::Differs && node.program != Program::Foreign
+        node.data.is_some()
+            && node.certificate == Certificate::Differs
+            && node.program != Program::Foreign
     });
     for (at, _) in differs.filter(|(at, _)| s.member_at(*at, members).is_some()) {
         if accepts_newcomers(s, members) {
@@ -268,6 +275,7 @@ fn no_space(s: Situation<'_>, members: &[Listed], next: &mut Next) {
 fn other_files(s: Situation<'_>, members: &[Listed], next: &mut Next) {
     let nodes = leader_last(s, members).filter(|(_, node)| {
         node.needs_repair
+            && node.old_address.is_none()
             && node.settings.current
             && node.program != Program::Foreign
             && (node.trust, node.certificate) == (Trust::New, Certificate::Current)
@@ -294,9 +302,16 @@ pub(super) fn leader_last<'a>(
     on_nodes(false).chain(on_nodes(true))
 }
 
+/// The node at the entry's address has no part in it if another member serves there.
+fn removal(s: Situation<'_>, member: &Listed) -> Change {
+    let data = member.node.and_then(|at| s.node(at)?.data);
+    let is_taken = data.is_some_and(|data| data.member != member.id && s.is_healthy(data.member));
+    Change::of(Kind::Remove, &Listed { node: member.node.filter(|_| !is_taken), ..*member })
+}
+
 fn remove_if_agreed(s: Situation<'_>, member: &Listed, next: &mut Next) {
     if s.request.remove.contains(&member.id) {
-        next.offer(s, Change::of(Kind::Remove, member));
+        next.offer(s, removal(s, member));
     }
 }
 

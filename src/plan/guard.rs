@@ -29,9 +29,8 @@ pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
     if s.observed.access == Some(Access::Denied) && change.kind.actions().any(Action::is_request) {
         return Err(Reason::AccessDenied);
     }
-    let can_send = |m: &Listed| !m.learner && s.is_healthy(m.id) && s.data_of(m).is_some();
-    if change.kind.actions().any(Action::is_request) && !members.iter().any(can_send) {
-        return Err(Reason::TooFewReached);
+    if change.kind.actions().any(Action::is_request) && !s.can_send_requests(members) {
+        return Err(Reason::NoMemberInFile);
     }
     let has_to_move = |at: &NodeIndex| s.node(*at).is_some_and(|node| node.old_address.is_some());
     match change.kind {
@@ -43,7 +42,7 @@ pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
         Kind::FreeAddress => keep_one_in_place(s, change.about, members)
             .and_then(|()| can_spare(s, change.about, members)),
         Kind::MoveAddress if change.nodes.iter().any(has_to_move) => {
-            can_spare(s, change.about, members)
+            keep_old_address(s, change, members).and_then(|()| can_spare(s, change.about, members))
         }
         Kind::Restart | Kind::TakeOver => restart(s, change, members),
         Kind::Upgrade => all_healthy(s, members).and_then(|()| restart(s, change, members)),
@@ -79,6 +78,23 @@ fn healthy(s: Situation<'_>, members: &[Listed], without: Option<MemberId>) -> u
 
 fn is_in_place(s: Situation<'_>, member: &Listed) -> bool {
     s.answer(member.id).is_some_and(|answer| answer.consistent && answer.place == Place::Listed)
+}
+
+/// Members that have moved, but are not listed there yet, find the cluster only at this one's old address.
+fn keep_old_address(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
+    if !change.nodes.iter().filter_map(|at| s.node(*at)).any(|node| node.second_address) {
+        return Ok(());
+    }
+    let unread = s.observed.nodes.iter().position(Option::is_none);
+    let has_arrived = |at| s.node(at).is_some_and(|node| node.old_address.is_none());
+    let mut others = members.iter().filter(|m| Some(m.id) != change.about && s.is_healthy(m.id));
+    others.try_for_each(|member| match (s.data_of(member), unread) {
+        (Some((at, _)), _) if member.node != Some(at) && has_arrived(at) => {
+            Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) })
+        }
+        (None, Some(at)) if member.node.is_none() => Err(Reason::NotReached(at)),
+        _ => Ok(()),
+    })
 }
 
 /// Until its new address is listed, the others reach the member only if it finds one of them.

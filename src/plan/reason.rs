@@ -54,6 +54,8 @@ pub enum Reason {
     },
     /// Another run could lock the remaining nodes, and restart a member at the same time.
     TooFewReached,
+    /// The cluster serves, but on none of the nodes that were read.
+    NoMemberInFile,
     TooFewHealthy {
         healthy: usize,
         needed: usize,

@@ -113,6 +113,9 @@ impl Reconciler {
         if let Some((change, index)) = self.current.clone() {
             let actions = change.kind.rounds().get(index);
             if let Some(actions) = actions.filter(|actions| !is_needless(s, &change, actions)) {
+                if let Some(at) = change.nodes.iter().find(|at| s.node(**at).is_none()) {
+                    return Err(Reason::NotReached(*at));
+                }
                 // A member that was added has to start, whatever has happened since.
                 if s.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
                     guard::check(s, &change)?;

@@ -75,7 +75,12 @@ impl<'a> Situation<'a> {
         }
         // Without any entry, a member only repeats what it was told.
         let answers = self.answers().filter(|answer| answer.index != Some(0));
-        let lists = answers.filter_map(|answer| Some((answer.index, answer.members.as_ref()?)));
+        let lists = answers.filter_map(|answer| {
+            let list = answer.members.as_ref()?;
+            // An etcd that never found a quorum tells no index, but an addition shows that its list is newer.
+            let older = self.observed.lock.as_ref().filter(|lock| only_adds(list, &lock.members));
+            Some((answer.index.or(older.and_then(|lock| lock.index)), list))
+        });
         let locked = self.observed.lock.iter().map(|lock| (lock.index, &lock.members));
         let newest = locked.chain(lists).max_by_key(|(index, _)| *index);
         newest.map_or_else(|| self.presumed_members(), |(_, members)| members.clone())
@@ -105,6 +110,11 @@ impl<'a> Situation<'a> {
     /// From a consistent read, or else the newest list there is.
     pub(super) fn members_or_last_known(self) -> Cow<'a, [Listed]> {
         self.members().map_or_else(|| self.last_known_members().into(), Cow::Borrowed)
+    }
+
+    /// Requests to the cluster run on a node whose own member serves.
+    pub(super) fn can_send_requests(self, members: &[Listed]) -> bool {
+        members.iter().any(|m| !m.learner && self.is_healthy(m.id) && self.data_of(m).is_some())
     }
 
     /// etcd starts with it.
@@ -195,6 +205,13 @@ impl<'a> Situation<'a> {
         };
         self.nodes().any(|(_, node)| node.data.is_none() && !never_started(node))
     }
+}
+
+/// Whether `list` is `old` and members that have never started.
+fn only_adds(list: &[Listed], old: &[Listed]) -> bool {
+    list.len() > old.len()
+        && old.iter().all(|member| list.contains(member))
+        && list.iter().all(|member| !member.started || old.contains(member))
 }
 
 /// A placeholder for a member ID that is not known yet. Real ones are hashes.

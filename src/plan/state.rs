@@ -76,7 +76,13 @@ fn without_quorum(s: Situation<'_>, members: &[Listed]) -> Option<State> {
     }
     // Without any entry of the log, members cannot elect each other.
     let can_lead = s.answers().any(|answer| answer.index != Some(0) && s.is_up(answer.id));
-    if can_lead && count(&|member| s.is_up(member.id)) >= needed {
+    // Each goes by its own list, which may have changed since the lock was written.
+    let has_quorum = |list: &[Listed]| {
+        list.iter().filter(|member| !member.learner && s.is_up(member.id)).count()
+            >= quorum(voters(list))
+    };
+    let mut lists = s.answers().filter_map(|answer| answer.members.as_deref());
+    if can_lead && has_quorum(members) && lists.all(has_quorum) {
         return Some(State::Disconnected);
     }
     if count(&|member| s.stopped(member).is_some()) > 0 {

@@ -110,6 +110,10 @@ impl<'a> Names<'a> {
                     ),
                 );
             }
+            Reason::NoMemberInFile => (
+                "no member that serves is on a reachable node of the cluster file".to_owned(),
+                "keep one of them in the file until the new members have joined",
+            ),
             Reason::TooFewReached => (
                 "half of the nodes or more cannot be reached".to_owned(),
                 "make them reachable, so that no other run can restart a member at the same time",

@@ -27,7 +27,7 @@ fn upgrade(from: &str, to: &str) -> World {
 fn lose_data(world: &mut World, numbers: &[usize]) {
     for number in numbers {
         world.stop([*number]);
-        world.node(*number).data = None;
+        (world.node(*number).data, world.node(*number).tls) = (None, None);
     }
 }
 
