@@ -85,7 +85,8 @@ fn without_quorum(s: Situation<'_>, members: &[Listed]) -> Option<State> {
     if can_lead && has_quorum(members) && lists.all(has_quorum) {
         return Some(State::Disconnected);
     }
-    if count(&|member| s.stopped(member).is_some()) > 0 {
+    // A learner may have been promoted since.
+    if members.iter().any(|member| s.stopped(member).is_some() && (!member.learner || fresh == 0)) {
         return Some(State::Stopped);
     }
     Some(if fresh > 0 { State::Waiting } else { State::Disconnected })
