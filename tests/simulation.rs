@@ -2,6 +2,7 @@
 //! acknowledged write, never costs the quorum, and comes to an end.
 //!
 //! A failure tells its history, and names its seed. `QUORATE_SEED=7` runs only that one.
+//! `QUORATE_FULL_SIMULATION=1` runs the full sample, and `QUORATE_SEEDS=5000..90000` any other.
 #![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
 
 #[path = "simulation/model.rs"]
@@ -17,10 +18,10 @@ use std::{
 use model::history;
 use quorate::plan::{Rule, Rules};
 
-const HISTORIES: Range<u64> = 0..2_000;
+const HISTORIES: Range<u64> = 0..4_000;
 
 /// The first seed whose history fails.
-fn failure(rules: Rules, seeds: Range<u64>) -> Option<u64> {
+fn failure(rules: Rules, script: &[&str], seeds: Range<u64>) -> Option<u64> {
     let next = AtomicU64::new(seeds.start);
     let end = AtomicU64::new(seeds.end);
     let run = || {
@@ -29,7 +30,7 @@ fn failure(rules: Rules, seeds: Range<u64>) -> Option<u64> {
             if seed >= end.load(Ordering::Relaxed) {
                 break;
             }
-            if history::run(seed, &[], rules, false).is_err() {
+            if history::run(seed, script, rules, false).is_err() {
                 end.fetch_min(seed, Ordering::Relaxed);
             }
         }
@@ -42,20 +43,94 @@ fn failure(rules: Rules, seeds: Range<u64>) -> Option<u64> {
     Some(end.into_inner()).filter(|seed| *seed < seeds.end)
 }
 
-#[test]
-fn every_history_ends_well() {
-    let only: Option<u64> = env::var("QUORATE_SEED").ok().map(|seed| seed.parse().unwrap());
-    let seeds = only.map_or(HISTORIES, |seed| seed..seed + 1);
-    if let Some(seed) = failure(Rules::ALL, seeds) {
-        let failure = history::run(seed, &[], Rules::ALL, true).unwrap_err();
-        panic!("QUORATE_SEED={seed}: {}\n{}", failure.what, failure.story.join("\n"));
+/// `full` in the full sample, otherwise a twentieth of it.
+fn sample(full: Range<u64>) -> Range<u64> {
+    if let Ok(seed) = env::var("QUORATE_SEED") {
+        let seed = seed.parse().unwrap();
+        return seed..seed + 1;
     }
+    if let Ok(seeds) = env::var("QUORATE_SEEDS") {
+        let (start, end) = seeds.split_once("..").unwrap();
+        return start.parse().unwrap()..end.parse().unwrap();
+    }
+    if env::var_os("QUORATE_FULL_SIMULATION").is_some() { full } else { 0..full.end / 20 }
+}
+
+fn assert_all_end_well(script: &[&str], seeds: Range<u64>) {
+    let report = failure(Rules::ALL, script, seeds).map(|seed| {
+        let failure = history::run(seed, script, Rules::ALL, true).unwrap_err();
+        format!("QUORATE_SEED={seed}: {}\n{}", failure.what, failure.story.join("\n"))
+    });
+    assert!(report.is_none(), "{}", report.unwrap_or_default());
 }
 
 #[test]
+fn every_history_ends_well() {
+    assert_all_end_well(&[], sample(HISTORIES));
+}
+
+/// Random histories rarely combine these events.
+#[test]
+fn difficult_histories_end_well() {
+    let scripts: [&[&str]; 7] = [
+        &["quorate does not reach", "forced"],
+        &["new CA", "expire"],
+        &["rejects", "new CA"],
+        &["all nodes have"],
+        &["swap", "a node has a new address"],
+        &["removes", "are stopped"],
+        &["adds a member", "grows", "not mounted"],
+    ];
+    for script in scripts {
+        assert_all_end_well(script, sample(0..100));
+    }
+}
+
+/// Events that show why a rule is needed, and a seed with which they do.
+fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
+    match rule {
+        Rule::KnownClusterIsNotNew => (&["other machines"], 0),
+        Rule::JoinedNamesOnlyItself => (&["is emptied", "power cut", "is emptied"], 3),
+        Rule::MatchByMemberId => (&["swap"], 4),
+        Rule::HighestRevisionFirst => (&["are stopped", "backup", "backup"], 1236),
+        Rule::AskKnownMembers => (&["shrinks", "shrinks"], 0),
+        Rule::CountKnownMembers => (&["adds a member", "grows"], 277),
+        Rule::AskThroughOthers => (&["quorate does not reach", "to be replaced"], 0),
+        Rule::ConsistentLists => (&["members do not reach", "removes"], 111),
+        Rule::AskAgain => (&["grows"], 100),
+        Rule::PromoteWithQuorum => (&["grows"], 501),
+        Rule::FinishWaitingJoin => (&["adds a member", "grows"], 277),
+        Rule::StartWithoutTheRest => (&["is off", "are stopped"], 0),
+        Rule::NoChangesIfSettled => (&["hangs"], 1),
+        Rule::RenewFirst => (&["expire"], 0),
+        Rule::DamagedIsLost => (&["damaged"], 0),
+        Rule::RestartWithQuorum => (&["is off", "settings change"], 0),
+        Rule::InterruptSmallClusters => (&["settings change"], 4),
+        Rule::JoinInClusterVersion => (&["newer version", "grows"], 0),
+        Rule::UpgradeAllMembers => (&["is off", "newer version", "newer version"], 34),
+        Rule::KeepOthersData => (&["grows", "another cluster"], 0),
+        Rule::OneNodePerMember => (&["cloned"], 111),
+        Rule::KeepNewerData => (&["forced"], 2),
+        Rule::ChangeWithoutSpace => (&["is full"], 0),
+        Rule::RefuseOlderFile => (&["grows", "older file"], 1),
+        Rule::BringBackAddress => (&["all nodes have"], 0),
+        Rule::AcceptNewCaFirst => (&["new CA"], 0),
+        Rule::DeadLeaveFirst => (&["is emptied", "grows"], 1),
+    }
+}
+
+/// A change to the model gives the seeds other histories. Then this test searches, and prints new ones.
+#[test]
 fn without_any_one_rule_a_history_ends_badly() {
     for rule in Rule::ALL {
-        let seed = failure(Rules::ALL.without(*rule), HISTORIES);
+        let (script, pinned) = counterexample(*rule);
+        let fails = |seed, rules| history::run(seed, script, rules, false).is_err();
+        let shows_it =
+            |seed: &u64| fails(*seed, Rules::ALL.without(*rule)) && !fails(*seed, Rules::ALL);
+        let seed = [pinned].into_iter().chain(0..20_000).find(shows_it);
         assert!(seed.is_some(), "nothing fails without {rule:?}");
+        if seed != Some(pinned) {
+            println!("{rule:?} needs a new seed: {seed:?}");
+        }
     }
 }

@@ -298,6 +298,9 @@ fn others_answer(world: &World, at: At) -> bool {
 /// Unless etcd listens at the new address, the script requires a quorum without the member.
 fn update(world: &mut World, id: u32, address: Address) -> bool {
     let Some((healthy, log)) = healthy(world) else { return false };
+    if log.members.get(id).is_some_and(|member| member.address == address) {
+        return true;
+    }
     let is_safe = log.members.voters().count() <= 2
         || world.listener(address).is_some()
         || healthy.iter().filter(|other| **other != id).count() >= log.members.quorum();

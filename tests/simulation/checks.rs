@@ -88,6 +88,12 @@ pub(crate) fn check_add(world: &mut World, is_voter: bool) {
 
 pub(crate) fn check_aside(world: &mut World, at: At) {
     let Some(data) = world.log(at).copied() else { return };
+    // A setup that broke off before any write, and whose file has changed since.
+    let is_abandoned =
+        healthy(world).map_or(world.acknowledged == 0, |(_, log)| log.cluster != data.cluster);
+    if is_abandoned && data.revision == 1 {
+        return;
+    }
     let newest = world.newest_running().copied();
     let Some(log) = healthy(world).map(|(_, log)| log).or(newest) else {
         return world.fail("6: data moves aside while nobody runs");
@@ -176,7 +182,9 @@ pub(crate) fn check_upgrade(world: &mut World, at: At) {
 
 /// The voters that serve.
 pub(crate) fn serving(world: &World) -> Vec<u32> {
-    healthy(world).map(|(ids, _)| ids).unwrap_or_default()
+    // A single member leads even with an expired certificate, but no client accepts that.
+    let is_valid = world.leader().is_some_and(|at| !world.is_expired(at));
+    healthy(world).filter(|_| is_valid).map(|(ids, _)| ids).unwrap_or_default()
 }
 
 /// Every member that served before a run serves after it, unless it has left the cluster.
@@ -185,7 +193,11 @@ pub(crate) fn check_still_serving(world: &mut World, before: &[u32]) {
     let is_fine = |id: &u32| {
         now.as_ref().is_some_and(|(ids, log)| ids.contains(id) || log.members.get(*id).is_none())
     };
-    if !world.disturbed && !before.iter().all(is_fine) {
+    // etcd 3.3 has no learners: a single member that adds a second one has no quorum until that one starts.
+    let awaits_second = world.newest_running().is_some_and(|log| {
+        log.members.voters().count() == 2 && log.members.voters().any(|voter| !voter.started)
+    });
+    if !world.disturbed && !awaits_second && !before.iter().all(is_fine) {
         world.fail("promise 13: a member served before the run, but not after it");
     }
 }

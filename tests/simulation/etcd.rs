@@ -301,7 +301,7 @@ impl World {
         (machine.runs_with, machine.runs_release) = (machine.setup, machine.release);
         machine.runs_accepting = machine.accepts;
         (machine.runs_at, machine.ready) = (machine.listens, false);
-        machine.second_address.take_if(|second| *second != machine.listens);
+
         self.skip_a_version(at);
         self.settle();
     }

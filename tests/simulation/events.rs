@@ -68,6 +68,10 @@ pub(crate) fn happen(world: &mut World, operator: &mut Operator, words: Option<&
         words.map(|words| EVENTS.iter().position(|(name, _)| name.contains(words)).unwrap());
     let (name, event) = EVENTS[named.unwrap_or_else(|| world.random.below(EVENTS.len()))];
     world.tell(|| name.to_owned());
+    // A second address expires. Those that are in use are assumed to last until the next run.
+    for machine in &mut world.machines {
+        machine.second_address.take_if(|second| *second != machine.listens);
+    }
     event(world, operator);
     world.settle();
     world.count_lost();
@@ -203,7 +207,12 @@ fn add_foreign_data(world: &mut World, operator: &mut Operator) {
 }
 
 fn force_new_cluster(world: &mut World) {
-    let Some(at) = any(world, |machine| machine.disk.is_some()) else { return };
+    let can_start = |m: &Machine| {
+        m.on && m.has_address(m.listens)
+            && !World::is_wrong(m.setup)
+            && m.disk.is_some_and(|log| !log.damaged)
+    };
+    let Some(at) = any(world, can_start) else { return };
     world.over = true;
     world.start_alone(at);
 }
@@ -233,12 +242,23 @@ fn are_addresses_needed(operator: &Operator) -> bool {
     operator.lock.is_none_or(|lock| lock.members.all().iter().any(|member| !member.started))
 }
 
+/// A member's settings and its entry in the newest list name different addresses.
+fn is_half_moved(world: &World) -> bool {
+    let logs = world.machines.iter().filter_map(|machine| machine.disk.as_ref());
+    let Some(newest) = logs.max_by_key(|log| (log.term, log.index)) else { return false };
+    world.machines.iter().any(|machine| {
+        let own = machine.disk.as_ref().and_then(|log| newest.members.get(log.member));
+        own.is_some_and(|own| own.address != machine.listens)
+    })
+}
+
 fn swap_addresses(world: &mut World, operator: &mut Operator) {
     let [a, b] = [0, 1].map(|_| operator.file[world.random.below(operator.file.len())]);
     if are_addresses_needed(operator) {
         return;
     }
     world.tell(|| format!("  {a} {b}"));
+    world.moved_twice |= is_half_moved(world);
     for machine in &mut world.machines {
         machine.address = match machine.address {
             address if address == a => b,
@@ -262,6 +282,7 @@ fn change_address_of(at: usize, world: &mut World, operator: &mut Operator) {
     }
     if let Some(moved) = world.machine(old) {
         world.tell(|| format!("  {old} {new}"));
+        world.moved_twice |= is_half_moved(world);
         world.machines[moved].address = new;
         operator.change_file(|file| file[at] = new);
     }

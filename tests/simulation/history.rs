@@ -93,6 +93,9 @@ fn end(world: &mut World, operator: &mut Operator) {
     if operator.lock.is_some() {
         start_what_is_there(world, operator);
     }
+    if world.failure.is_some() {
+        return;
+    }
     for at in 0..world.machines.len() {
         let machine = &mut world.machines[at];
         (machine.reachable, machine.cut, machine.hangs) = (true, 0, false);
@@ -114,10 +117,11 @@ fn end(world: &mut World, operator: &mut Operator) {
             break;
         }
     }
-    if ended == Ended::Refused(Reason::Lost) && world.failure.is_none() {
+    let possible = possible && can_serve(world, operator, |_| true);
+    if ended == Ended::Refused(Reason::Lost) && !possible && world.failure.is_none() {
         return recover(world, operator);
     }
-    let possible = possible && can_serve(world, operator, |_| true);
+
     if possible && ended != Ended::NoChanges && !needs_person(world, operator, ended) {
         world.fail("17: not repaired, although a quorum has its data");
     }

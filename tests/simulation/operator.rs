@@ -17,7 +17,7 @@ use super::{
     events::time_out,
     members::Members,
     names::{self, member_name, members_of, release_of},
-    world::{Address, World},
+    world::{Address, Unit, World},
 };
 
 #[derive(Clone)]
@@ -193,7 +193,7 @@ impl Operator {
         let stages = &view.facts.keys().map(stage).collect();
         Work { operator: self, view, round, stages }.run(world)?;
         self.store_lock(&mut self.assess(world, cluster));
-        let is_verified = serving(world).len() == self.file.len();
+        let is_verified = self.known.is_some() && serving(world).len() == self.file.len();
         if is_verified { Ok(Ended::NoChanges) } else { Err(Ended::Failed(Action::Start)) }
     }
 
@@ -239,11 +239,21 @@ impl Operator {
     }
 
     /// False if there is nothing more to agree to.
-    fn agree(&mut self, world: &World, cluster: &Cluster, reason: Reason) -> bool {
+    fn agree(&mut self, world: &mut World, cluster: &Cluster, reason: Reason) -> bool {
         let request = &mut self.request;
         match reason {
             Reason::ConfirmCluster(id) if world.is_ours(id) => request.adopt.replace(id).is_none(),
             Reason::Damaged(at) => request.move_aside.insert(cluster.members[at].name.clone()),
+            // The user looks at the data first.
+            Reason::UnknownRevision(at) if world.is_superseded(self.file[at]) => {
+                request.move_aside.insert(cluster.members[at].name.clone())
+            }
+            Reason::UnknownRevision(at) if request.recover => {
+                let running = world.machine(self.file[at]).filter(|at| world.machines[*at].runs());
+                let Some(at) = running else { return false };
+                world.machines[at].unit = Unit::Stopped;
+                true
+            }
             Reason::OlderFile if !self.is_outdated => {
                 !std::mem::replace(&mut request.accept_older_file, true)
             }

@@ -24,6 +24,8 @@ pub(crate) struct World {
     pub(crate) strict: bool,
     /// A disk went back in time: a quorum no longer proves that all writes are there.
     pub(crate) rolled_back: bool,
+    /// Addresses changed again while quorate was halfway through a move.
+    pub(crate) moved_twice: bool,
     pub(crate) last_id: u32,
     /// Only a person can go on from here.
     pub(crate) over: bool,
@@ -205,6 +207,7 @@ impl World {
             term: 1,
             strict,
             rolled_back: false,
+            moved_twice: false,
             last_id: 100,
             over: false,
             full_with: None,
@@ -278,12 +281,21 @@ impl World {
         let works = |m: &Machine| {
             let own = m.disk.as_ref().and_then(|log| log.members.get(log.member));
             let is_in_place = own.is_some_and(|own| m.has_address(own.address));
-            !m.hangs && m.cut == 0 && (!m.runs() || m.leader.is_some() && is_in_place)
+            !m.hangs
+                && m.cut == 0
+                && (!m.runs()
+                    || m.leader.is_some() && is_in_place && m.certificate >= self.valid_from)
         };
         !self.rolled_back
             && self.timeout.is_none()
             && self.leader().is_some()
             && self.machines.iter().all(works)
+    }
+
+    /// The cluster serves, and has all revisions of the data at that address.
+    pub(crate) fn is_superseded(&self, address: Address) -> bool {
+        let revision = |at: Option<At>| Some(self.log(at?)?.revision);
+        revision(self.machine(address)) <= revision(self.leader())
     }
 
     pub(crate) fn is_surveyed(&self, at: At) -> bool {
