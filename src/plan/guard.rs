@@ -29,13 +29,21 @@ pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
     if s.observed.access == Some(Access::Denied) && change.kind.actions().any(Action::is_request) {
         return Err(Reason::AccessDenied);
     }
+    if change.kind.actions().any(Action::is_request) && !s.can_send_requests(members) {
+        return Err(Reason::NoMemberInFile);
+    }
+    let has_to_move = |at: &NodeIndex| s.node(*at).is_some_and(|node| node.old_address.is_some());
     match change.kind {
         Kind::Remove => change.about.map_or(Ok(()), |id| remove(s, id, members)),
         Kind::FinishJoin if !accepts_newcomers(s, members) => Err(Reason::OldCa),
         Kind::JoinAsLearner => add(s, members),
         Kind::JoinAsVoter => add(s, members).and_then(|()| one_more_voter(s, members)),
         Kind::Promote => one_more_voter(s, members),
-        Kind::FreeAddress => keep_one_in_place(s, change.about, members),
+        Kind::FreeAddress => keep_one_in_place(s, change.about, members)
+            .and_then(|()| can_spare(s, change.about, members)),
+        Kind::MoveAddress if change.nodes.iter().any(has_to_move) => {
+            keep_old_address(s, change, members).and_then(|()| can_spare(s, change.about, members))
+        }
         Kind::Restart | Kind::TakeOver => restart(s, change, members),
         Kind::Upgrade => all_healthy(s, members).and_then(|()| restart(s, change, members)),
         _ => Ok(()),
@@ -72,6 +80,23 @@ fn is_in_place(s: Situation<'_>, member: &Listed) -> bool {
     s.answer(member.id).is_some_and(|answer| answer.consistent && answer.place == Place::Listed)
 }
 
+/// Members that have moved, but are not listed there yet, find the cluster only at this one's old address.
+fn keep_old_address(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
+    if !change.nodes.iter().filter_map(|at| s.node(*at)).any(|node| node.second_address) {
+        return Ok(());
+    }
+    let unread = s.observed.nodes.iter().position(Option::is_none);
+    let has_arrived = |at| s.node(at).is_some_and(|node| node.old_address.is_none());
+    let mut others = members.iter().filter(|m| Some(m.id) != change.about && s.is_healthy(m.id));
+    others.try_for_each(|member| match (s.data_of(member), unread) {
+        (Some((at, _)), _) if member.node != Some(at) && has_arrived(at) => {
+            Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) })
+        }
+        (None, Some(at)) if member.node.is_none() => Err(Reason::NotReached(at)),
+        _ => Ok(()),
+    })
+}
+
 /// Until its new address is listed, the others reach the member only if it finds one of them.
 fn keep_one_in_place(
     s: Situation<'_>,
@@ -95,7 +120,6 @@ fn remove(s: Situation<'_>, id: MemberId, members: &[Listed]) -> Result<(), Reas
     enough(healthy(s, members, Some(id)), quorum(left))
 }
 
-/// The others must have a quorum meanwhile. One or two members never have.
 fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
     if !s.rules.has(Rule::RestartWithQuorum) {
         return Ok(());
@@ -104,7 +128,11 @@ fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), 
         return Err(Reason::TooFewReached);
     }
     let own = change.nodes.first().and_then(|at| s.member_at(*at, members));
-    let own = own.map(|member| member.id);
+    can_spare(s, own.map(|member| member.id), members)
+}
+
+/// The others must have a quorum meanwhile. One or two members never have.
+fn can_spare(s: Situation<'_>, own: Option<MemberId>, members: &[Listed]) -> Result<(), Reason> {
     let voters = voters(members);
     if voters <= 2 && s.rules.has(Rule::InterruptSmallClusters) {
         return Ok(());
