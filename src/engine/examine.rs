@@ -84,6 +84,10 @@ impl Examination<'_> {
             facts.inspection = Inspection::read(&output);
         }
         facts.running = running::ask(host, self.member, facts, self.vault)?;
+        // No other member can reach it, so only its revision counts.
+        if facts.is_stranded() && facts.data.is_some() {
+            facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
+        }
         let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
         let listens = facts.process.is_some() && !facts.is_stranded();
         if let Some(vault) =

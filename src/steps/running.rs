@@ -38,8 +38,10 @@ fn script(facts: &Facts, calls: &str) -> Script {
 /// Asks the node's etcd with its own settings and files.
 #[must_use]
 pub fn own(facts: &Facts, process: &Process) -> Script {
-    let urls = process.setting("ETCD_LISTEN_CLIENT_URLS").and_then(|urls| urls.split(',').next());
-    let url = urls.unwrap_or("http://localhost:2379");
+    let urls = process.setting("ETCD_LISTEN_CLIENT_URLS");
+    let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
+    let url =
+        urls.and_then(|urls| urls.split(',').find(listens)).unwrap_or("http://localhost:2379");
     let url = url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]");
     let pair = |cert, key| process.setting(cert).zip(process.setting(key));
     // Clients may have a CA of their own.

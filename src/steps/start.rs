@@ -138,9 +138,13 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
         cas += &older(CLIENT_CA);
     }
     let restart = node.facts.request.restart_unix.map_or_else(String::new, |since| {
-        let since = since + node.facts.ahead_ms.div_euclid(1000);
+        let since_ms = since * 1000 + node.facts.ahead_ms;
+        // Exact to a tick of 10 ms: a new process has its start in the same ticks.
         format!(
-            "[ \"$start\" -ge {since} ] || {{ echo 'etcd has not been restarted yet'; exit 1; }}\n"
+            "age=$(awk '{{ sub(/.*\\) /, \"\"); age = $20 - age }} END {{ printf \"%.0f\", age }}' \\\n\
+             \x20 \"/proc/$MainPID/stat\" /proc/self/stat)\n\
+             [ $(($(date +%s%N) / 1000000 - age * 10)) -ge {since_ms} ] ||\n\
+             \x20 {{ echo 'etcd has not been restarted yet'; exit 1; }}\n"
         )
     });
     let holds = format!(

@@ -16,12 +16,14 @@ pub(crate) fn settings_that_etcd_rejects_or_does_not_know_are_refused(lab: &Lab)
     let client = cluster.client();
     for (settings, name) in [
         ("quota-backend-bytes = \"8GB\"", "quota-backend-bytes"),
-        ("heartbeat-interval = 500", "heartbeat-interval"),
         ("quota-backend-byte = 8589934592", "quota-backend-byte"),
     ] {
         cluster.settings = settings;
         cluster.refuses(&["up"]).says(name);
     }
+    // Only a rehearsal finds settings that contradict each other.
+    cluster.settings = "heartbeat-interval = 500";
+    cluster.run_sparing(&cluster.nodes, &["up"]).exits(1).says("--election-timeout");
     cluster.assert_healthy(client);
 }
 
