@@ -35,7 +35,8 @@ pub(super) fn endpoints(node: &NodeContext<'_>) -> String {
     let known = node.facts.existing.iter().flat_map(|existing| existing.members.iter().flatten());
     let known = known.flat_map(|member| member.client_urls.iter().cloned());
     let mut urls: Vec<_> = file.collect();
-    for url in known.filter(|url| Address::in_url(url).is_some()) {
+    // Before a takeover, their certificates may be valid only for their names.
+    for url in known.filter(|url| Address::in_url(url).is_some() || node.facts.is_foreign()) {
         if !urls.contains(&url) {
             urls.push(url);
         }
