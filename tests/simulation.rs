@@ -94,12 +94,11 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
         Rule::MatchByMemberId => (&["swap"], 4),
         Rule::HighestRevisionFirst => (&["are stopped", "backup", "backup"], 1236),
         Rule::AskKnownMembers => (&["shrinks", "shrinks"], 0),
-        Rule::CountKnownMembers => (&["adds a member", "grows"], 277),
         Rule::AskThroughOthers => (&["quorate does not reach", "to be replaced"], 0),
         Rule::ConsistentLists => (&["members do not reach", "removes"], 111),
         Rule::AskAgain => (&["grows"], 100),
         Rule::PromoteWithQuorum => (&["grows"], 501),
-        Rule::FinishWaitingJoin => (&["adds a member", "grows"], 277),
+        Rule::CountKnownMembers | Rule::FinishWaitingJoin => (&["adds a member", "grows"], 277),
         Rule::StartWithoutTheRest => (&["is off", "are stopped"], 0),
         Rule::NoChangesIfSettled => (&["hangs"], 1),
         Rule::RenewFirst => (&["expire"], 0),
@@ -121,6 +120,7 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
 
 /// A change to the model gives the seeds other histories. Then this test searches, and prints new ones.
 #[test]
+#[expect(clippy::print_stdout, reason = "the new seeds")]
 fn without_any_one_rule_a_history_ends_badly() {
     for rule in Rule::ALL {
         let (script, pinned) = counterexample(*rule);

@@ -78,6 +78,17 @@ mod tests {
     use crate::cluster::Release;
 
     #[test]
+    fn the_corruption_check_follows_its_rename() {
+        let [oldest, middle, newest] = RELEASES;
+        assert_eq!(renamed(&etcd(oldest), middle), None, "it still knows the old name");
+        assert_eq!(renamed(&etcd(oldest), newest).unwrap().settings, settings(newest));
+        let mut own = etcd(oldest);
+        own.settings.insert("feature-gates".to_owned(), "Other=true".to_owned());
+        let gates = &renamed(&own, newest).unwrap().settings["feature-gates"];
+        assert_eq!(gates, "Other=true,InitialCorruptCheck=true");
+    }
+
+    #[test]
     fn kubeadm_takes_the_releases_and_no_package_of_debian() {
         assert!(RELEASES.into_iter().all(accepts) && RELEASES.contains(&RECOMMENDED));
         assert!(accepts(OLDEST) && !accepts(EtcdVersion::new(3, 5, 23)));

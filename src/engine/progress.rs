@@ -28,6 +28,7 @@ use crate::{
 
 /// All nodes, and what concerns all of them.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub struct RunProgress {
     pub nodes: BTreeMap<MemberName, NodeProgress>,
     /// All nodes were surveyed, and nothing stops the run.

@@ -143,8 +143,12 @@ impl Kind {
     /// The actions in order. The cluster is observed again between two rounds.
     #[must_use]
     pub fn rounds(self) -> &'static [&'static [Action]] {
-        #[expect(clippy::enum_glob_use, reason = "the table names nearly all of them")]
-        use Action::*;
+        use Action::{
+            AddLearner, AddSecondAddress, AddVoter, Authorities, Certificates, Disarm, Download,
+            Enable, Etcdctl, Install, MarkJoined, MoveAside, Permissions, Promote, Rehearse,
+            Remove, RollBack, SettingsOfMember, SettingsOfNewCluster, SettingsToJoin, Start,
+            StartAlone, Switch, UpdateAddress, UpdateToPlaceholder,
+        };
         const PREPARE_JOIN: &[Action] =
             &[Authorities, Certificates, Install, MoveAside, Permissions, Etcdctl, Rehearse];
         const JOIN: &[Action] = &[SettingsToJoin, Start];

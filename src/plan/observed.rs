@@ -6,6 +6,7 @@ use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 pub type NodeIndex = usize;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 pub struct Observed {
     /// The file's cluster, if a node or the lock knows one.
     pub cluster: Option<ClusterId>,

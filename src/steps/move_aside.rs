@@ -22,3 +22,25 @@ pub fn keep_numbered(path: &str) -> String {
 pub fn take_away(path: &str) -> String {
     format!("[ ! -e {0} ] || mv -nT {0} {0}.{DATE}\n", quote(path))
 }
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, process::Command};
+
+    #[test]
+    fn a_file_that_is_replaced_twice_in_one_second_is_kept_twice() {
+        let dir = tempfile::tempdir().unwrap();
+        let keep = super::keep_numbered("ca.pem");
+        let script = format!(
+            "set -e\ndate() {{ echo now; }}\necho 1 >ca.pem\n{keep}echo 2 >ca.pem\n{keep}rm ca.pem"
+        );
+        assert!(
+            Command::new("sh").args(["-c", &script]).current_dir(&dir).status().unwrap().success()
+        );
+        let files =
+            fs::read_dir(&dir).unwrap().map(|file| fs::read_to_string(file.unwrap().path()));
+        let mut kept: Vec<_> = files.map(Result::unwrap).collect();
+        kept.sort();
+        assert_eq!(kept, ["1\n", "2\n"]);
+    }
+}

@@ -88,9 +88,15 @@ impl Assessment {
             index: Some(etcd.index),
             file: Some(FileVersion::seen(inputs.digest, all)),
         });
-        let (observed, request) = (observer.observe(), observer.request());
         let file = FileVersion::next(inputs.digest, all);
-        Self { existing, observed, request, rules: inputs.rules, known, file }
+        Self {
+            observed: observer.observe(),
+            request: observer.request(),
+            existing,
+            rules: inputs.rules,
+            known,
+            file,
+        }
     }
 
     #[must_use]

@@ -258,3 +258,11 @@ fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
     assert_eq!(**operation, RECOVER);
     snapshot("lost-disks", model);
 }
+
+#[test]
+fn a_reset_is_never_offered_as_the_undo_of_a_change() {
+    let mut model = failure();
+    assert!(crate::ui_text(&model).contains("Undo everything"), "a setup can be undone");
+    model.changes = vec!["Restart icc-etcd-4".to_owned()];
+    assert!(!crate::ui_text(&model).contains("Undo everything"));
+}

@@ -187,7 +187,7 @@ fn the_result_hands_the_cluster_over_to_kubernetes() {
     assert!(ui_text(&model).contains("Not connected: no client certificate: there is no ca-key"));
 }
 
-/// A running cluster changes before its nodes go through the steps.
+/// A running cluster gets its changes listed instead of the steps.
 #[test]
 fn what_changes_in_an_existing_cluster_comes_first() {
     let mut model = review(HEALTHY, numbered(|_| ()));
@@ -236,4 +236,19 @@ fn a_plan_that_does_more_than_the_file_says_cannot_be_saved() {
     assert!(saves(&model));
     model.request = Arc::new((RESTART.request)(None, 0));
     assert!(!saves(&model));
+}
+
+#[test]
+fn the_costs_of_a_change_are_in_the_review_in_full() {
+    let mut model = review(HEALTHY, numbered(|_| ()));
+    let changes = vec!["Restart icc-etcd-1".to_owned(); 9];
+    let cost = |id| RunEvent::Found { finding: quorate::findings::found(id, None, &[]) };
+    let listed = RunEvent::Seen { what: Observation::Changes { changes } };
+    for event in [listed, cost("writes-pause"), cost("clients-need-new-ca")] {
+        let ms = model.run.ms;
+        update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
+    }
+    let screen = draw(&model, 80, 24).backend().to_string();
+    assert!(screen.contains("Writes pause for a few seconds at each restart."), "{screen}");
+    assert!(screen.contains("Clients need the new CA, and certificates from it."), "{screen}");
 }

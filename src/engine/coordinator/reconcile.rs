@@ -96,7 +96,7 @@ impl Coordinator {
             }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
             Decision::Stop(reason) if patient && !reconciler.has_foreseen(reason) => {
-                self.run.observe()
+                self.run.observe();
             }
             Decision::Stop(reason) if !reason.is_symptom() => self.stop_changes(&overview, reason),
             Decision::Stop(_) | Decision::Done => self.run.begin_verification(),

@@ -35,8 +35,8 @@ pub fn tasks(step: Step, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
     let node = NodeContext { cluster: node.cluster, member: &member, files: &files, facts: &facts };
     let actions = stage.actions.iter().filter(|action| step_of(**action) == step);
     let tasks = actions.flat_map(|action| of_action(*action, stage, &node));
-    let note = stage.file.as_ref().filter(|_| stage.steps().last() == Some(step));
-    tasks.chain(note.map(|file| file.task(step))).collect()
+    let version = stage.file.as_ref().filter(|_| stage.steps().last() == Some(step));
+    tasks.chain(version.map(|file| file.task(step))).collect()
 }
 
 /// The tasks whose probes tell how a member differs from the file.
