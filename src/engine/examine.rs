@@ -26,7 +26,7 @@ use crate::{
 /// Only `up` waits longer than this for the revision of a large database.
 const QUICK_READ: Duration = Duration::from_secs(10);
 /// How long a node that looks unchanged is not probed again.
-const MAX_DRIFT_AGE: Duration = Duration::from_secs(30);
+const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
 /// How long an answer can stand in for running its probe again.
 const MAX_ANSWER_AGE: Duration = Duration::from_secs(3);
 

@@ -5,6 +5,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
+    time::Duration,
 };
 
 use super::{
@@ -39,6 +40,8 @@ pub struct RunProgress {
     pub existing: Option<Arc<Existing>>,
     /// `up` found an existing cluster, so the planner decides every change.
     pub reconciles: bool,
+    /// How long workers pause before a survey, while the run waits for members.
+    pub survey_delay: Duration,
     /// The nodes that were unreachable when the last survey began.
     pub asked_through_others: Vec<MemberName>,
     /// The current part of a change to an existing cluster.

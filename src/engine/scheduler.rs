@@ -3,8 +3,6 @@
 //! It serves `up`, `check`, `members` and `reset` alike. A barrier is a job that is not handed out
 //! yet. After a lost connection, a node is surveyed again, and repeats its step.
 
-use std::time::Duration;
-
 use super::{
     config::RunConfig,
     donation,
@@ -52,7 +50,7 @@ fn next(
     progress: &NodeProgress,
 ) -> Option<NextAction> {
     let job =
-        || Job::Survey { after: Duration::ZERO, unreachable: run.asked_through_others.clone() };
+        || Job::Survey { after: run.survey_delay, unreachable: run.asked_through_others.clone() };
     let survey = || progress.facts.is_none().then(|| NextAction::Job(job()));
     if run.observing {
         return survey();

@@ -1,5 +1,7 @@
 //! The loop that changes an existing cluster: survey all nodes, ask the planner, run one round.
 
+use std::time::Duration;
+
 use super::Coordinator;
 use crate::{
     engine::{
@@ -11,10 +13,13 @@ use crate::{
     steps::reconcile::{self, FileVersion, KnownCluster},
 };
 
+/// Between two surveys while members start or elect a leader.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
 impl Coordinator {
     /// Evaluates the latest survey. `None`: the nodes are surveyed again first.
     pub(super) fn assess(&mut self) -> Option<Overview> {
-        self.run.observing = false;
+        (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
         let overview = Overview::new(&self.config, self.run.facts());
         self.run.set_existing(overview.assessment.existing.clone());
         if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
@@ -27,6 +32,7 @@ impl Coordinator {
             if patient
                 && (run.survey_electing_members(config) || run.survey_starting_members(config))
             {
+                run.survey_delay = POLL_INTERVAL;
                 return None;
             }
         }
@@ -43,8 +49,9 @@ impl Coordinator {
         if plan.changes.is_empty() {
             return;
         }
-        // An empty round: all nodes wait for go, and are then surveyed again.
+        // An empty round: all nodes wait for go. They are surveyed again only if the user is asked.
         self.run.round = Some(Round::default());
+        self.run.observing = self.config.go;
         let changes = reconcile::describe(&self.config.cluster, facts, plan);
         self.tell(RunEvent::Seen { what: Observation::Changes { changes } });
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
@@ -96,6 +103,7 @@ impl Coordinator {
             }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
             Decision::Stop(reason) if patient && !reconciler.has_foreseen(reason) => {
+                self.run.survey_delay = POLL_INTERVAL;
                 self.run.observe();
             }
             Decision::Stop(reason) if !reason.is_symptom() => self.stop_changes(&overview, reason),
