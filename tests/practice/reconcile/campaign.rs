@@ -65,7 +65,8 @@ struct Round {
 
 pub(crate) fn rounds() -> Vec<Test> {
     let number = |name, default: u64| env::var(name).map_or(default, |n| n.parse().expect(name));
-    let first = number("QUORATE_CAMPAIGN_SEED", 1);
+    // The three rounds from this seed on differ in both change and fault.
+    let first = number("QUORATE_CAMPAIGN_SEED", 38);
     let test = |round: Round| Test {
         name: format!("reconcile::campaign::seed_{}", round.seed),
         fixture: round.fixture(),

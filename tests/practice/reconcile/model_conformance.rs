@@ -169,7 +169,8 @@ impl<'a> Both<'a> {
 
         let mut ended = self.operator.up(&mut self.world, None);
         for _ in 1..TRIES {
-            if matches!(ended, Ended::NotApproved | Ended::Failed(_)) {
+            // The simulated user names members to remove only once a quorum has listed them.
+            if matches!(ended, Ended::NotApproved | Ended::Failed(_) | Ended::Left(_)) {
                 ended = self.operator.up(&mut self.world, None);
             }
         }

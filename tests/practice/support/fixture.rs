@@ -55,7 +55,7 @@ impl Fixture {
         Self { release, ..self }
     }
 
-    /// Adds bare machines, up to this total.
+    /// Adds spare machines, up to this total.
     pub(crate) fn machines(self, machines: usize) -> Self {
         Self { machines, ..self }
     }

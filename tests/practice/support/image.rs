@@ -4,6 +4,7 @@ use std::{
     fs::{self, File},
     os::unix::fs::symlink,
     path::Path,
+    process::Command,
 };
 
 use quorate::{
@@ -22,8 +23,29 @@ const RECIPE: &str = concat!(
     include_str!("../../../src/practice/image/settle.rs"),
 );
 
+/// Copies the image `$1` to `$2`, and installs etcd's packages there without starting or enabling etcd.
+const INSTALL: &str = r##"set -e
+rm -rf "$2.new"
+cp -a "$1" "$2.new"
+chroot "$2.new" env DEBIAN_FRONTEND=noninteractive sh -ec '
+  printf "#!/bin/sh\nexit 101\n" >/usr/sbin/policy-rc.d
+  chmod 755 /usr/sbin/policy-rc.d
+  apt-get update -q
+  apt-get install -q -y etcd-server etcd-client
+  systemctl disable etcd
+  rm /usr/sbin/policy-rc.d'
+mv -T "$2.new" "$2"
+"##;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Content {
+    Debian,
+    /// Installing the packages on each machine would take most of a prepared cluster's time.
+    DebianWithEtcd,
+}
+
 /// Creates a lab's folder with a link to the image, which is built first if necessary.
-pub(crate) fn link(release: Release, lab_dir: &Path) {
+pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
     // quorate refuses the folder of another sudo user.
     let user = std::env::var("SUDO_UID").unwrap_or_else(|_| "0".to_owned());
     let recipe = Digest::of(RECIPE.as_bytes());
@@ -37,8 +59,21 @@ pub(crate) fn link(release: Release, lab_dir: &Path) {
         let options = Options { dir: dir.clone(), release: Some(release), ..Options::default() };
         practice::build(&options, &mut |_| ()).expect("an image");
     }
+    let mut source = dir.join(&image);
+    if content == Content::DebianWithEtcd {
+        source = dir.join(format!("with-etcd-{}", Digest::of(INSTALL.as_bytes()).short()));
+    }
+    if !source.is_dir() {
+        let mut install = Command::new("sh");
+        let output = install
+            .args(["-c", INSTALL, "sh"])
+            .args([&dir.join(&image), &source])
+            .output()
+            .expect("sh");
+        assert!(output.status.success(), "{output:?}");
+    }
     fs::create_dir_all(lab_dir).expect("the lab's folder");
     fs::copy(dir.join(MARKER), lab_dir.join(MARKER)).expect("the marker");
     fs::create_dir(lab_dir.join("image")).expect("a folder for images");
-    symlink(dir.join(&image), lab_dir.join(&image)).expect("a link to the image");
+    symlink(source, lab_dir.join(&image)).expect("a link to the image");
 }

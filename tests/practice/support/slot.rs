@@ -12,7 +12,7 @@ use std::{
 
 use super::{
     fixture::{Fixture, Stage, nothing},
-    image,
+    image::{self, Content},
     lab::{Lab, until},
     members::Members,
 };
@@ -66,9 +66,9 @@ impl Slot {
         let lab = self.lab(fixture);
         match fixture.stage {
             Stage::Nothing => {}
-            Stage::Image => image::link(fixture.release, lab.dir()),
+            Stage::Image => image::link(fixture.release, Content::Debian, lab.dir()),
             Stage::Bare => {
-                image::link(fixture.release, lab.dir());
+                image::link(fixture.release, Content::Debian, lab.dir());
                 lab.up();
             }
             Stage::Installed | Stage::Cluster { .. } => {
@@ -94,11 +94,14 @@ impl Slot {
         if snapshot.exists() {
             return snapshot;
         }
-        let base = if members == 0 { Stage::Cluster { members: machines } } else { Stage::Bare };
-        let lab = self.prepare(Fixture { stage: base, ..fixture });
+        let lab;
         if members == 0 {
+            lab = self.prepare(Fixture { stage: Stage::Cluster { members: machines }, ..fixture });
             lab.reset(false);
         } else {
+            lab = self.lab(fixture);
+            image::link(release, Content::DebianWithEtcd, lab.dir());
+            lab.up();
             let file = Members::first(&lab, members);
             file.up(&lab, &[]).exits(0);
             fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
