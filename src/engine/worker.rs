@@ -33,7 +33,7 @@ use crate::{
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     findings,
     ssh::{Answer, Call, Cancel, Host, HostError, Stream},
-    steps::{self, NodeContext, Script, Task, inspect, reconcile, task::works},
+    steps::{self, NodeContext, Script, Task, inspect, reconcile, start, task::works},
 };
 
 /// How often an idle connection is kept alive.
@@ -340,6 +340,17 @@ impl Worker {
                 };
                 let _ = reports.send(report);
             })
+        });
+        let answers = answers.and_then(|mut answers| {
+            if let [change, holds] = answers.as_mut_slice()
+                && change.status == 0
+                && holds.status != 0
+                && task.id.name == start::STARTED
+            {
+                let scripts = [&start::await_environment(), &task.holds];
+                *holds = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
+            }
+            Ok(answers)
         });
         let outcome = match answers.as_deref() {
             Ok([change, holds]) if change.status == 0 && holds.status == 0 => TaskOutcome::Changed,

@@ -28,6 +28,15 @@ const WAIT: Duration = Duration::from_secs(100);
 /// The task whose probe says whether etcd needs a start or a restart.
 pub const STARTED: &str = "started";
 
+/// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
+/// machine, the probe of [`STARTED`] can run in between.
+#[must_use]
+pub fn await_environment() -> Script {
+    Script::new(format!(
+        "{UNIT}while [ -e \"/proc/$MainPID/exe\" ] && ! grep -q . \"/proc/$MainPID/environ\"; do sleep 0.02; done\n"
+    ))
+}
+
 /// Settings loaded, started now, started at boot, ready.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
