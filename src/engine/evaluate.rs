@@ -55,7 +55,21 @@ impl Overview {
         let users: Vec<_> = users.collect();
         let lock = config.lock.as_ref().map(|lock| lock.path());
         let local = reconcile::LocalNames { users: &users, lock: lock.as_deref() };
-        reconcile::reason(self.inputs(config), &self.assessment, &self.facts, reason, local)
+        let mut finding =
+            reconcile::reason(self.inputs(config), &self.assessment, &self.facts, reason, local);
+        if reason == Reason::NotReviewed {
+            let changes = reconcile::describe(&config.cluster, &self.facts, &self.plan);
+            finding.evidence.extend(changes.first().map(|next| format!("needed now: {next}")));
+            let failures = self.facts.iter().flat_map(|(node, facts)| {
+                facts
+                    .inspection
+                    .failures
+                    .iter()
+                    .map(move |line| format!("{node}: {}", findings::journal::message(line)))
+            });
+            finding.evidence.extend(failures);
+        }
+        finding
     }
 
     /// Why the plan ends early, unless other findings say so. It stops the run if nothing can be done.

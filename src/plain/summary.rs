@@ -76,6 +76,10 @@ fn trouble(state: &RunState, name: &ClusterName) -> String {
     let quorum = serves(state);
     let full = members.iter().any(|member| !member.errors.is_empty());
     let head = match (answered, quorum) {
+        // Clients that connect by name may be served.
+        (0, _) if state.findings.iter().any(|f| f.says.contains("is for other addresses")) => {
+            return format!("{name} could not be checked: its certificates lack the addresses.");
+        }
         (0, _) => format!("{name} is down: no member answered."),
         (_, false) => {
             format!("{name} has no quorum: {answered} of {count} members answered. Writes fail.")

@@ -75,11 +75,15 @@ impl Reconciler {
     pub fn new(plan: &Plan) -> Self {
         // A change includes cleaning up after it.
         let cleanup = |change: &Change| Change::on(Kind::Repair, change.nodes.clone());
+        // Members that were just restarted at unlisted addresses may need another start.
+        let moves = plan.changes.iter().filter(|change| change.kind == Kind::BringBackAddress);
+        let moved = moves.flat_map(|change| change.nodes.iter().skip(1));
+        let starts = moved.flat_map(|at| Permit::all_for(&Change::on(Kind::Start, vec![*at])));
         let permits = plan.changes.iter().flat_map(|change| {
             [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
         });
         Self {
-            permits: permits.collect(),
+            permits: permits.chain(starts).collect(),
             foreseen: plan.left,
             current: None,
             finished: Vec::new(),

@@ -30,7 +30,8 @@ impl Coordinator {
             let patient = self.is_patient();
             let (run, config) = (&mut self.run, &self.config);
             if patient
-                && (run.survey_electing_members(config) || run.survey_starting_members(config))
+                && (run.survey_electing_members(config)
+                    || !run.cleared && run.survey_starting_members(config))
             {
                 run.survey_delay = POLL_INTERVAL;
                 return None;

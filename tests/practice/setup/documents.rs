@@ -31,7 +31,11 @@ pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
             words.push("--yes");
             println!("{}", line.text);
             let done = lab.quorate(&words);
-            done.exits(0);
+            if words[0] == "recover" {
+                done.exits(3).says("a quorum still has its data");
+            } else {
+                done.exits(0);
+            }
             let plan = done.out.lines().find_map(|line| line.strip_prefix("Plan "));
             if let Some(told) = plan.and_then(|rest| rest.split(' ').next()) {
                 told.clone_into(&mut number);
