@@ -77,8 +77,8 @@ impl Reconciler {
         let cleanup = |change: &Change| Change::on(Kind::Repair, change.nodes.clone());
         // Members that were just restarted at unlisted addresses may need another start.
         let moves = plan.changes.iter().filter(|change| change.kind == Kind::BringBackAddress);
-        let moved = moves.flat_map(|change| change.nodes.iter().skip(1));
-        let starts = moved.flat_map(|at| Permit::all_for(&Change::on(Kind::Start, vec![*at])));
+        let nodes = moves.flat_map(|change| change.nodes.iter().skip(1));
+        let starts = nodes.flat_map(|at| Permit::all_for(&Change::on(Kind::Start, vec![*at])));
         let permits = plan.changes.iter().flat_map(|change| {
             [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
         });

@@ -31,7 +31,7 @@ impl FileVersion {
         Digest::of(lines.join("\n").as_bytes())
     }
 
-    /// Reads the line that [`Self::task`] writes.
+    /// Reads the line in a node's file.
     #[must_use]
     pub fn parse(line: &str) -> Option<Self> {
         let (serial, digest) = line.split_once(' ')?;
