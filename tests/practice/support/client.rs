@@ -24,7 +24,7 @@ use super::lab::{Lab, until};
 /// How long an answer may take before the client asks the next member. etcd drops what reaches a leader
 /// that is handing over, and says nothing: that is no time without a quorum.
 const PATIENCE: Duration = Duration::from_millis(400);
-const FAST: Pace = Pace { pause: Duration::from_millis(10), timeout: PATIENCE };
+const FAST: Pace = Pace { pause: Duration::from_millis(25), timeout: PATIENCE };
 const SLOW: Pace = Pace { pause: Duration::from_millis(100), timeout: Duration::from_secs(2) };
 
 #[derive(Clone, Copy)]

@@ -31,13 +31,13 @@ pub(crate) struct Pool {
     times: Mutex<BTreeMap<String, Duration>>,
 }
 
-/// How many labs this computer can run side by side. One lab keeps more than one core busy.
+/// How many labs this computer can run side by side. Two leave a quarter of two cores idle.
 pub(crate) fn capacity() -> usize {
     let first_number = |path| {
         let text = fs::read_to_string(path).unwrap_or_default();
         text.split_whitespace().find_map(|word| word.parse().ok()).unwrap_or(usize::MAX)
     };
-    let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 1;
+    let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 2;
     let by_memory = first_number("/proc/meminfo") / SLOT_KIB;
     let by_inotify =
         first_number("/proc/sys/fs/inotify/max_user_instances") / SLOT_INOTIFY_INSTANCES;
