@@ -49,7 +49,7 @@ pub(super) fn plan(how: &How, args: &Plan) -> Result<Exit> {
     } else {
         let mut plan = PlanText::new(cluster, &materials, &facts, basis);
         if let Some(assessment) = &assessment {
-            plan = plan.with_changes(&materials, &facts, assessment);
+            plan = plan.with_changes(&materials, &facts, assessment, assessment.plan());
         }
         if args.save {
             let number = plan.number();

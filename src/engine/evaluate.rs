@@ -32,7 +32,6 @@ pub struct Overview {
     pub assessment: Assessment,
     pub plan: Plan,
     known: Option<KnownCluster>,
-    digest: Digest,
 }
 
 impl Overview {
@@ -41,11 +40,11 @@ impl Overview {
         let known = config.known();
         let digest = FileVersion::digest(&config.cluster, config.vault.materials());
         let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut facts);
-        Self { plan: assessment.plan(), facts, assessment, known, digest }
+        Self { plan: assessment.plan(), facts, assessment, known }
     }
 
     fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
-        inputs(config, self.known.as_ref(), &self.digest)
+        inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }
 
     /// The finding for a reason of the planner.
@@ -195,7 +194,7 @@ fn current_plan<T>(
         overview.facts.iter().map(|(name, facts)| (name.clone(), reviewed(facts))).collect();
     let materials = config.vault.materials();
     let text = PlanText::new(&config.cluster, materials, &facts, Basis::Asked);
-    read(&text.with_changes(materials, &facts, &overview.assessment))
+    read(&text.with_changes(materials, &facts, &overview.assessment, overview.plan.clone()))
 }
 
 /// What is wrong with the certificates, by each node's own clock. What is the same for several

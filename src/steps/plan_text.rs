@@ -134,8 +134,9 @@ impl<'a> PlanText<'a> {
         materials: &BTreeMap<MemberName, Material>,
         all: &BTreeMap<MemberName, Facts>,
         assessment: &Assessment,
+        plan: Plan,
     ) -> Self {
-        let (cluster, plan) = (self.cluster, assessment.plan());
+        let cluster = self.cluster;
         if self.existing.is_none() || plan.has(Kind::SetUp) {
             return self;
         }

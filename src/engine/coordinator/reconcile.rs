@@ -78,7 +78,9 @@ impl Coordinator {
             return true;
         }
         let Some(overview) = self.assess() else { return true };
-        self.store_lock(overview.assessment.known.clone());
+        if let Some(known) = &overview.assessment.known {
+            self.write_lock(Some(known.clone()));
+        }
         if !self.run.has_ended_round() {
             self.overview = Some(overview);
             return false;
@@ -127,12 +129,12 @@ impl Coordinator {
 
     /// Writes `cluster.lock` once a member has been verified, and removes it after a reset.
     pub(super) fn update_lock(&self, event: &RunEvent) {
-        match (event, self.config.intent, &self.overview, &self.config.lock) {
-            (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview), _)
+        match (event, self.config.intent, &self.overview) {
+            (RunEvent::Seen { what: Observation::Member(seen) }, Intent::Up, Some(overview))
                 if seen.reads && !seen.knows.is_empty() =>
             {
                 let assessment = &overview.assessment;
-                self.store_lock(Some(KnownCluster {
+                self.write_lock(Some(KnownCluster {
                     cluster: seen.cluster,
                     members: seen.knows.clone(),
                     index: assessment.known.as_ref().and_then(|known| known.index),
@@ -143,15 +145,15 @@ impl Coordinator {
                 RunEvent::Judged { ended: Ended::Well } | RunEvent::RunEnded { ended: Ended::Well },
                 Intent::Reset,
                 _,
-                Some(lock),
-            ) => lock.write(None),
+            ) => self.write_lock(None),
             _ => {}
         }
     }
 
-    fn store_lock(&self, known: Option<KnownCluster>) {
-        if let Some((lock, known)) = self.config.lock.as_ref().zip(known) {
-            lock.write(Some(known));
+    /// `None` removes the file.
+    fn write_lock(&self, known: Option<KnownCluster>) {
+        if let Some(lock) = &self.config.lock {
+            lock.write(known);
         }
     }
 }

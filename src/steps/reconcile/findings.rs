@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName},
-    event::{Finding, observation::KnownMember},
+    event::{Finding, observation::KnownMember, words::capital},
     findings::found,
     plan::{Kind, Listed, NodeIndex, Plan, Reason, quorum, voters, words::Names},
     steps::{Facts, script::quote},
@@ -137,11 +137,7 @@ pub fn reason(
 }
 
 fn cannot_change(wrong: &str, right: &str) -> Finding {
-    let mut right = right.to_owned();
-    if let Some(first) = right.get_mut(..1) {
-        first.make_ascii_uppercase();
-    }
-    found("cannot-change", None, &[("wrong", &wrong), ("right", &right)])
+    found("cannot-change", None, &[("wrong", &wrong), ("right", &capital(right))])
 }
 
 fn other_version(all: &AllFacts, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {

@@ -43,7 +43,7 @@ impl<'a> Observer<'a> {
             calculated,
             unconfirmed: self.is_unconfirmed(calculated),
             lock: self.lock().map(|lock| Lock { index: lock.index, members: self.locked(lock) }),
-            has_member_list: self.existing.is_some_and(|existing| existing.members.is_some()),
+            has_member_list: self.member_list().is_some(),
             older_file: file_version::is_older(self.inputs, self.all),
             wanted: self.all.values().find_map(|facts| facts.etcd.version),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
@@ -58,11 +58,10 @@ impl<'a> Observer<'a> {
     /// The user's request, with IDs instead of names.
     pub(super) fn request(self) -> Request {
         let (asked, members) = (self.inputs.request, &self.inputs.cluster.members);
-        let listed = self.existing.and_then(|existing| existing.members.as_ref());
-        let replaced = listed
-            .into_iter()
-            .flatten()
-            .filter(|known| asked.replace.as_ref().is_some_and(|name| name.as_str() == known.name));
+        let replaced =
+            self.member_list().into_iter().flatten().filter(|known| {
+                asked.replace.as_ref().is_some_and(|name| name.as_str() == known.name)
+            });
         let remove = asked.remove.iter().filter_map(|word| self.to_remove(word).ok());
         // Without any list, they still count as members that the cluster had.
         let gone = asked.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
@@ -82,8 +81,7 @@ impl<'a> Observer<'a> {
 
     /// The member that `--remove` names, or what is wrong and what would be right.
     pub(super) fn to_remove(self, word: &str) -> Result<MemberId, (String, &'static str)> {
-        let listed = self.existing.and_then(|existing| existing.members.as_ref());
-        let listed = listed.or(self.lock().map(|lock| &lock.members));
+        let listed = self.member_list().or(self.lock().map(|lock| &lock.members));
         let found: Vec<_> = listed.into_iter().flatten().filter(|m| is_called(m, word)).collect();
         match found.as_slice() {
             // It may have left in a run that was interrupted.
@@ -259,8 +257,12 @@ impl<'a> Observer<'a> {
         }
     }
 
+    fn member_list(self) -> Option<&'a Vec<KnownMember>> {
+        self.existing?.members.as_ref()
+    }
+
     fn listed(self, id: MemberId) -> Option<&'a KnownMember> {
-        self.existing?.members.as_ref()?.iter().find(|known| known.id == id)
+        self.member_list()?.iter().find(|known| known.id == id)
     }
 
     fn place(self, id: MemberId) -> Place {
