@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use openssl::{
     asn1::Asn1Time,
-    nid::Nid,
     x509::{X509, X509VerifyResult},
 };
 
@@ -70,8 +69,7 @@ pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
 /// The user that etcd's authentication sees in a node's requests.
 pub(super) fn client_name(files: &Material) -> Option<String> {
     let chain = parse(files.client.as_ref().map_or(&files.cert, |client| &client.cert).as_bytes());
-    let name = chain.first()?.subject_name().entries_by_nid(Nid::COMMONNAME).next()?;
-    Some(sanitize::line(name.data().as_slice()))
+    Some(sanitize::line(describe::common_name(chain.first()?)?.as_bytes()))
 }
 
 /// A file that cannot be parsed has no certificate that etcd could use.

@@ -31,7 +31,7 @@ pub fn subject(cert: &X509) -> String {
 }
 
 /// Of several common names, Go uses the last (`FillFromRDNSequence` in `crypto/x509/pkix`).
-pub(super) fn common_name(cert: &X509) -> Option<String> {
+pub(crate) fn common_name(cert: &X509) -> Option<String> {
     let entry = cert.subject_name().entries_by_nid(Nid::COMMONNAME).last()?;
     String::from_utf8(entry.data().as_slice().to_vec()).ok()
 }
