@@ -64,7 +64,11 @@ impl Process {
 
     fn read_table(&mut self, prefix: &str, table: &Yaml) {
         for (key, value) in table.as_hash().into_iter().flatten() {
-            let key = sanitize::line(scalar(key).unwrap_or_default().as_bytes());
+            let Some(key) = scalar(key) else {
+                self.unreadable.insert("a key that is not text".to_owned());
+                continue;
+            };
+            let key = sanitize::line(key.as_bytes());
             match (key.as_str(), scalar(value)) {
                 ("client-transport-security", _) => self.read_table("", value),
                 ("peer-transport-security", _) => self.read_table("peer-", value),
@@ -150,6 +154,14 @@ mod tests {
         assert_eq!(settings(&read).join(" "), want);
         assert!(read.is_foreign());
         assert!(!process(&["--max-wals=3"], "").is_foreign(), "the user's own flags can stay");
+    }
+
+    #[test]
+    fn a_key_that_is_not_text_is_reported_as_unreadable() {
+        let lines = format!("process-config {}\n", encode_block(b"{a: b}: c\n"));
+        let read = process(&["--config-file=/etc/etcd.yml"], &lines);
+        assert_eq!(read.settings, BTreeMap::new());
+        assert_eq!(read.unreadable, ["a key that is not text".to_owned()].into());
     }
 
     #[test]
