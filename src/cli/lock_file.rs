@@ -83,7 +83,7 @@ impl LockFile for StoredLock {
         if let Some(lock) = &mut new {
             lock.index = index;
         }
-        // A folder that cannot be written is no reason to stop a run.
+        // A read-only folder should not stop the run.
         if let Err(error) = cluster_lock::write(&self.cluster_file, new.as_ref()) {
             tracing::warn!(%error, "failed to write cluster.lock");
         }

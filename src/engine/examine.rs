@@ -27,7 +27,7 @@ use crate::{
 const QUICK_READ: Duration = Duration::from_secs(10);
 /// How long a node that looks unchanged is not probed again.
 const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
-/// How long an answer can stand in for running its probe again.
+/// How long a probe's result is cached.
 const MAX_ANSWER_AGE: Duration = Duration::from_secs(3);
 
 pub(super) struct Examination<'a> {

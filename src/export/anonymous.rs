@@ -37,7 +37,7 @@ pub enum AnonymousError {
     /// The log has no start event.
     #[error("the log does not say which run it is about")]
     NoRun,
-    /// An event is no longer valid after replacement.
+    /// Anonymizing an event made it invalid.
     #[error("{0}")]
     Json(#[from] serde_json::Error),
 }

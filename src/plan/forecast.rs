@@ -63,7 +63,7 @@ pub fn plan(s: Situation<'_>) -> Plan {
                 return Plan { changes: vec![change], left: None };
             }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
-                expected = Some(Expected::after(now, &change));
+                expected = Some(Forecast::after(now, &change));
                 changes.push(change);
             }
             Ok(Some(_)) => return Plan { changes: Vec::new(), left: Some(Reason::Circle) },
@@ -84,18 +84,18 @@ fn restores_service(change: &Change) -> bool {
 }
 
 /// What an observation will look like after a change that went well.
-struct Expected<'a> {
+struct Forecast<'a> {
     change: &'a Change,
     observed: Observed,
     cluster: ClusterId,
     members: Vec<Listed>,
 }
 
-impl Expected<'_> {
+impl Forecast<'_> {
     fn after(s: Situation<'_>, change: &Change) -> Observed {
         let members = s.members_or_last_known().into_owned();
         let cluster = s.cluster().unwrap_or(s.observed.calculated);
-        let mut expected = Expected { change, observed: s.observed.clone(), cluster, members };
+        let mut expected = Forecast { change, observed: s.observed.clone(), cluster, members };
         let rounds = change.kind.rounds().iter().filter(|round| !is_needless(s, change, round));
         rounds.copied().flatten().for_each(|action| expected.apply(*action));
         let changed: Vec<_> = change.nodes.iter().filter_map(|at| expected.member(*at)).collect();

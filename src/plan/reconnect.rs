@@ -76,7 +76,8 @@ fn to_restart(
 }
 
 /// No member can have its old address back. But those that restart where they are now find one that has not
-/// moved. No more than a quorum starts: two that have moved do not find each other, and one of them may lead.
+/// moved. Starts only enough members for a quorum: two moved members cannot reach each other, and either
+/// could become the leader.
 fn after_swap(nodes: Vec<Voter<'_>>, needed: usize, s: Situation<'_>) -> Option<Change> {
     let is_up = |(_, node, data): &Voter<'_>| node.unit == Unit::Running && s.is_up(data.member);
     let (up, mut down): (Vec<_>, Vec<_>) = nodes.into_iter().partition(is_up);

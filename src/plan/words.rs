@@ -236,7 +236,7 @@ impl<'a> Names<'a> {
                 );
             }
             Reason::NotReviewed => (
-                "the cluster is no longer as it was when you reviewed the plan".to_owned(),
+                "the cluster has changed since you reviewed the plan".to_owned(),
                 "run `quorate up` again",
             ),
             Reason::Circle => {

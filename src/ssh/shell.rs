@@ -302,7 +302,7 @@ impl SudoPromptFilter {
         (std::mem::replace(&mut self.pending, prefix), false)
     }
 
-    /// Whether a prompt is no longer expected.
+    /// Whether to stop waiting for a sudo prompt.
     fn is_done(&self) -> bool {
         self.past_prompt
             || self.pending.is_empty() && self.started_at.elapsed() > SUDO_PROMPT_TIMEOUT

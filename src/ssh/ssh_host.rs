@@ -108,8 +108,7 @@ impl SshHost {
         sudo::open(&self.session, user, host, &mut self.sudo_password, prompter)
     }
 
-    /// Opens another root shell with the cached password, so that there is no prompt in the middle
-    /// of a run.
+    /// Opens another root shell with the cached password, to avoid prompting during a run.
     fn reopen_sudo(&mut self) -> Result<ScriptRunner, HostError> {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
         self.open_sudo(&Nobody).map_err(|error| match error {
