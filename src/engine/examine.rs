@@ -80,7 +80,7 @@ impl Examination<'_> {
         if facts.data.is_some() {
             self.inspect(host, facts, probes, timeout)?;
         } else if inspect::has_flags_to_check(facts) {
-            let output = run_one(host, &inspect::script(self.cluster, facts, timeout))?;
+            let output = run_one(host, &inspect::script(self.cluster, facts, timeout, false))?;
             facts.inspection = Inspection::read(&output);
         }
         facts.running = running::ask(host, self.member, facts, self.vault)?;
@@ -127,7 +127,7 @@ impl Examination<'_> {
         let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
         let tasks =
             is_due.then(|| reconcile::probes(&NodeContext { cluster, member, files, facts }));
-        let script = inspect::script(cluster, facts, timeout);
+        let script = inspect::script(cluster, facts, timeout, !tls::is_identical(files, facts));
         let scripts = tasks.iter().flatten().map(|task| &task.holds).chain([&script]);
         let mut answers =
             host.run(&scripts.map(read_only).collect::<Vec<_>>(), &mut |_, _, _| {})?;

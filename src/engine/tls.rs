@@ -20,15 +20,41 @@ use crate::{
     },
 };
 
+/// Whether the node has exactly these files. Then nothing needs to be read or parsed.
+pub(super) fn is_identical(files: &Material, facts: &Facts) -> bool {
+    !facts.is_foreign()
+        && has_same_cas(files, facts)
+        && has_text(facts, CERT, &files.cert)
+        && has(facts, KEY, &files.key.digest)
+}
+
+fn has_same_cas(files: &Material, facts: &Facts) -> bool {
+    has_text(facts, CA, &files.ca)
+        && files.client.as_ref().is_none_or(|client| has_text(facts, CLIENT_CA, &client.ca))
+}
+
+fn has_text(facts: &Facts, path: &str, text: &str) -> bool {
+    has(facts, path, &Digest::of(text.as_bytes()))
+}
+
+fn has(facts: &Facts, path: &str, digest: &Digest) -> bool {
+    facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
+}
+
 /// `now_unix` is by the node's clock.
 pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
+    if is_identical(files, facts) {
+        return Tls {
+            trust: Trust::New,
+            certificate: Certificate::Current,
+            has_same_cas: true,
+            other_cas: BTreeSet::new(),
+            other_names: BTreeSet::new(),
+        };
+    }
     let on_node = |(setting, _): (&str, &str)| {
         facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
     };
-    let has = |path: &str, digest: &Digest| {
-        facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
-    };
-    let has_text = |path, text: &str| has(path, &Digest::of(text.as_bytes()));
     let (our_cas, our_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
     let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
     let for_clients = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
@@ -47,7 +73,8 @@ pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     };
     let now = Asn1Time::from_unix(now_unix).ok();
     let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
-    let certificate = match (has_text(CERT, &files.cert), has(KEY, &files.key.digest)) {
+    let certificate = match (has_text(facts, CERT, &files.cert), has(facts, KEY, &files.key.digest))
+    {
         _ if facts.is_foreign() && is_signed(&chain, &our_cas) => Certificate::Differs,
         (true, true) => Certificate::Current,
         (true, false) => Certificate::Unusable,
@@ -59,8 +86,7 @@ pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     Tls {
         trust,
         certificate,
-        has_same_cas: has_text(CA, &files.ca)
-            && files.client.as_ref().is_none_or(|client| has_text(CLIENT_CA, &client.ca)),
+        has_same_cas: has_same_cas(files, facts),
         other_cas,
         other_names: &theirs - &names(&our_chain),
     }

@@ -51,17 +51,23 @@ pub fn has_flags_to_check(facts: &Facts) -> bool {
 
 /// `timeout` is for each pass over the database.
 #[must_use]
-pub fn script(cluster: &Cluster, facts: &Facts, timeout: Duration) -> Script {
+pub fn script(
+    cluster: &Cluster,
+    facts: &Facts,
+    timeout: Duration,
+    reads_certificates: bool,
+) -> Script {
     let (dir, seconds) = (data_dir::dir(cluster), timeout.as_secs());
     let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
-    let files = [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter();
+    let files =
+        [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
     let pem = |(setting, usual): (&str, &str)| {
         let path = foreign.and_then(|process| process.setting(setting)).unwrap_or(usual);
         format!("pem {setting} {}", quote(path))
     };
     let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
     match &facts.process {
-        _ if facts.data.is_none() => calls.clear(),
+        _ if facts.data.is_none() => {}
         Some(_) if foreign.is_some() => {}
         Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
         None => calls.push(format!("last_failure {dir}\nstopped_data {dir} {seconds}")),

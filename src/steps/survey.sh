@@ -156,7 +156,9 @@ done </etc/fstab
 [ -r @STATE@/applied ] && read -r line <@STATE@/applied && echo "applied $line"
 # Where the node's own settings point, and Debian's unit where they are silent.
 if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
-  sed -n 's|^.*/system.slice/\(.*/\)*\([^/]*\.service\)$|process-unit \2|p' "/proc/$main/cgroup"
+  while read -r line; do
+    case $line in */system.slice/*.service) echo "process-unit ${line##*/}"; break ;; esac
+  done <"/proc/$main/cgroup"
   started=$(
     sed -z -e 1d -e 's/\n/ /g; s/^/process-arg /' "/proc/$main/cmdline" | tr '\0' '\n'
     sed -z -n 's/\n/ /g; s/^ETCD_/process-env &/p' "/proc/$main/environ" | tr '\0' '\n'

@@ -26,6 +26,9 @@ pub(super) fn step_of(action: Action) -> Step {
 /// A node's tasks in one step of a round.
 #[must_use]
 pub fn tasks(step: Step, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
+    if stage.steps().all(|own| own != step) {
+        return Vec::new();
+    }
     let mut facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
     facts.follow_renames(stage.version);
     let files = Material { ca: node.files.ca.clone() + &stage.old_cas, ..node.files.clone() };
