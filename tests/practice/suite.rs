@@ -2,11 +2,13 @@
 
 use quorate::cluster::Release::{self, Bullseye, Trixie};
 
-use super::reconcile::campaign;
-use super::support::{
-    fixture::{Fixture, bare, cluster, image, installed, nothing},
-    lab::Lab,
-    pool::Test,
+use super::{
+    reconcile::campaign,
+    support::{
+        fixture::{Fixture, bare, cluster, image, installed, nothing},
+        lab::Lab,
+        pool::Test,
+    },
 };
 
 macro_rules! tests {
