@@ -40,7 +40,7 @@ use crate::{
     event::{Ended, Stamped},
     history::run_log_reader::RunLogReader,
     screen::{Effect, Exit, Keep, Look, Model, Msg, Order, Watch, view, widgets::farewell},
-    steps::mishap::Mishap,
+    steps::training::faults::Mishap,
 };
 
 /// Saves an artifact to disk, and returns its path. The error is a clause.

@@ -152,7 +152,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::{cluster::file::tests::lab, steps::plan_text::review::differences};
+    use crate::{cluster::file::tests::lab, steps::render::plan_text::review::differences};
 
     fn found(file: PathBuf) -> Found {
         let cluster = Arc::new(lab());

@@ -24,7 +24,7 @@ use crate::{
         gitignore,
         inspect::SOON,
     },
-    steps::kubernetes::{CONFIGURATION, FLAGS, configuration, directions, flags, refusal},
+    steps::render::kubeadm::{CONFIGURATION, FLAGS, configuration, directions, flags, refusal},
 };
 
 pub(super) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {

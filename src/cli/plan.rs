@@ -25,9 +25,12 @@ use crate::{
     plain::{ask, lines},
     plan::Rules,
     steps::{
-        Facts, Material, Request, export,
-        plan_text::{Basis, PlanText},
+        Facts, Material, Request,
         reconcile::{Assessment, FileVersion, Inputs},
+        render::{
+            plan_text::{Basis, PlanText},
+            shell_script,
+        },
     },
 };
 
@@ -45,7 +48,7 @@ pub(super) fn plan(how: &How, args: &Plan) -> Result<Exit> {
         (facts, None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(Form::Sh) {
-        export::as_sh(cluster, &materials, &facts, basis)
+        shell_script::as_sh(cluster, &materials, &facts, basis)
     } else {
         let mut plan = PlanText::new(cluster, &materials, &facts, basis);
         if let Some(assessment) = &assessment {

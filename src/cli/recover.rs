@@ -5,7 +5,7 @@ use color_eyre::eyre::Result;
 use super::{How, Recover, Up, run::up};
 use crate::{
     exit::Exit,
-    steps::{Request, operation::RECOVER},
+    steps::{Request, reconcile::operation::RECOVER},
 };
 
 pub(super) fn recover(how: &How, Recover { target, gone }: Recover) -> Result<Exit> {

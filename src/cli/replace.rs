@@ -3,7 +3,7 @@
 use color_eyre::eyre::Result;
 
 use super::{How, Replace, Up, run::up};
-use crate::{exit::Exit, steps::operation::REPLACE};
+use crate::{exit::Exit, steps::reconcile::operation::REPLACE};
 
 pub(super) fn replace(how: &How, args: Replace) -> Result<Exit> {
     let Replace { node, target, accept_new_host_keys } = args;

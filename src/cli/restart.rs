@@ -3,7 +3,7 @@
 use color_eyre::eyre::Result;
 
 use super::{How, Target, Up, run::up};
-use crate::{exit::Exit, steps::operation::RESTART};
+use crate::{exit::Exit, steps::reconcile::operation::RESTART};
 
 pub(super) fn restart(how: &How, target: Target) -> Result<Exit> {
     let request = (RESTART.request)(None, jiff::Timestamp::now().as_second());

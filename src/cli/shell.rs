@@ -20,15 +20,17 @@ use super::{
 };
 use crate::{
     cluster::{Member, MemberName},
-    engine::observe::{self, ObservedStep},
+    engine::{observe, observe::ObservedStep},
     event::Step,
     exit::Exit,
     plain::{ask, lines::Paint},
     screen::widgets::text,
     steps::{
-        checklist::checklist_item,
-        common_mistakes,
-        lesson::{Block, lesson},
+        diagnose::common_mistakes,
+        training::{
+            checklist::checklist_item,
+            lesson::{Block, lesson},
+        },
     },
 };
 

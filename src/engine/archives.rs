@@ -8,7 +8,7 @@ use std::{
 
 use crate::{
     cluster::{Digest, EtcdVersion},
-    steps::{LocalFile, release},
+    steps::{LocalFile, install::tarball},
 };
 
 /// Why an archive cannot be used. Reads on from "failed to read the release: ".
@@ -46,8 +46,8 @@ pub(super) fn read(
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
     let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap_or_default();
     let mut found = BTreeMap::new();
-    for (arch, _) in release::ARCHITECTURES {
-        let name = release::archive(version, arch);
+    for (arch, _) in tarball::ARCHITECTURES {
+        let name = tarball::archive(version, arch);
         let path = folder.join(&name);
         let content = match fs::read(&path) {
             Ok(content) => content,
@@ -55,7 +55,7 @@ pub(super) fn read(
             Err(error) => return Err(ArchiveError::Unreadable { path, error }),
         };
         let (bytes, digest) = (content.len(), Digest::of(&content));
-        if let Some(wanted) = release::checksum(&sums, &name)
+        if let Some(wanted) = tarball::checksum(&sums, &name)
             && wanted != digest.as_str()
         {
             return Err(ArchiveError::Damaged { path, is: digest, wanted: wanted.to_owned() });

@@ -16,7 +16,7 @@ use crate::{
     event::{Remedy, RunEvent, StepOutcome},
     steps::{
         Facts,
-        donation::{Donation, Missing},
+        install::peer_copy::{Donation, Missing},
     },
 };
 

@@ -30,7 +30,7 @@ use crate::{
         Cancel, Host, HostError, Wire,
         https::{Connection, Request, TlsClient},
     },
-    steps::{drill, verify::ApiRequest},
+    steps::{training::drill, verify::ApiRequest},
 };
 
 /// Between two writes, and between two reads.

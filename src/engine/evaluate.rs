@@ -17,11 +17,11 @@ use crate::{
     findings,
     pki::{Bundle, Need, inspect::BadBundle},
     plan::{Kind, Plan, Reason, Rules},
+    steps,
     steps::{
-        self, Facts, NodeContext,
-        plan_text::{Basis, PlanText, review::differences},
-        preflight,
-        reconcile::{self, Assessment, FileVersion, Inputs, KnownCluster},
+        Facts, NodeContext, preflight, reconcile,
+        reconcile::{Assessment, FileVersion, Inputs, KnownCluster},
+        render::plan_text::{Basis, PlanText, review::differences},
         verify,
     },
 };
@@ -119,8 +119,12 @@ pub fn before(config: &RunConfig, overview: &Overview) -> (Option<Observation>, 
     found.extend(nodes().flat_map(|node| preflight::node(&node)));
     found.extend(reconcile::preflight(nodes()));
     found.extend(certificates(config, &bundles, facts));
-    found.extend(steps::release::findings(&config.cluster, config.vault.materials(), facts));
-    found.extend(steps::across(&config.cluster, facts));
+    found.extend(steps::install::tarball::findings(
+        &config.cluster,
+        config.vault.materials(),
+        facts,
+    ));
+    found.extend(steps::preflight::cross_node(&config.cluster, facts));
     (ends, overview.left(config, &found).into_iter().chain(found).collect())
 }
 

@@ -16,10 +16,11 @@ use crate::{
     event::{Intent, TaskId},
     plan::Rules,
     ssh::{Answer, Host, HostError},
+    steps,
     steps::{
-        self, Facts, Material, NodeContext, Script,
-        inspect::{self, Inspection},
-        reconcile::{self, KnownCluster},
+        Facts, Material, NodeContext, Script, reconcile,
+        reconcile::KnownCluster,
+        survey::{inspect, inspect::Inspection},
     },
 };
 
@@ -107,8 +108,9 @@ impl Examination<'_> {
             Rules::ALL,
         );
         if !others.is_empty() && facts.owner().is_some() {
-            let output = run_one(host, &steps::running::others(facts, &others))?;
-            let answer = |address: &_| steps::running::read(&output, &format!("{address}"));
+            let output = run_one(host, &steps::survey::local_etcd::others(facts, &others))?;
+            let answer =
+                |address: &_| steps::survey::local_etcd::read(&output, &format!("{address}"));
             facts.others = others.iter().filter_map(answer).collect();
         }
         Ok(())

@@ -7,7 +7,7 @@ use crate::{
     event::{Finding, Remedy, Step, TaskId, TaskOutcome},
     steps::{
         Facts, Task,
-        donation::{Deb, Donation, Missing},
+        install::peer_copy::{Deb, Donation, Missing},
     },
 };
 

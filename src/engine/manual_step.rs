@@ -14,7 +14,7 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::{By, Finding, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
-    steps::{NodeContext, by_hand, common_mistakes},
+    steps::{NodeContext, by_hand, diagnose::common_mistakes},
 };
 
 /// The time between two checks.

@@ -19,8 +19,9 @@ use crate::{
     cluster::{Cluster, Etcd, Member, MemberName},
     event::{Finding, Intent, Step},
     ssh::{Answer, Call, Cancel, Host, HostError},
+    steps,
     steps::{
-        self, BadAnswer, Facts, Material, NodeContext, Script, Task, common_mistakes,
+        BadAnswer, Facts, Material, NodeContext, Script, Task, diagnose::common_mistakes,
         reconcile::KnownCluster, task::works, tasks,
     },
 };
@@ -69,7 +70,9 @@ pub(super) fn try_release(
     member: &Member,
     facts: &mut Facts,
 ) -> Result<(), HostError> {
-    let Some(script) = steps::release::trial(cluster, member, facts) else { return Ok(()) };
+    let Some(script) = steps::install::tarball::trial(cluster, member, facts) else {
+        return Ok(());
+    };
     let answers = host.run(&[read_only(&script)], &mut |_, _, _| {})?;
     let said = answers.first().filter(|answer| answer.status == 1).map(lines);
     facts.release_fault = said.and_then(|mut lines| lines.pop());

@@ -21,7 +21,7 @@ use crate::{
     event::{By, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
         Facts, NodeContext, Task, by_hand,
-        donation::Donation,
+        install::peer_copy::Donation,
         reconcile::{Existing, Role, address::old_address},
         tasks,
     },

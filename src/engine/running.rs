@@ -9,7 +9,10 @@ use super::{
 use crate::{
     cluster::{EtcdVersion, Member},
     ssh::{Host, HostError, https::TlsFault},
-    steps::{Facts, facts::Running, inspect::PEER_CA, running},
+    steps::{
+        Facts,
+        survey::{facts::Running, inspect::PEER_CA, local_etcd},
+    },
 };
 
 /// The running etcd, if one is up and answers.
@@ -44,8 +47,8 @@ pub(super) fn ask(
         Some(Err(error)) if is_distrust(&error) => Some(error.to_string()),
         _ => None,
     };
-    let output = run_one(host, &running::own(facts, process))?;
-    Ok(running::read(&output, running::OWN).map(|running| Running { distrust, ..running }))
+    let output = run_one(host, &local_etcd::own(facts, process))?;
+    Ok(local_etcd::read(&output, local_etcd::OWN).map(|running| Running { distrust, ..running }))
 }
 
 /// Whether the two sides trust different CAs. Any other fault ends with a renewal.

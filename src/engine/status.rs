@@ -14,7 +14,7 @@ use crate::{
         words::{all, capital, number},
     },
     ssh::HostError,
-    steps::{verify, why_down::WhyDown},
+    steps::{diagnose::why_down::WhyDown, verify},
 };
 
 /// All members, as they answered at one moment.

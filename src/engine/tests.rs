@@ -16,7 +16,7 @@ use crate::{
     cluster::MemberName,
     event::{Ended, RunEvent, RunState, Step, StepOutcome, TaskOutcome},
     ssh::HostError,
-    steps::plan_text::{Basis, PlanText},
+    steps::render::plan_text::{Basis, PlanText},
 };
 
 #[test]

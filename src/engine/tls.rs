@@ -15,8 +15,10 @@ use crate::{
     steps::{
         Facts, Material,
         certificates::{CA, CERT, CLIENT_CA, KEY},
-        facts::Tls,
-        inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
+        survey::{
+            facts::Tls,
+            inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
+        },
     },
 };
 

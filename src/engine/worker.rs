@@ -33,7 +33,8 @@ use crate::{
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     findings,
     ssh::{Answer, Call, Cancel, Host, HostError, Stream},
-    steps::{self, NodeContext, Script, Task, inspect, reconcile, start, task::works},
+    steps,
+    steps::{NodeContext, Script, Task, reconcile, start, survey::inspect, task::works},
 };
 
 /// How often an idle connection is kept alive.
@@ -410,7 +411,7 @@ impl Worker {
 
     /// Checks what the user has done, and reports what has changed since the last check.
     fn check_by_hand(&mut self, step: Step, tasks: &[Task]) -> Result<Done, HostError> {
-        let beside = steps::common_mistakes::probe(step);
+        let beside = steps::diagnose::common_mistakes::probe(step);
         let scripts: Vec<_> = tasks.iter().map(|task| &task.holds).chain(&beside).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
         let node = self.member.name.clone();
@@ -425,8 +426,12 @@ impl Worker {
             said.extend(says);
         }
         let beside = answers.get(tasks.len()).map(lines).unwrap_or_default();
-        let wrong =
-            steps::common_mistakes::find(&self.config.cluster, &self.member, &said, &beside);
+        let wrong = steps::diagnose::common_mistakes::find(
+            &self.config.cluster,
+            &self.member,
+            &said,
+            &beside,
+        );
         let wrong = self.seen.findings(step, wrong);
         self.tell(RunEvent::Watched { node, step, wrong });
         Ok(Done::CheckedByHand(all))

@@ -12,7 +12,7 @@ use crate::{
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
     ssh::prompt::{PresentedHostKey, Prompt, Reply, Standing},
-    steps::mishap::Mishap,
+    steps::training::faults::Mishap,
 };
 
 /// A question to the user.

@@ -8,7 +8,7 @@ use crate::{
     cluster::MemberName,
     event::{observation::NodeSeen, state::NodeState},
     screen::{Context, Effect, Order, PageId},
-    steps::{mishap::Mishap, why_down::WhyDown},
+    steps::{diagnose::why_down::WhyDown, training::faults::Mishap},
 };
 
 /// How often the members are asked.

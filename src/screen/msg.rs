@@ -22,7 +22,7 @@ use crate::{
     history::{chapters::Chapter, timeline::Timeline},
     practice::Check,
     ssh::prompt::{PresentedHostKey, Prompt, Reply},
-    steps::{mishap::Mishap, operation::Operation},
+    steps::{reconcile::operation::Operation, training::faults::Mishap},
 };
 
 /// What has happened: a key, an event of the run, or the answer to an [`Effect`].

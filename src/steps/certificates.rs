@@ -3,7 +3,10 @@
 //! The user etcd does not exist before the packages are installed, so at first only root can read the
 //! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
 
-use super::{Facts, LocalFile, NodeContext, Script, Task, move_aside, script::here_doc};
+use super::{
+    Facts, LocalFile, NodeContext, Script, Task,
+    task::{move_aside, script::here_doc},
+};
 use crate::{
     cluster::{Digest, Etcd},
     event::Step,

@@ -1,10 +1,13 @@
 //! Step 4: etcd's settings, its data directory, and the key that it must be able to read.
 
+pub mod data_dir;
+pub mod env_file;
+pub mod etcdctl_profile;
+
 use super::{
     Facts, NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_KEY, KEY, written},
-    data_dir, env_file, etcdctl,
-    facts::Data,
+    survey::facts::Data,
 };
 use crate::event::Step;
 
@@ -13,7 +16,7 @@ const STEP: Step = Step::Configure;
 /// Moves other data aside, and sets up the directory, the key and two files.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    let files = [settings(node), etcdctl::task(node)];
+    let files = [settings(node), etcdctl_profile::task(node)];
     data_aside(node).into_iter().chain(permissions(node)).chain(files).collect()
 }
 

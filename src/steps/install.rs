@@ -3,14 +3,18 @@
 //! Debian's package starts etcd at once, as a cluster of one without TLS. Masking the unit prevents that,
 //! and affects no other service.
 
+pub mod apt_cache;
+pub mod drop_in;
+pub mod peer_copy;
+pub mod tarball;
+
 use std::time::Duration;
 
+use self::peer_copy::Donation;
 use super::{
-    Facts, NodeContext, Script, Task, disk_space,
-    donation::{self, Donation},
-    move_aside, obstacles, release,
-    script::quote,
-    unit,
+    Facts, NodeContext, Script, Task,
+    preflight::obstacles,
+    task::{move_aside, script::quote},
 };
 use crate::event::Step;
 
@@ -25,8 +29,8 @@ const LONG: Duration = Duration::from_mins(20);
 /// The packages, with what must come before and after them.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    let mut tasks: Vec<_> = disk_space::task(node).into_iter().collect();
-    tasks.extend(node.facts.donated.iter().filter_map(donation::file));
+    let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
+    tasks.extend(node.facts.donated.iter().filter_map(peer_copy::file));
     // Only a switch replaces the unit of a member that serves.
     let serves = node.is_member() && node.facts.running.is_some();
     if obstacles::unit_in_the_way(node.cluster, node.facts) && !serves {
@@ -34,17 +38,17 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     }
     if let Some(version) = node.facts.release(node.cluster) {
         tasks.extend(node.facts.dpkg_broken.then(mended));
-        tasks.extend(release::tasks(node, version));
+        tasks.extend(tarball::tasks(node, version));
         return tasks;
     }
-    tasks.push(unit::task(node));
+    tasks.push(drop_in::task(node));
     // Masked first, because finishing an interrupted installation starts etcd, too.
     tasks.push(held_back());
     if node.facts.dpkg_broken {
         tasks.push(mended());
     }
     let donated = node.facts.donated.iter().find_map(|donation| match donation {
-        Donation::Packages { from, debs } => Some(donation::packages(from, debs)),
+        Donation::Packages { from, debs } => Some(peer_copy::packages(from, debs)),
         Donation::File { .. } => None,
     });
     if let Some(donated) = donated {

@@ -2,9 +2,11 @@
 //!
 //! Whether the others have a quorum is checked by the text itself, right before the change.
 
+pub(crate) mod quorum_check;
+
 use std::time::Duration;
 
-use super::{Facts, Script, Task, voters};
+use super::{Facts, Script, Task};
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
@@ -30,7 +32,7 @@ impl Host<'_> {
     fn members(&self) -> String {
         format!(
             "{}own={}\nmembers=$(ctl $own member list) || exit 1\n",
-            voters::functions(self.cluster, self.facts),
+            quorum_check::functions(self.cluster, self.facts),
             self.address.client_url(),
         )
     }
@@ -136,7 +138,7 @@ pub fn update(host: &Host<'_>, id: MemberId, who: &str, url: &str) -> Task {
          \x20 {{ echo 'member {id} has another peer URL'; exit 1; }}\n"
     );
     let new = Address::in_url(url);
-    let listens = new.map_or("false".to_owned(), |new| voters::listens(new, PEER_PORT));
+    let listens = new.map_or("false".to_owned(), |new| quorum_check::listens(new, PEER_PORT));
     let change = format!(
         r#"{ANSWERING}all=$(voters | wc -l)
 if [ "$all" -gt 2 ] && ! {listens}; then

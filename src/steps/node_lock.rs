@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::{Script, script::quote};
+use super::{Script, task::script::quote};
 use crate::cluster::ClusterName;
 
 const TEXT: &str = include_str!("node_lock.sh");

@@ -1,12 +1,15 @@
 //! Step 1: what on one node would keep it from becoming a member, before anything is changed.
 
+pub mod cross_node;
+pub mod obstacles;
+
 use super::{
     NodeContext,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
-    disk_space, env_file, etcdctl,
-    facts::{Data, Reach},
-    obstacles,
+    configure::{env_file, etcdctl_profile},
+    install::apt_cache,
     reconcile::Role,
+    survey::facts::{Data, Reach},
 };
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion, Member},
@@ -117,7 +120,7 @@ fn disk(node: &NodeContext<'_>) -> Option<Finding> {
         0 => "has no disk space left for etcd's data.".to_owned(),
         free => format!("has only {free} MB free for etcd's data."),
     };
-    Some(if disk_space::cleaning_helps(node.facts) {
+    Some(if apt_cache::cleaning_helps(node.facts) {
         finding(
             node.member,
             "apt-cache-full",
@@ -337,7 +340,7 @@ pub(super) fn whole_files(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)>
         (CA, Digest::of(node.files.ca.as_bytes())),
         (CERT, Digest::of(node.files.cert.as_bytes())),
         (KEY, node.files.key.digest.clone()),
-        (etcdctl::PROFILE, Digest::of(etcdctl::profile(node).as_bytes())),
+        (etcdctl_profile::PROFILE, Digest::of(etcdctl_profile::profile(node).as_bytes())),
     ];
     if let Some(client) = &node.files.client {
         files.extend([
@@ -360,7 +363,7 @@ fn other_files(node: &NodeContext<'_>) -> Vec<String> {
     // A member's certificates are its cluster's own: the file says which ones it should have.
     let role = node.facts.existing.as_ref().map(|existing| existing.role(&node.member.name));
     let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
-    let renewed = |path: &str| is_ours && path != etcdctl::PROFILE;
+    let renewed = |path: &str| is_ours && path != etcdctl_profile::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
     let are_others = |member: &Member| env_file::differs(node.cluster, member, node.facts);
     // So are its settings for an old address or name.

@@ -6,10 +6,12 @@ mod existing;
 mod file_version;
 mod findings;
 mod observe;
+pub mod operation;
 mod preflight;
 mod rehearsal;
+pub mod request;
+mod restart_member;
 mod round;
-mod switch;
 mod takeover;
 mod tasks;
 
@@ -22,8 +24,8 @@ pub use self::{
     findings::{LocalNames, findings, reason},
     observe::addresses_to_ask,
     preflight::{findings as preflight, ignored_settings},
+    restart_member::{explain_failure, reset},
     round::{Stage, stages},
-    switch::{explain_failure, reset},
     tasks::{probes, tasks},
 };
 use super::{Facts, Request};

@@ -6,7 +6,10 @@ use std::time::Duration;
 use super::{
     Facts, NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
-    data_dir, env_file, etcdctl, install, move_aside, release, unit,
+    configure::{data_dir, env_file, etcdctl_profile},
+    install,
+    install::{drop_in, tarball},
+    task::move_aside,
 };
 use crate::event::Step;
 
@@ -17,15 +20,16 @@ const STEP: Step = Step::Reset;
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let released = install::released(STEP).and_learns();
-    let mut tasks = vec![stopped(), released, disabled(), etcdctl::reset(), settings(node.facts)];
-    tasks.extend([data_dir::reset(node.cluster), unit::reset(node.cluster, node.member)]);
+    let mut tasks =
+        vec![stopped(), released, disabled(), etcdctl_profile::reset(), settings(node.facts)];
+    tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
     let files = [("key", KEY), ("certificate", CERT), ("ca", CA)];
     tasks.extend(files.map(|(name, path)| file(name, path)));
     let clients =
         [("client-key", CLIENT_KEY), ("client-cert", CLIENT_CERT), ("client-ca", CLIENT_CA)];
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
     tasks.extend(clients.map(|(name, path)| file(name, path)));
-    tasks.extend(release::reset(node.cluster, node.facts));
+    tasks.extend(tarball::reset(node.cluster, node.facts));
     tasks.extend(node.facts.has_state_dir.then(super::reconcile::reset));
     if node.facts.request.packages {
         tasks.push(packages());

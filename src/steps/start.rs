@@ -8,12 +8,15 @@
 //! answers. Started at the very same moment, five wait for each other, up to four seconds. So the one
 //! that all ask first is let come to where it answers.
 
+pub mod restart_guard;
+
 use std::time::Duration;
 
 use super::{
     NodeContext, Script, Task,
     certificates::{CA, CLIENT_CA, client_pair},
-    data_dir, env_file, release, restart, unit,
+    configure::{data_dir, env_file},
+    install::{drop_in, tarball},
     verify::{DENIALS, Question},
 };
 use crate::{event::Step, plan::Kind};
@@ -54,7 +57,7 @@ pub(super) fn loaded() -> Task {
          esac\n\
          echo 'systemd has not reloaded the unit since it changed'\n\
          exit 1\n",
-        unit = unit::PATH,
+        unit = drop_in::PATH,
     );
     Task::new(
         Step::Start,
@@ -91,14 +94,14 @@ pub(super) fn alone(node: &NodeContext<'_>) -> Task {
          \x20 {{ journalctl -u quorate-alone -n 5 -o cat --no-pager; exit 1; }}\n\
          systemctl stop quorate-alone\n\
          systemctl start etcd\n",
-        release::executable(node.cluster, node.facts)
+        tarball::executable(node.cluster, node.facts)
     );
     Task::new(
         Step::Start,
         "alone",
         "Let it forget the other members",
         Script::new(holds),
-        Script::new(change).within(restart::LIMIT),
+        Script::new(change).within(restart_guard::LIMIT),
     )
 }
 
@@ -127,7 +130,7 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
     let (release, executable) =
-        (node.facts.release(node.cluster).is_some(), release::executable(node.cluster, node.facts));
+        (node.facts.release(node.cluster).is_some(), tarball::executable(node.cluster, node.facts));
     let version = if release {
         format!(
             "exe=$(readlink \"/proc/$MainPID/exe\")\n\
@@ -201,17 +204,17 @@ for try in $(seq 4000); do
   sleep 0.02
 done
 ",
-        ends = restart::old_one_ends(node.facts),
+        ends = restart_guard::old_one_ends(node.facts),
         unit = if release { UNIT_OF_RELEASE } else { UNIT },
         again = if release { " && [ \"$SubState\" != auto-restart ]" } else { "" },
-        serving = if serves { restart::if_serving(node) } else { String::new() },
+        serving = if serves { restart_guard::if_serving(node) } else { String::new() },
     );
     Task::new(
         Step::Start,
         STARTED,
         "Start etcd, without waiting",
         Script::new(holds),
-        Script::new(change).within(restart::LIMIT),
+        Script::new(change).within(restart_guard::LIMIT),
     )
     .undone_by("systemctl stop etcd\n")
     .after(first.filter(|first| **first != node.member.name).cloned())

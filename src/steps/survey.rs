@@ -1,8 +1,18 @@
 //! The one read-only script that says what is there on a node.
 
+pub mod facts;
+pub mod inspect;
+pub mod local_etcd;
+pub mod process;
+pub mod wal;
+
 use super::{
-    Script, data_dir, env_file, etcdctl, preflight::DISK_LEAST, reconcile::STATE_DIR, release,
-    script::quote, wal,
+    Script,
+    configure::{data_dir, env_file, etcdctl_profile},
+    install::tarball,
+    preflight::DISK_LEAST,
+    reconcile::STATE_DIR,
+    task::script::quote,
 };
 use crate::cluster::{Cluster, Member};
 
@@ -27,7 +37,7 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         .replace("@LEAST@", &DISK_LEAST.to_string())
         .replace("@STATE@", STATE_DIR)
         .replace("@MARK@", env_file::MARK)
-        .replace("@UNIT@", release::BEGINS)
-        .replace("@OURS@", &etcdctl::is_ours());
+        .replace("@UNIT@", tarball::BEGINS)
+        .replace("@OURS@", &etcdctl_profile::is_ours());
     Script::new(text)
 }

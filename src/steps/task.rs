@@ -1,10 +1,14 @@
 //! One idempotent change on one node, and the probe that it holds.
 
+pub mod context;
+pub mod move_aside;
+pub mod script;
+
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use super::{
-    LocalFile, NodeContext, Script, certificates, configure, install, reconcile, reset, start,
-    unit, verify,
+    LocalFile, NodeContext, Script, certificates, configure, install, install::drop_in, reconcile,
+    reset, start, verify,
 };
 use crate::{
     cluster::{Digest, Etcd, MemberName},
@@ -142,7 +146,7 @@ pub fn by_hand(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
         return vec![verify::by_hand()];
     }
     // No lesson asks for the drop-in; the next `up` adds it.
-    tasks(step, node).into_iter().filter(|task| task.id.name != unit::TASK).collect()
+    tasks(step, node).into_iter().filter(|task| task.id.name != drop_in::TASK).collect()
 }
 
 /// What a step consists of on a node, in order. Preflight and verify change nothing and have none.

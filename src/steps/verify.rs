@@ -12,7 +12,7 @@ mod question;
 use openssl::base64::encode_block;
 use serde_json::{Value, json};
 
-use super::{Script, Task, etcdctl::PROFILE};
+use super::{Script, Task, configure::etcdctl_profile::PROFILE};
 use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId, MemberName},
     event::{

@@ -7,7 +7,7 @@ use quorate::{
         pages::cluster::{Next, choices},
         update,
     },
-    steps::operation::OPERATIONS,
+    steps::reconcile::operation::OPERATIONS,
 };
 
 use super::{HEALTHY, at, draw, key, snapshot};

@@ -8,7 +8,7 @@ use quorate::{
         Effect, Exit, Keep, Model, Msg, Order, PageId, StepStatus, faults,
         pages::cluster::trouble::WayOut, update,
     },
-    steps::operation::RECOVER,
+    steps::reconcile::operation::RECOVER,
 };
 
 use super::{NO_PACKAGES, draw, key, snapshot};

@@ -14,7 +14,7 @@ use quorate::{
         update,
     },
     ssh::https::TlsFault,
-    steps::{mishap::Mishap, why_down::WhyDown},
+    steps::{diagnose::why_down::WhyDown, training::faults::Mishap},
 };
 
 use super::{AGREES, HEALTHY, at, draw, snapshot};

@@ -9,9 +9,11 @@ use quorate::{
     screen::{Effect, Exit, Keep, Model, Msg, Order, PageId, update, widgets::farewell},
     steps::{
         Facts, Material,
-        kubernetes::directions,
-        operation::RESTART,
-        plan_text::{Basis, PlanText},
+        reconcile::operation::RESTART,
+        render::{
+            kubeadm::directions,
+            plan_text::{Basis, PlanText},
+        },
     },
 };
 

@@ -11,10 +11,12 @@ use quorate::{
     plan::{Access, Certificate, Trust},
     steps::{
         Facts,
-        facts::{Data, Running, Tls},
-        process::{Process, UNIT},
         reconcile::addresses_to_ask,
         start::STARTED,
+        survey::{
+            facts::{Data, Running, Tls},
+            process::{Process, UNIT},
+        },
     },
 };
 

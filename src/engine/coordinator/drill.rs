@@ -15,7 +15,10 @@ use crate::{
     },
     event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
     steps::{
-        drill::{self, May, may_stop},
+        training::{
+            drill,
+            drill::{May, may_stop},
+        },
         verify,
     },
 };

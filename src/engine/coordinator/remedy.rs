@@ -5,8 +5,8 @@ use crate::{
     cluster::MemberName,
     event::{Finding, Remedy, RunEvent},
     steps::{
-        compare_nodes,
-        donation::{Missing, NO_WAY},
+        diagnose::compare_nodes,
+        install::peer_copy::{Missing, NO_WAY},
     },
 };
 

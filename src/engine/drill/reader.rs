@@ -6,7 +6,7 @@ use super::{EVERY, Shared, ask, open};
 use crate::{
     cluster::{Address, Member},
     ssh::{Host, HostError, https::TlsClient},
-    steps::drill,
+    steps::training::drill,
 };
 
 /// Reads the newest acknowledged write ten times a second, by a quorum; while that does not answer,

@@ -10,7 +10,7 @@ use crate::{
     cluster::{Member, MemberName},
     event::drill::Drilled,
     ssh::{Host, HostError, https::TlsClient},
-    steps::drill,
+    steps::training::drill,
 };
 
 /// From here on a time without an acknowledged write is told.

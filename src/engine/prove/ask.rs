@@ -18,10 +18,7 @@ use crate::{
         Answer, Host, HostError, Wire,
         https::{Connection, PathError, Request, TlsFault},
     },
-    steps::{
-        facts::Running,
-        verify::{self, Question},
-    },
+    steps::{survey::facts::Running, verify, verify::Question},
 };
 
 /// Why a member did not say who it is. Reads on from "icc-etcd-1 does not answer: ".

@@ -24,7 +24,7 @@ use crate::{
     },
     event::observation::MemberSeen,
     ssh::{Answer, Call, Cancel, Host, HostError, Stream, Wire},
-    steps::why_down::{self, WhyDown},
+    steps::diagnose::{why_down, why_down::WhyDown},
 };
 
 /// How long a connection or an answer may take.

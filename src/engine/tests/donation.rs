@@ -7,7 +7,10 @@ use crate::{
     cluster::{Digest, Member},
     event::{Remedy, Severity},
     ssh::{Answer, Call, Cancel, Host, Stream, Wire, transfer},
-    steps::donation::{self, Donation, Missing},
+    steps::install::{
+        peer_copy,
+        peer_copy::{Donation, Missing},
+    },
 };
 
 const DEB: &[u8] = b"!<arch>\nof that very node\0\xff";
@@ -94,9 +97,9 @@ fn taken(bad: bool) -> (Vec<RunEvent>, Arc<World>) {
     let config = RunConfig { stays: true, ..config(dir.path()) };
     let mut world = World::of(&config);
     let member = &config.cluster.members[0].name;
-    let (donation, _) = donation::read(&Missing::Packages, member, &lines()).unwrap();
+    let (donation, _) = peer_copy::read(&Missing::Packages, member, &lines()).unwrap();
     let Donation::Packages { debs, .. } = donation else { panic!() };
-    for task in donation::packages(member, &debs).iter().take(2) {
+    for task in peer_copy::packages(member, &debs).iter().take(2) {
         let (before, after) = task.change.around_file().unwrap();
         let change = format!("{before}{}{after}", transfer::encoded(DEB));
         world.changes.insert(task.holds.text.clone(), change);

@@ -9,19 +9,21 @@ use crate::{
     event::{RunEvent, Step, TaskOutcome},
     sanitize,
     ssh::{Call, HostError, transfer},
-    steps::{
-        self,
-        donation::{self, Deb, Missing},
+    steps,
+    steps::install::{
+        peer_copy,
+        peer_copy::{Deb, Missing},
     },
 };
 
 impl Worker {
     /// Surveys a failed node again, to compare it with the others.
     pub(super) fn look_anew(&mut self) {
-        let asks = steps::compare_nodes::resolves();
+        let asks = steps::diagnose::compare_nodes::resolves();
         let answers = self.run(&[&asks], &mut |_, _, _| {}).unwrap_or_default();
-        let resolved =
-            answers.first().and_then(|answer| steps::compare_nodes::resolved(&answer.stdout));
+        let resolved = answers
+            .first()
+            .and_then(|answer| steps::diagnose::compare_nodes::resolved(&answer.stdout));
         let Some(host) = self.host.as_mut() else { return };
         let (cluster, etcd) = (&self.config.cluster, self.config.vault.etcd());
         if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {
@@ -33,11 +35,11 @@ impl Worker {
 
     /// Checks whether this node has it, complete and unchanged.
     pub(super) fn ask(&mut self, to: MemberName, missing: Missing) -> Result<Done, HostError> {
-        let answers = self.run(&[&donation::ask(&missing)], &mut |_, _, _| {})?;
+        let answers = self.run(&[&peer_copy::ask(&missing)], &mut |_, _, _| {})?;
         let answer = answers.first().ok_or_else(gone)?;
-        let donation = donation::read(&missing, &self.member.name, answer.stdout.trim_end());
+        let donation = peer_copy::read(&missing, &self.member.name, answer.stdout.trim_end());
         let donation = donation.filter(|_| answer.status == 0).and_then(|(donation, content)| {
-            let donation::Donation::File { content: file, .. } = &donation else {
+            let peer_copy::Donation::File { content: file, .. } = &donation else {
                 let remedy = donation.remedy(&[]);
                 return Some((donation, remedy));
             };
@@ -55,7 +57,7 @@ impl Worker {
 
     /// Copies packages to this computer, if their checksums match the node's apt lists.
     pub(super) fn fetch(&mut self, to: MemberName, debs: &[Deb]) -> Result<Done, HostError> {
-        let task = donation::fetched(debs, &to);
+        let task = peer_copy::fetched(debs, &to);
         let (node, id) = (self.member.name.clone(), task.id.clone());
         let (step, tasks) = (Step::Install, vec![task.plan()]);
         self.tell(RunEvent::Planned { node: node.clone(), step, tasks });

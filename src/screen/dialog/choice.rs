@@ -1,6 +1,6 @@
 //! The answers that a dialog can offer.
 
-use crate::steps::mishap::Mishap;
+use crate::steps::training::faults::Mishap;
 
 /// An answer in a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

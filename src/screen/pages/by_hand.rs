@@ -22,7 +22,7 @@ use crate::{
         keymap::Command,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::{checklist::checklist_item, lesson::lesson},
+    steps::training::{checklist::checklist_item, lesson::lesson},
 };
 use ratatui::buffer::Buffer;
 

@@ -9,7 +9,7 @@ use crate::{
         keymap::Command,
         widgets::{buttons::choice, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::operation::{APPLY, OPERATIONS, Operation},
+    steps::reconcile::operation::{APPLY, OPERATIONS, Operation},
 };
 
 /// Where the descriptions begin, in cells.

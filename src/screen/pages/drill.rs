@@ -11,7 +11,7 @@ use crate::{
         keymap::Command,
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
-    steps::{
+    steps::training::{
         drill::{May, may_stop},
         lesson::lesson,
     },

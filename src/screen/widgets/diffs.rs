@@ -6,7 +6,7 @@ use ratatui::{
 };
 
 use super::{prose, row_writer::RowWriter, text, theme::Theme};
-use crate::{event::FileChange, screen::Context, steps::env_file};
+use crate::{event::FileChange, screen::Context, steps::configure::env_file};
 
 /// All files of the selected node, over the page.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {

@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{row_writer::RowWriter, text, theme::Theme};
 use crate::{
     screen::{Model, key_hints, keymap::KEYS},
-    steps::lesson,
+    steps::training::lesson,
 };
 
 /// The column of the explanations, in cells.

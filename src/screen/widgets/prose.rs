@@ -6,7 +6,7 @@ use ratatui::{
 };
 
 use super::{row_writer::RowWriter, text};
-use crate::steps::lesson::Block;
+use crate::steps::training::lesson::Block;
 
 /// Writes the blocks, indented by `indent` cells, with a blank line between them.
 pub(crate) fn write(
@@ -105,7 +105,7 @@ mod tests {
     #[test]
     fn every_lesson_can_be_shown_at_any_width() {
         for step in crate::event::Step::BOOTSTRAP {
-            for block in crate::steps::lesson::lesson(step).more {
+            for block in crate::steps::training::lesson::lesson(step).more {
                 for cells in 0..60 {
                     assert!(!lines(&block, cells).is_empty());
                 }

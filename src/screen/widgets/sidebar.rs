@@ -10,7 +10,7 @@ use super::{prose, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     event::Step,
     screen::{Context, Model, Overlay},
-    steps::lesson::lesson as lesson_of,
+    steps::training::lesson::lesson as lesson_of,
 };
 
 pub(crate) fn title(model: &Model) -> String {

@@ -1,12 +1,12 @@
 use std::{path::PathBuf, sync::Arc};
 
 use super::{
-    super::obstacles::{Override, OwnUnit},
+    obstacles::{Override, OwnUnit},
     *,
 };
 use crate::{
     cluster::{ClusterId, MemberId, Release, file::tests::lab},
-    steps::{Facts, Material, facts::Elsewhere, reconcile::Existing},
+    steps::{Facts, Material, reconcile::Existing, survey::facts::Elsewhere},
 };
 
 fn found(mend: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {

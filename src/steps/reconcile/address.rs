@@ -3,7 +3,7 @@
 use crate::{
     cluster::{Address, Cluster, Member, PEER_PORT},
     event::{Step, observation::KnownMember},
-    steps::{Facts, Script, Task, env_file},
+    steps::{Facts, Script, Task, configure::env_file},
 };
 
 /// How long the address stays, in seconds. Then the kernel takes it away, whatever became of us.

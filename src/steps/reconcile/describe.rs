@@ -8,7 +8,7 @@ use crate::{
     event::Finding,
     findings::found,
     plan::{Authority, Change, Kind, Plan, Trust, words::Names},
-    steps::{Facts, env_file},
+    steps::{Facts, configure::env_file},
 };
 
 /// One line for each change.

@@ -14,7 +14,7 @@ use crate::{
     plan::{Kind, Plan, quorum},
     steps::{
         Facts,
-        facts::{Data, Running},
+        survey::facts::{Data, Running},
     },
 };
 

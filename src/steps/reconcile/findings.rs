@@ -15,7 +15,7 @@ use crate::{
     event::{Finding, observation::KnownMember, words::capital},
     findings::found,
     plan::{Kind, Listed, NodeIndex, Plan, Reason, quorum, voters, words::Names},
-    steps::{Facts, script::quote},
+    steps::{Facts, task::script::quote},
 };
 
 type AllFacts = BTreeMap<MemberName, Facts>;

@@ -10,16 +10,17 @@ use super::{
 use crate::{
     cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName},
     event::{Finding, Step, TaskId, observation::KnownMember},
-    findings,
+    findings, plan,
     plan::{
-        self, Answer, Certificate, Initial, Listed, Lock, Node, Observed, OldAddress, Place,
-        Program, Request, Rule, Rules, Settings, Space, Trust, Unit, unknown_member,
+        Answer, Certificate, Initial, Listed, Lock, Node, Observed, OldAddress, Place, Program,
+        Request, Rule, Rules, Settings, Space, Trust, Unit, unknown_member,
     },
     steps::{
-        Facts, env_file,
-        facts::{Data, Running},
+        Facts,
+        configure::env_file,
         members::placeholder_url,
         start::STARTED,
+        survey::facts::{Data, Running},
     },
 };
 

@@ -7,7 +7,7 @@ use crate::{
     cluster::etcd::variable,
     event::Finding,
     findings::found,
-    steps::{Facts, NodeContext, env_file},
+    steps::{Facts, NodeContext, configure::env_file},
 };
 
 /// What is the same on several members is reported once.

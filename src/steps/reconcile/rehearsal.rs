@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use super::{STATE_DIR, Stage, switch};
+use super::{STATE_DIR, Stage, restart_member};
 use crate::{
     cluster::{Digest, etcd::variable},
     event::Step,
-    steps::{NodeContext, Script, Task, env_file, inspect, release},
+    steps::{NodeContext, Script, Task, configure::env_file, install::tarball, survey::inspect},
 };
 
 /// Settings that name real paths or addresses, which a rehearsal must not touch.
@@ -42,7 +42,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
     });
     let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(LEFT_OUT);
     let skipped: String = skipped.map(|flag| format!("|{}", variable(flag))).collect();
-    let staged = switch::staged_files(stage, node);
+    let staged = restart_member::staged_files(stage, node);
     let text = format!(
         "{fatal}{functions}\
          set -e\n\
@@ -58,7 +58,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
         read = env_file::READ,
         path = env_file::PATH,
         ours = env_file::OURS,
-        program = release::executable(node.cluster, facts),
+        program = tarball::executable(node.cluster, facts),
         flags = inspect::flags(as_flags),
     );
     // The user's own settings are part of what was rehearsed.

@@ -4,7 +4,7 @@ use crate::{
     cluster::{Address, PEER_PORT},
     event::Finding,
     findings::found,
-    steps::{Facts, NodeContext, env_file, script::here_doc},
+    steps::{Facts, NodeContext, configure::env_file, task::script::here_doc},
 };
 
 /// With these, a member's log or its HTTP API is not where quorate looks.

@@ -1,14 +1,18 @@
 //! The tasks of each planned action. On an existing cluster, no others change anything.
 
-use super::{Stage, address, rehearsal, switch, takeover};
+use super::{Stage, address, rehearsal, restart_member, takeover};
 use crate::{
     cluster::Member,
     event::Step,
     plan::{Action, Authority, Certificate, Change, Kind},
     steps::{
-        Facts, Material, NodeContext, Script, Task,
-        certificates::{self, CA, CERT, CLIENT_CA, KEY},
-        configure, env_file, etcdctl, install, release, start,
+        Facts, Material, NodeContext, Script, Task, certificates,
+        certificates::{CA, CERT, CLIENT_CA, KEY},
+        configure,
+        configure::{env_file, etcdctl_profile},
+        install,
+        install::tarball,
+        start,
     },
 };
 
@@ -53,19 +57,19 @@ pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
 
 fn of_action(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
     match action {
-        Action::RollBack => switch::roll_back(node.facts).into_iter().collect(),
+        Action::RollBack => restart_member::roll_back(node.facts).into_iter().collect(),
         Action::Authorities | Action::Certificates => {
             let tasks = certificates::tasks(node).into_iter();
             tasks.filter(|task| writer(task, stage, node.facts) == Some(action)).collect()
         }
         Action::Download => {
             let release = stage.version.into_iter();
-            release.flat_map(|v| release::download(node, v)).chain([release::user()]).collect()
+            release.flat_map(|v| tarball::download(node, v)).chain([tarball::user()]).collect()
         }
         Action::Install => install::tasks(node),
         Action::MoveAside => configure::data_aside(node).into_iter().collect(),
         Action::Permissions => configure::permissions(node).into(),
-        Action::Etcdctl => vec![etcdctl::task(node)],
+        Action::Etcdctl => vec![etcdctl_profile::task(node)],
         Action::Rehearse => rehearsal::task(stage, node).into_iter().collect(),
         Action::SettingsOfNewCluster | Action::SettingsToJoin | Action::SettingsOfMember => {
             vec![configure::settings(node)]
@@ -74,14 +78,16 @@ fn of_action(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task>
         Action::AddSecondAddress => {
             vec![address::second_address(node.cluster, node.member.address)]
         }
-        Action::Start => start::tasks(node).into_iter().chain(switch::finish(node.facts)).collect(),
+        Action::Start => {
+            start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
+        }
         Action::StartAlone => vec![start::alone(node)],
-        Action::Switch => vec![start::loaded(), switch::task(stage, node)],
+        Action::Switch => vec![start::loaded(), restart_member::task(stage, node)],
         // A switch has reloaded the unit already.
         Action::Enable if stage.kind.switches() => vec![start::enabled()],
         Action::Enable => [start::loaded(), start::enabled()]
             .into_iter()
-            .chain(switch::finish(node.facts))
+            .chain(restart_member::finish(node.facts))
             .collect(),
         Action::AddLearner
         | Action::AddVoter

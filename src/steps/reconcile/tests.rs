@@ -11,9 +11,12 @@ use crate::{
     event::Severity,
     plan::{Access, Certificate, Kind, Reason, Trust},
     steps::{
-        facts::{Data, Running, Tls},
         members::placeholder_url,
-        process::{self, Process},
+        survey::{
+            facts::{Data, Running, Tls},
+            process,
+            process::Process,
+        },
     },
 };
 

@@ -45,7 +45,7 @@ impl Question<'_> {
             Self::Status => "endpoint status".to_owned(),
             Self::Members => "member list".to_owned(),
             Self::Read => format!("get {KEY}"),
-            Self::Write(value) => format!("put {KEY} {}", crate::steps::script::quote(value)),
+            Self::Write(value) => format!("put {KEY} {}", crate::steps::task::script::quote(value)),
             Self::Alarms => "alarm list".to_owned(),
         };
         format!(

@@ -11,7 +11,7 @@ use quorate::{
     cluster::file,
     engine::Vault,
     event::Step,
-    steps::{Facts, NodeContext, checklist::checklist_item, tasks},
+    steps::{Facts, NodeContext, tasks, training::checklist::checklist_item},
 };
 use tempfile::TempDir;
 

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use quorate::{
     event::Step,
-    steps::lesson::{Block, lesson},
+    steps::training::lesson::{Block, lesson},
 };
 use tempfile::TempDir;
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use quorate::{cluster::file, pki::expired_certificate, steps::mishap::Mishap};
+use quorate::{cluster::file, pki::expired_certificate, steps::training::faults::Mishap};
 
 use crate::practice::support::lab::{Lab, until};
 

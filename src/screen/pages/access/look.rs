@@ -18,7 +18,7 @@ use crate::{
         },
     },
     ssh::prompt::Standing,
-    steps::across::NEW_HOST_KEYS,
+    steps::preflight::cross_node::NEW_HOST_KEYS,
 };
 
 /// Column widths, in cells.

@@ -13,10 +13,10 @@ use crate::{
     event::{Hint, Step, state::TaskState},
     screen::{
         Context,
-        pages::by_hand::{self, ByHand},
+        pages::{by_hand, by_hand::ByHand},
         widgets::{layout::Parts, prose, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::{
+    steps::training::{
         checklist::checklist_item,
         lesson::{Block, lesson},
     },

@@ -11,7 +11,7 @@ use crate::{
         live,
         pages::cluster::needs_repair,
     },
-    steps::operation::RECOVER,
+    steps::reconcile::operation::RECOVER,
 };
 
 /// The selected problem and choice.

@@ -15,7 +15,7 @@ use crate::{
         },
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::operation::RECOVER,
+    steps::reconcile::operation::RECOVER,
 };
 use ratatui::style::Style;
 

@@ -14,8 +14,8 @@ use crate::{
         },
     },
     steps::{
-        env_file,
-        lesson::{Block, Lesson, lesson},
+        configure::env_file,
+        training::lesson::{Block, Lesson, lesson},
     },
 };
 

@@ -13,7 +13,11 @@ use crate::{
         pages::review::{Review, looks},
         widgets::{diffs, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::{certificates, env_file, etcdctl, reconcile::COSTS},
+    steps::{
+        certificates,
+        configure::{env_file, etcdctl_profile},
+        reconcile::COSTS,
+    },
 };
 
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -217,7 +221,7 @@ fn settings(cx: &Context) -> String {
     let mut counted: Vec<_> = ours.map(diffs::counted).collect();
     counted.dedup();
     match counted.as_slice() {
-        [] => format!("{path} and {}", etcdctl::PROFILE),
+        [] => format!("{path} and {}", etcdctl_profile::PROFILE),
         [one] => format!("{path}: {one}"),
         _ => format!("{path}: differs between machines; d shows it"),
     }

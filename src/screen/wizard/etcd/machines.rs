@@ -8,9 +8,9 @@ use crate::{
     pki::Verdict,
     screen::{
         Context,
-        wizard::nodes::{self, Tried},
+        wizard::{nodes, nodes::Tried},
     },
-    steps::{Facts, across, facts::Data},
+    steps::{Facts, preflight::cross_node, survey::facts::Data},
 };
 
 use super::{Purpose, cluster, purpose};

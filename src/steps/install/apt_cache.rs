@@ -1,0 +1,39 @@
+//! Makes room on a full disk by cleaning apt's package cache, which is all that quorate ever deletes there.
+
+use std::time::Duration;
+
+use super::patiently;
+use crate::{
+    event::Step,
+    steps::{Facts, NodeContext, Script, Task, configure::data_dir, preflight::DISK_LEAST},
+};
+
+/// Whether etcd's disk is full, and has enough space once apt's package cache is clean.
+#[must_use]
+pub fn cleaning_helps(facts: &Facts) -> bool {
+    let free = facts.disk.as_ref().map(|(free, _)| *free);
+    free.is_some_and(|free| free < DISK_LEAST && free + facts.apt_cache >= DISK_LEAST)
+}
+
+/// Cleans apt's package cache, if that is enough. It comes before anything that needs much space.
+#[must_use]
+pub fn task(node: &NodeContext<'_>) -> Option<Task> {
+    let holds = format!(
+        "at={}\n\
+         until [ -d \"$at\" ]; do at=${{at%/*}}; at=${{at:-/}}; done\n\
+         free=$(df -Pk \"$at\" | awk 'NR == 2 {{ print $4 }}')\n\
+         [ \"$free\" -ge {DISK_LEAST} ] ||\n\
+         \x20 {{ echo \"only $((free / 1024)) MB free for etcd's data\"; exit 1; }}\n",
+        data_dir::dir(node.cluster)
+    );
+    let change = patiently("apt-get clean", "held by process");
+    let task = Task::new(
+        Step::Install,
+        "disk-space",
+        "Clean apt's package cache: the disk is full",
+        Script::new(holds),
+        // It waits while apt is at work.
+        Script::new(change).within(Duration::from_mins(6)),
+    );
+    cleaning_helps(node.facts).then(|| task.and_learns())
+}

@@ -1,0 +1,59 @@
+//! What can be done to a running cluster. `up` carries out all of it.
+
+use crate::{cluster::MemberName, steps::Request};
+
+/// An operation. One that is added to [`OPERATIONS`] appears on the screen by itself.
+#[derive(Debug)]
+pub struct Operation {
+    /// As it is offered, before the node's name if it concerns one node.
+    pub title: &'static str,
+    /// Whether it concerns one node.
+    pub on_one_node: bool,
+    /// What it is for, or what it costs.
+    pub words: &'static str,
+    /// What `up` is asked for: of which node, and when in seconds since 1970.
+    pub request: fn(Option<&MemberName>, i64) -> Request,
+}
+
+impl PartialEq for Operation {
+    fn eq(&self, other: &Self) -> bool {
+        self.title == other.title
+    }
+}
+
+impl Eq for Operation {}
+
+/// All of them, in the order in which they are offered.
+pub const OPERATIONS: [&Operation; 3] = [&APPLY, &RESTART, &REPLACE];
+
+/// What the file says.
+pub const APPLY: Operation = Operation {
+    title: "Apply the cluster file",
+    on_one_node: false,
+    words: "after you have edited cluster.toml",
+    request: |_, _| Request::default(),
+};
+
+/// Members that have been running since before it began.
+pub const RESTART: Operation = Operation {
+    title: "Restart all members",
+    on_one_node: false,
+    words: "one at a time; writes continue",
+    request: |_, now| Request { restart_unix: Some(now), ..Request::default() },
+};
+
+/// A new machine may have another host key, and the old one is gone for good.
+pub const REPLACE: Operation = Operation {
+    title: "Replace",
+    on_one_node: true,
+    words: "once its new machine is up",
+    request: |node, _| Request { replace: node.cloned(), ..Request::default() },
+};
+
+/// After most disks are lost. Where a quorum still has its data, it is refused.
+pub const RECOVER: Operation = Operation {
+    title: "Continue with the newest data",
+    on_one_node: false,
+    words: "what only the lost members had is gone",
+    request: |_, _| Request { recover: true, ..Request::default() },
+};

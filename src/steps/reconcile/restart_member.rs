@@ -1,0 +1,184 @@
+//! The one procedure that restarts a serving member: guard, switch, prove, roll back.
+
+use std::time::Duration;
+
+use super::{STATE_DIR, Stage, takeover};
+use crate::{
+    cluster::{ClusterName, Digest, MemberName},
+    event::{Finding, Step},
+    findings::{found, journal::message},
+    plan::Kind,
+    steps::{
+        Facts, NodeContext, Script, Task,
+        certificates::{CA, CERT, CLIENT_CA, KEY, same_content},
+        configure::{data_dir, env_file},
+        install::tarball,
+        preflight::obstacles::{OwnUnit, UNIT},
+        start,
+        start::restart_guard,
+        survey::{inspect, process},
+        task::script::{here_doc, quote},
+    },
+};
+
+/// The script has its own timeouts, which grow with the database.
+const TIMEOUT: Duration = Duration::from_hours(1);
+
+/// How the last line of a failed rehearsal or switch begins, and its finding.
+const OUTCOMES: [(&str, &str); 5] = [
+    ("rehearsal failed: ", "rehearsal-failed"),
+    ("not restarted: ", "not-restarted"),
+    ("rolled back: ", "rolled-back"),
+    ("rolled back, but down: ", "rolled-back-but-down"),
+    ("not rolled back: ", "not-rolled-back"),
+];
+
+/// The paths that a switch replaces, each with the script that stages it below `$new`.
+pub(super) fn staged_files(stage: &Stage, node: &NodeContext<'_>) -> Vec<(String, String)> {
+    let staged = |path: &str, write: &dyn Fn(&str) -> String| {
+        let new = format!("$new{path}");
+        (path.to_owned(), format!("mkdir -p \"$(dirname {new})\"\n{}", write(&new)))
+    };
+    let public = |path, content: &str| {
+        staged(path, &|new| format!("cat >{new} {}\nchmod 0644 {new}\n", here_doc(content)))
+    };
+    let takes_over = stage.kind == Kind::TakeOver;
+    let settings = if takes_over { takeover::settings } else { env_file::written };
+    let mut files =
+        vec![staged(env_file::PATH, &|new| format!("{}chmod 0644 {new}\n", settings(node, new)))];
+    if !stage.kind.switches() {
+        return files;
+    }
+    for (path, content) in authorities(node) {
+        let digest = Digest::of(content.as_bytes());
+        if takes_over || node.facts.files.get(path).is_none_or(|sum| sum != digest.as_str()) {
+            files.push(public(path, content));
+        }
+    }
+    let release = node.facts.release(node.cluster);
+    if let Some(version) = stage.version {
+        let link = format!("{}/current", tarball::ROOT);
+        files.push(staged(&link, &|new| format!("ln -s {version} {new}\n")));
+    }
+    if release.is_some() && node.facts.obstacles.unit != Some(OwnUnit::Ours) {
+        files.push(public(UNIT, &tarball::unit::content(node.cluster)));
+    }
+    if takes_over {
+        let key = here_doc(&format!("{}\n", node.files.key.placeholder()));
+        files.push(public(CERT, &node.files.cert));
+        files.push(staged(KEY, &|new| {
+            format!("cat >{new} {key}\nchgrp etcd {new}\nchmod 0640 {new}\n")
+        }));
+        let removed = [Some(format!("{UNIT}.d")), release.is_none().then(|| UNIT.to_owned())];
+        files.extend(removed.into_iter().flatten().map(|path| (path, String::new())));
+    }
+    files
+}
+
+fn authorities<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = (&'static str, &'a String)> {
+    let client = node.files.client.as_ref().map(|client| (CLIENT_CA, &client.ca));
+    [(CA, &node.files.ca)].into_iter().chain(client)
+}
+
+pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
+    let facts = node.facts;
+    let paths: Vec<_> = staged_files(stage, node).into_iter().map(|(path, _)| path).collect();
+    let old_unit = facts.process.as_ref().and_then(|process| process.unit.as_deref());
+    let yes = |is: bool| if is { "yes" } else { "" };
+    let ownership = if stage.kind == Kind::TakeOver {
+        include_str!("takeover.sh")
+    } else {
+        "adopt() { :; }\ndisown_member() { :; }\n"
+    };
+    let change = format!(
+        "{files}data={data} endpoints={endpoints}\n\
+         own_id={id} own_url='{url}' old_unit={old_unit}\n\
+         paths='{paths}' upgrades={upgrades} can_roll_back={can_roll_back}\n\
+         {fatal}{quorum_check}{ownership}\
+         stop() {{\n\
+         MainPID=$(systemctl show \"$1\" -p MainPID --value)\n\
+         systemctl stop --no-block \"$1\"\n\
+         {ends}\
+         systemctl stop \"$1\"\n\
+         }}\n\n\
+         {switch}",
+        files = file_functions(),
+        data = data_dir::dir(node.cluster),
+        endpoints = restart_guard::endpoints(node),
+        id = facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()),
+        url = node.member.address.client_url(),
+        old_unit = quote(old_unit.unwrap_or(process::UNIT)),
+        paths = paths.join(" "),
+        upgrades = yes(stage.kind == Kind::Upgrade),
+        can_roll_back = yes(!facts.is_stranded()),
+        fatal = inspect::FATAL,
+        quorum_check = restart_guard::quorum_check(node),
+        ends = restart_guard::old_one_ends(facts),
+        switch = include_str!("restart_member.sh"),
+    );
+    let cas = authorities(node).map(|(path, ca)| same_content(path, &Digest::of(ca.as_bytes())));
+    let holds = format!(
+        "{}{}[ ! -e {STATE_DIR}/new ] || {{ echo 'the staged files are not in use yet'; exit 1; }}\n",
+        start::started(node).holds.text,
+        cas.collect::<String>(),
+    );
+    let title = "Restart etcd, and roll back unless it serves";
+    Task::new(
+        Step::Start,
+        start::STARTED,
+        title,
+        Script::new(holds),
+        Script::new(change).within(TIMEOUT),
+    )
+}
+
+fn file_functions() -> String {
+    format!("state={STATE_DIR}\n{}", include_str!("switch_files.sh"))
+}
+
+fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
+    let holds =
+        format!("[ ! -d {STATE_DIR}/old ] || {{ echo 'a restart was interrupted'; exit 1; }}\n");
+    Task::new(step, name, title, Script::new(holds), Script::new(file_functions() + commands))
+}
+
+/// The machine went down during a switch, and etcd has failed since. A takeover is finished instead.
+pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
+    let commands = format!("grep -qx {KEY} $state/old/paths || put old || exit 1\nfinish\n");
+    let title = "Roll back the interrupted restart";
+    let task = || end_of_switch(Step::Certificates, "roll-back", title, &commands).and_learns();
+    (facts.interrupted && facts.has_failed()).then(task)
+}
+
+/// The machine went down during a switch, and the member serves again.
+pub(super) fn finish(facts: &Facts) -> Option<Task> {
+    let title = "Finish the interrupted restart";
+    facts.interrupted.then(|| end_of_switch(Step::Start, "finish", title, "finish\n"))
+}
+
+/// Removes quorate's notes from a node, for `reset`.
+#[must_use]
+pub fn reset() -> Task {
+    let holds = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
+    let change = file_functions() + "finish && rm -r $state\n";
+    Task::new(
+        Step::Reset,
+        "state",
+        "Remove quorate's notes",
+        Script::new(holds),
+        Script::new(change),
+    )
+}
+
+/// The finding for the output of a failed rehearsal or switch, with etcd's own reason.
+#[must_use]
+pub fn explain_failure(
+    cluster: &ClusterName,
+    node: &MemberName,
+    lines: &[String],
+) -> Option<Finding> {
+    let (id, reason) = lines.iter().find_map(|line| {
+        OUTCOMES.iter().find_map(|(prefix, id)| Some((*id, line.strip_prefix(prefix)?)))
+    })?;
+    Some(Finding { evidence: vec![message(reason)], ..found(id, Some(node), &[("name", cluster)]) })
+}

@@ -1,0 +1,5 @@
+//! Renders a plan or a cluster for use elsewhere: as text, as a shell script, or for kubeadm.
+
+pub mod kubeadm;
+pub mod plan_text;
+pub mod shell_script;

@@ -1,0 +1,79 @@
+//! What the exported script looks at before it changes anything: whether a machine is still as it
+//! was when the script was made. The engine surveys; a script can only refuse.
+
+use crate::{
+    cluster::{Cluster, Member},
+    steps::{
+        Facts, NodeContext,
+        configure::{data_dir, env_file, etcdctl_profile},
+        preflight::whole_files,
+        start,
+    },
+};
+
+/// Looks, each a name and a text that holds or says why not.
+#[must_use]
+pub(super) fn looks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
+    let apt = "[ -x /usr/bin/apt-get ] && [ -d /run/systemd/system ] || \
+               { echo 'this is not Debian or Ubuntu with systemd'; exit 1; }\n";
+    vec![
+        ("preflight.system", apt.to_owned()),
+        ("preflight.address", address(node.member)),
+        ("preflight.files", files(node)),
+        ("preflight.data", data(node.cluster, node.facts)),
+        ("preflight.restart", restart(node)),
+    ]
+}
+
+fn address(member: &Member) -> String {
+    let ip = member.address;
+    format!(
+        "command -v ip >/dev/null || exit 0\n\
+         ip -o addr show to {ip} | grep -q . || {{ echo 'this machine does not have the address {ip}'; exit 1; }}\n"
+    )
+}
+
+/// A file that somebody agreed to have moved aside gets a dated name when it is replaced; any other
+/// is not touched.
+fn files(node: &NodeContext<'_>) -> String {
+    let texts: String = whole_files(node)
+        .iter()
+        .filter(|(path, _)| !(node.facts.aside_agreed && node.facts.has_file(path)))
+        .map(|(path, digest)| {
+            let ours = if *path == etcdctl_profile::PROFILE { etcdctl_profile::is_ours() } else { "false".to_owned() };
+            format!(
+                "if [ -e {path} ] && ! {ours}; then\n\
+                 \x20 sum=$(sha256sum <{path})\n\
+                 \x20 [ \"${{sum%% *}}\" = {digest} ] || {{ echo '{path} already exists, with other content'; exit 1; }}\n\
+                 fi\n"
+            )
+        })
+        .collect();
+    if node.facts.aside_agreed && node.facts.has_settings() {
+        return texts + ":\n";
+    }
+    let (path, read) = (env_file::PATH, env_file::READ);
+    let compared = env_file::compared(node, "is:        ", &[]);
+    let without = env_file::has_none_of_ours(node.facts);
+    format!("{texts}( {without}) >/dev/null && exit 0\n{read} {path} | {compared}")
+}
+
+/// The script works on all nodes at once, so it must not restart members that serve.
+fn restart(node: &NodeContext<'_>) -> String {
+    let started = start::tasks(node).into_iter().find(|task| task.id.name == "started");
+    let same = started.map(|task| task.holds.text).unwrap_or_default();
+    format!(
+        "{has_log} && systemctl is-active -q etcd || exit 0\n\
+         ( {same}) && exit 0\n\
+         echo 'etcd would have to restart; quorate up restarts one member at a time'\n\
+         exit 1\n",
+        has_log = data_dir::has_log(node.cluster),
+    )
+}
+
+fn data(cluster: &Cluster, facts: &Facts) -> String {
+    if facts.aside_agreed && facts.foreign_data(cluster).is_some() {
+        return ": its data is known, and will be moved aside\n".to_owned();
+    }
+    data_dir::no_other_data(cluster, facts.cluster(cluster), None)
+}

@@ -1,0 +1,528 @@
+//! What a survey found on a node.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+    path::PathBuf,
+    sync::Arc,
+};
+
+use openssl::base64::decode_block;
+
+use super::{inspect::Inspection, process, process::Process, wal};
+use crate::{
+    cluster::{
+        Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, Release, kubeadm,
+    },
+    event::{Step, TaskId, observation::KnownMember},
+    plan::{Access, Certificate, Trust},
+    steps::{
+        Request,
+        configure::env_file,
+        install::peer_copy::Donation,
+        preflight::obstacles::{Obstacles, OwnUnit},
+        reconcile::{Existing, FileVersion, Stage},
+    },
+};
+
+/// The result of a survey.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an answer of its own to the survey")]
+pub struct Facts {
+    /// `debian`, `ubuntu`: `ID` of os-release(5).
+    pub os: String,
+    /// `12`: `VERSION_ID` of os-release(5).
+    pub os_version: String,
+    /// `hostname -s`.
+    pub hostname: String,
+    /// `uname -m`.
+    pub arch: String,
+    /// The machine's own id (machine-id(5)); clones share it.
+    pub machine: String,
+    /// Its SSH host keys; clones share them.
+    pub host_keys: BTreeSet<String>,
+    /// Its addresses.
+    pub addresses: Vec<IpAddr>,
+    /// How far its clock is ahead of this computer's, in milliseconds.
+    pub ahead_ms: i64,
+    /// Free space where the data will be, in KiB, and the file system's type.
+    pub disk: Option<(u64, String)>,
+    /// How often that disk has flushed its writes since boot, and how long that took in all, in milliseconds.
+    pub flushes: Option<(u64, u64)>,
+    /// What apt's package cache takes of that disk, in KiB. Measured only if the disk is full.
+    pub apt_cache: u64,
+    /// The largest folders on that disk, and their sizes in KiB. Measured only if it is full, and cleaning
+    /// apt's cache would not be enough.
+    pub largest: Vec<(u64, String)>,
+    /// How each other member's peer port answers from there.
+    pub reach: BTreeMap<IpAddr, Reach>,
+    /// Whether apt has package lists.
+    pub has_lists: bool,
+    /// Whether dpkg was interrupted.
+    pub dpkg_broken: bool,
+    /// Who holds apt's lock: process id and name.
+    pub lock: Option<(u32, String)>,
+    /// The etcd that is installed, server and client both.
+    pub installed: Option<EtcdVersion>,
+    /// The upstream release that quorate installed.
+    pub upstream: Option<EtcdVersion>,
+    /// The etcd that would be installed.
+    pub offered: Option<EtcdVersion>,
+    /// Whether apt has a package called `etcd`.
+    pub offers_etcd: bool,
+    /// The unit: `ActiveState`, `MainPID` and so on (systemctl(1) show).
+    pub unit: BTreeMap<String, String>,
+    /// Who listens on 2379 or 2380: process ids and names.
+    pub listeners: Vec<(u32, String)>,
+    /// Files that quorate wrote or would replace: path and SHA-256.
+    pub files: BTreeMap<String, String>,
+    /// Those of [`Self::files`] that quorate wrote, in this version or another.
+    pub ours: BTreeSet<String>,
+    /// What should be the same on all nodes: apt's proxies and sources, name servers.
+    pub alike: BTreeSet<String>,
+    /// What `/etc/default/etcd` sets, `ETCD_NAME=icc-etcd-1`, sorted.
+    pub settings_lines: Vec<String>,
+    /// Those of them that came from `[etcd.settings]`: `ETCD_QUOTA_BACKEND_BYTES`.
+    pub set_by_file: BTreeSet<String>,
+    /// What may keep etcd from being installed or started there.
+    pub obstacles: Obstacles,
+    /// Whose data is in the data directory.
+    pub data: Option<Data>,
+    /// The size of the database file.
+    pub db_bytes: Option<u64>,
+    /// A mount point at or above the data directory that is in fstab, but not mounted.
+    pub unmounted: Option<String>,
+    /// quorate has changed this member before, and keeps notes on the node.
+    pub has_state_dir: bool,
+    /// A switch began, but was neither proved nor rolled back.
+    pub interrupted: bool,
+    /// The cluster file with which this node was last changed.
+    pub applied: Option<FileVersion>,
+    pub process: Option<Process>,
+    pub inspection: Inspection,
+    /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
+    pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
+    /// Data in another directory, where the node's own settings point.
+    pub elsewhere: Option<Elsewhere>,
+    /// The log in the data directory contains only members and elections, so no client has ever written to
+    /// that cluster. Checked only if etcd is not running.
+    pub never_written: bool,
+    /// The running etcd's own answers.
+    pub running: Option<Running>,
+    /// The members that an etcd without a quorum lists on its peer port.
+    pub peer_members: Option<Vec<KnownMember>>,
+    /// The answers of members whose nodes are not surveyed, asked from this node.
+    pub others: Vec<Running>,
+    /// The existing cluster, once all nodes were surveyed.
+    pub existing: Option<Arc<Existing>>,
+    /// The user agreed to move aside what is in the way.
+    pub aside_agreed: bool,
+    /// The user's request.
+    pub request: Arc<Request>,
+    /// Accepted donations from other nodes.
+    pub donated: Vec<Donation>,
+    /// What the cluster file says about etcd.
+    pub etcd: Arc<Etcd>,
+    /// `None`: the node has no data, or this computer has no certificates to compare.
+    pub tls: Option<Tls>,
+    /// The node's part in the current change to an existing cluster.
+    pub stage: Option<Stage>,
+    /// Why the node cannot get its release.
+    pub release_fault: Option<String>,
+}
+
+/// A node's certificates, compared with those on this computer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tls {
+    pub trust: Trust,
+    pub certificate: Certificate,
+    /// Its CA files are exactly those on this computer.
+    pub has_same_cas: bool,
+    /// The CA certificates that only the node has, as PEM.
+    pub other_cas: BTreeSet<String>,
+    /// The names and addresses that only the node's certificate has.
+    pub other_names: BTreeSet<String>,
+}
+
+/// How a port answered the node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// Something listens.
+    Open,
+    /// The machine answers, but nothing listens there, as it should be before the start.
+    Refused,
+    /// No answer: a firewall, or no machine.
+    Timeout,
+    /// No route.
+    Unreachable,
+}
+
+/// An etcd data directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Data {
+    /// Of that member of that cluster.
+    Of(MemberId, ClusterId),
+    /// Its first log file is not readable as one.
+    Unknown,
+}
+
+/// A data directory that is not the one of the cluster file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Elsewhere {
+    pub dir: PathBuf,
+    pub data: Data,
+}
+
+/// A running etcd, asked on its node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Running {
+    pub cluster: ClusterId,
+    pub id: MemberId,
+    pub version: Option<EtcdVersion>,
+    /// The last entry of its log.
+    pub index: u64,
+    /// The members it knows. Empty if it did not list them.
+    pub members: Vec<KnownMember>,
+    /// The leader, as it says.
+    pub leader: Option<MemberId>,
+    /// It answered a consistent read: there is a quorum, and its list is the truth.
+    pub quorum: bool,
+    /// 1 if nobody has ever written to it; `None` if it did not say.
+    pub revision: Option<u64>,
+    /// The size of its database.
+    pub db_bytes: u64,
+    /// The alarm NOSPACE is set: no client can write.
+    pub is_full: bool,
+    /// The alarm CORRUPT is set.
+    pub is_corrupt: bool,
+    pub access: Access,
+    /// Why the certificates did not match, as a clause. Then it was asked with its own.
+    pub distrust: Option<String>,
+}
+
+impl Running {
+    /// Whether it is the unused cluster of one that Debian's package starts.
+    #[must_use]
+    pub fn is_fresh(&self) -> bool {
+        self.members.len() == 1 && self.revision == Some(1)
+    }
+}
+
+/// An answer that is no survey. Reads on from "the survey of n3 ".
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum BadAnswer {
+    /// It does not begin as a survey does.
+    #[error("was answered by something else than a shell: {0:?}")]
+    Foreign(String),
+    /// It breaks off.
+    #[error("breaks off after {0:?}")]
+    Cut(String),
+}
+
+impl Facts {
+    /// Reads a survey's output. `arrived_ms` is when its `clock` line came, in milliseconds of
+    /// this computer's Unix time.
+    ///
+    /// # Errors
+    /// If it is not whole.
+    pub fn read(output: &str, arrived_ms: i64) -> Result<Self, BadAnswer> {
+        let mut lines = output.lines();
+        if lines.next() != Some("survey 1") {
+            return Err(BadAnswer::Foreign(output.lines().next().unwrap_or_default().to_owned()));
+        }
+        if !output.lines().any(|line| line == "survey ends") {
+            return Err(BadAnswer::Cut(output.lines().last().unwrap_or_default().to_owned()));
+        }
+        let mut facts = Self::default();
+        let mut packages = Vec::new();
+        let mut log = Vec::new();
+        for line in lines {
+            let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
+            let words: Vec<_> = rest.split(' ').collect();
+            match (key, words.as_slice()) {
+                ("package", [name, "installed", version]) => packages.push((*name, *version)),
+                ("clock", [now]) => facts.ahead_ms = millis(now) - arrived_ms,
+                ("log", [part]) => log.extend(decode_block(part).unwrap_or_default()),
+                _ => facts.take(key, rest, &words),
+            }
+        }
+        let version =
+            |wanted: &str| packages.iter().find(|(name, _)| *name == wanted).map(|(_, v)| *v);
+        if version("etcd-client").is_some() {
+            facts.installed = version("etcd-server").and_then(|v| v.parse().ok());
+        }
+        facts.installed = facts.upstream.or(facts.installed);
+        facts.process = Process::read(output);
+        facts.never_written = !log.is_empty() && wal::written_to(&log) == Some(false);
+        Ok(facts)
+    }
+
+    fn take(&mut self, key: &str, rest: &str, words: &[&str]) {
+        match (key, words) {
+            ("os", [id, version, ..]) => {
+                (self.os, self.os_version) = ((*id).to_owned(), (*version).to_owned());
+            }
+            ("hostname", [name, ..]) => {
+                name.split('.').next().unwrap_or(name).clone_into(&mut self.hostname);
+            }
+            ("arch", [arch]) => (*arch).clone_into(&mut self.arch),
+            ("machine", [id]) => (*id).clone_into(&mut self.machine),
+            ("hostkey", [_, key]) => drop(self.host_keys.insert((*key).to_owned())),
+            ("address", [address]) => self.addresses.extend(address.parse::<IpAddr>()),
+            ("disk", [free, kind]) => {
+                self.disk = free.parse().ok().map(|free| (free, (*kind).to_owned()));
+            }
+            ("flushes", [count, ms]) => self.flushes = count.parse().ok().zip(ms.parse().ok()),
+            ("cached", [kib]) => self.apt_cache = kib.parse().unwrap_or_default(),
+            ("large", [kib, path @ ..]) => {
+                self.largest.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
+            }
+            ("reach", [to, how]) => {
+                let how = match *how {
+                    "open" => Reach::Open,
+                    "refused" => Reach::Refused,
+                    "timeout" => Reach::Timeout,
+                    _ => Reach::Unreachable,
+                };
+                self.reach.extend(to.parse().ok().map(|to: IpAddr| (to, how)));
+            }
+            ("lists", _) => self.has_lists = true,
+            ("dpkg", _) => self.dpkg_broken = true,
+            ("lock", [pid, name @ ..]) => {
+                self.lock = pid.parse().ok().map(|pid| (pid, name.join(" ")));
+            }
+            ("offer", [name, version]) => match (*name, version.parse().ok()) {
+                ("etcd", Some(version)) => {
+                    self.offers_etcd = true;
+                    self.offered = self.offered.or(Some(version));
+                }
+                ("etcd-server", version) => self.offered = version.or(self.offered),
+                _ => {}
+            },
+            ("unit", _) => self.unit.extend(
+                rest.split_once('=').map(|(key, value)| (key.to_owned(), value.to_owned())),
+            ),
+            ("port", [pid, name @ ..]) => {
+                self.listeners.extend(pid.parse().ok().map(|pid: u32| (pid, name.join(" "))));
+            }
+            ("file", [sum, name]) => {
+                self.files.insert((*name).to_owned(), (*sum).to_owned());
+            }
+            ("alike", _) => drop(self.alike.insert(rest.to_owned())),
+            ("setting", _) => self.settings_lines.push(rest.to_owned()),
+            ("#", _) => self.set_by_file = env_file::marked(rest),
+            ("upstream", [version]) => self.upstream = version.parse().ok(),
+            ("ours", [path]) => drop(self.ours.insert((*path).to_owned())),
+            ("data", _) => self.data = Some(Data::in_log(rest)),
+            ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
+            ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
+            ("state", ["there"]) => self.has_state_dir = true,
+            ("state", _) => self.interrupted = true,
+            ("applied", _) => self.applied = FileVersion::parse(rest),
+            ("elsewhere", [log, dir @ ..]) => {
+                let dir = PathBuf::from(dir.join(" "));
+                self.elsewhere = Some(Elsewhere { dir, data: Data::in_log(log) });
+            }
+            _ => self.obstacles.take(key, words),
+        }
+    }
+
+    /// A fresh machine, as `plan` assumes it.
+    #[must_use]
+    pub fn assumed(release: Release) -> Self {
+        let (_, number) = release.title().split_once(' ').unwrap_or_default();
+        Self {
+            os: "debian".to_owned(),
+            os_version: number.to_owned(),
+            offered: Some(release.etcd()),
+            offers_etcd: release == Release::Bullseye,
+            has_lists: true,
+            ..Self::default()
+        }
+    }
+
+    /// Adds the etcd that the node should have.
+    #[must_use]
+    pub fn wanting(mut self, etcd: &Arc<Etcd>) -> Self {
+        self.etcd = Arc::clone(etcd);
+        self.offered = etcd.version.or(self.offered);
+        self.follow_renames(self.installed.or(etcd.version));
+        self
+    }
+
+    /// Gives the settings that quorate chose the names that they have in that version. A member that
+    /// already runs it with the old names is not restarted for that; it gets a warning.
+    pub(crate) fn follow_renames(&mut self, version: Option<EtcdVersion>) {
+        let Some(renamed) = version.and_then(|version| kubeadm::renamed(&self.etcd, version))
+        else {
+            return;
+        };
+        if self.installed != version || env_file::lacks_settings(self) {
+            self.etcd = Arc::new(renamed);
+        }
+    }
+
+    /// Where others call the running etcd. It may have moved since, or its settings may have changed.
+    #[must_use]
+    pub fn called_at(&self) -> Option<Address> {
+        Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
+    }
+
+    /// Whether etcd runs at an address that its machine no longer has.
+    #[must_use]
+    pub fn is_stranded(&self) -> bool {
+        let is_gone = |own: Address| !self.addresses.contains(&own.ip());
+        !self.addresses.is_empty() && self.called_at().is_some_and(is_gone)
+    }
+
+    /// Whether etcd is started by someone else's unit, flags or configuration file.
+    #[must_use]
+    pub fn is_foreign(&self) -> bool {
+        self.obstacles.unit == Some(OwnUnit::Other)
+            || self.process.as_ref().is_some_and(Process::is_foreign)
+    }
+
+    /// Whether etcd has reported that it is ready. Only quorate's unit tells; any other etcd may be.
+    #[must_use]
+    pub fn may_be_ready(&self) -> bool {
+        let is_other = |process: &Process| process.unit.as_deref() != Some(process::UNIT);
+        self.unit.get("ActiveState").is_some_and(|state| state == "active")
+            || self.process.as_ref().is_some_and(is_other)
+    }
+
+    /// Whether etcd has ended by itself. A unit that tries again is never `failed`.
+    #[must_use]
+    pub fn has_failed(&self) -> bool {
+        self.process.is_none() && self.unit.get("Result").is_some_and(|result| result != "success")
+    }
+
+    /// The owner of the data. A running etcd knows better than a directory that may have been deleted.
+    #[must_use]
+    pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
+        let running = self.running.as_ref().map(|running| (running.id, running.cluster));
+        running.or(match self.data {
+            Some(Data::Of(member, cluster)) => Some((member, cluster)),
+            _ => None,
+        })
+    }
+
+    /// The upstream release that the node has or gets; `None`: the distribution's package. A member
+    /// of the cluster keeps what it has.
+    #[must_use]
+    pub fn release(&self, cluster: &Cluster) -> Option<EtcdVersion> {
+        if let Some(stage) = &self.stage {
+            return stage.version.or(self.upstream);
+        }
+        let member = self.data.is_some() && self.foreign_data(cluster).is_none();
+        if member && self.installed.is_some() {
+            return self.upstream;
+        }
+        self.etcd.version.or(self.upstream)
+    }
+
+    /// The facts after a step.
+    #[must_use]
+    pub fn after(mut self, step: Step) -> Self {
+        if step == Step::Install {
+            if self.data.is_none() && self.etcd.version.is_some() {
+                self.upstream = self.etcd.version;
+                self.installed = self.upstream;
+            }
+            self.installed = self.installed.or(self.offered);
+            self.has_lists = true;
+            self.dpkg_broken = false;
+        }
+        self
+    }
+
+    /// Whether a file is at that path.
+    #[must_use]
+    pub fn has_file(&self, path: &str) -> bool {
+        if path == env_file::PATH { self.has_settings() } else { self.files.contains_key(path) }
+    }
+
+    /// Whether `/etc/default/etcd` sets anything.
+    #[must_use]
+    pub fn has_settings(&self) -> bool {
+        !self.settings_lines.is_empty()
+    }
+
+    /// `Debian 12`.
+    #[must_use]
+    pub fn system(&self) -> String {
+        let name = match self.os.as_str() {
+            "debian" => "Debian",
+            "ubuntu" => "Ubuntu",
+            other => other,
+        };
+        format!("{name} {}", self.os_version)
+    }
+
+    /// Whether etcd is running or about to.
+    #[must_use]
+    pub fn etcd_runs(&self) -> bool {
+        let state = self.unit.get("ActiveState").map(String::as_str);
+        matches!(state, Some("active" | "activating" | "reloading"))
+    }
+
+    /// Whether etcd runs, but answers no client: it is starting, hangs, or finds no quorum.
+    #[must_use]
+    pub fn is_silent(&self) -> bool {
+        self.process.is_some() && self.running.is_none() && !self.is_stranded()
+    }
+
+    /// The ID of the cluster that the node should belong to.
+    #[must_use]
+    pub fn cluster(&self, cluster: &Cluster) -> ClusterId {
+        self.existing
+            .as_ref()
+            .map_or_else(|| Identity::predict(cluster).cluster, |existing| existing.id)
+    }
+
+    /// The running etcd, if it belongs to another cluster and somebody has used it.
+    #[must_use]
+    pub fn others_etcd(&self, cluster: &Cluster) -> Option<&Running> {
+        self.running
+            .as_ref()
+            .filter(|etcd| etcd.cluster != self.cluster(cluster) && !etcd.is_fresh())
+    }
+
+    /// The data in the data directory, if it is another cluster's, or a removed member's.
+    #[must_use]
+    pub fn foreign_data(&self, cluster: &Cluster) -> Option<Data> {
+        let wanted = self.cluster(cluster);
+        self.data.filter(|data| match data {
+            Data::Of(member, cluster) => *cluster != wanted || self.is_removed(*member),
+            Data::Unknown => true,
+        })
+    }
+
+    /// Whether the existing cluster has removed that member.
+    fn is_removed(&self, id: MemberId) -> bool {
+        let members = self.existing.as_ref().and_then(|existing| existing.members.as_ref());
+        members.is_some_and(|members| !members.iter().any(|member| member.id == id))
+    }
+
+    /// Whether the data directory was deleted under the running etcd.
+    #[must_use]
+    pub fn runs_on_deleted_data(&self) -> bool {
+        self.running.is_some() && self.data.is_none() && self.elsewhere.is_none()
+    }
+}
+
+impl Data {
+    /// Whose it is, from the first bytes of its log in hexadecimal.
+    fn in_log(hex: &str) -> Self {
+        wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Of(member, cluster))
+    }
+}
+
+/// Unix milliseconds from `seconds.nanoseconds`.
+fn millis(text: &str) -> i64 {
+    let (seconds, nanos) = text.split_once('.').unwrap_or((text, "0"));
+    let millis = nanos.get(..3).unwrap_or("0");
+    seconds.parse::<i64>().unwrap_or(0) * 1000 + millis.parse::<i64>().unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,123 @@
+//! The second read-only script, for a node that has etcd or data. What it reads depends on the survey.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use openssl::base64::decode_block;
+
+use crate::{
+    cluster::{Cluster, EtcdVersion},
+    steps::{
+        Facts, Script,
+        certificates::{CA, CERT},
+        configure::data_dir,
+        install::tarball,
+        task::script::quote,
+    },
+};
+
+/// Defines the shell functions `fatal` and `why_ended`.
+pub const FATAL: &str = include_str!("fatal.sh");
+
+/// The certificate files that are read: the setting that names each, and where quorate puts it.
+pub const PEER_CA: (&str, &str) = ("ETCD_PEER_TRUSTED_CA_FILE", CA);
+pub const PEER_CERT: (&str, &str) = ("ETCD_PEER_CERT_FILE", CERT);
+pub const CLIENTS_CA: (&str, &str) = ("ETCD_TRUSTED_CA_FILE", CA);
+pub const SERVER_CERT: (&str, &str) = ("ETCD_CERT_FILE", CERT);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Inspection {
+    /// Certificates, by the setting that names their file.
+    pub pem: BTreeMap<String, Vec<u8>>,
+    /// The CA file has changed since etcd started.
+    pub ca_changed: bool,
+    /// The revision of the data, if etcd does not answer clients.
+    pub revision: Option<u64>,
+    /// The cluster version in the data of a stopped member.
+    pub data_version: Option<EtcdVersion>,
+    pub has_v2_keys: Option<bool>,
+    /// What etcd or etcdutl printed when it failed on this data.
+    pub failures: Vec<String>,
+    /// Flags in the cluster file that the installed etcd rejects, with its message.
+    pub rejected: BTreeMap<String, String>,
+}
+
+/// How long reading the whole database may take. An overloaded machine managed 3 MB/s.
+#[must_use]
+pub fn read_timeout(facts: &Facts) -> Duration {
+    Duration::from_secs(10 + facts.db_bytes.map_or(0, |bytes| bytes >> 20))
+}
+
+#[must_use]
+pub fn has_flags_to_check(facts: &Facts) -> bool {
+    facts.installed.is_some() && !facts.etcd.settings.is_empty()
+}
+
+/// `timeout` is for each pass over the database.
+#[must_use]
+pub fn script(
+    cluster: &Cluster,
+    facts: &Facts,
+    timeout: Duration,
+    reads_certificates: bool,
+) -> Script {
+    let (dir, seconds) = (data_dir::dir(cluster), timeout.as_secs());
+    let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
+    let files =
+        [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
+    let pem = |(setting, usual): (&str, &str)| {
+        let path = foreign.and_then(|process| process.setting(setting)).unwrap_or(usual);
+        format!("pem {setting} {}", quote(path))
+    };
+    let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
+    match &facts.process {
+        _ if facts.data.is_none() => {}
+        Some(_) if foreign.is_some() => {}
+        Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
+        None => calls.push(format!("last_failure {dir}\nstopped_data {dir} {seconds}")),
+    }
+    let minor = |version: Option<EtcdVersion>| version.map(|version| version.minor);
+    if (minor(facts.upstream), minor(facts.etcd.version)) == (Some(5), Some(6)) {
+        calls.push(format!("v2_keys {dir} {seconds}"));
+    }
+    if has_flags_to_check(facts) {
+        let program = tarball::path(facts.upstream, "etcd");
+        calls.push(format!("flags {program} {}", flags(facts.etcd.settings.iter())));
+    }
+    let text = format!("{FATAL}{}\n{}\n", include_str!("inspect.sh"), calls.join("\n"));
+    Script::new(text).within(4 * timeout)
+}
+
+/// Settings as quoted command-line flags.
+pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>) -> String {
+    // etcd ignores an empty variable, but not an empty flag.
+    let set = settings.filter(|(_, value)| !value.is_empty());
+    let flags = set.map(|(flag, value)| quote(&format!("--{flag}={value}")).into_owned());
+    flags.collect::<Vec<_>>().join(" ")
+}
+
+impl Inspection {
+    #[must_use]
+    pub fn read(output: &str) -> Self {
+        let mut read = Self::default();
+        for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
+            match (key, rest.split_once(' ')) {
+                ("pem", Some((setting, part))) => {
+                    let pem = read.pem.entry(setting.to_owned()).or_default();
+                    pem.extend(decode_block(part).into_iter().flatten());
+                }
+                ("rejected", Some((flag, message))) => {
+                    read.rejected
+                        .insert(flag.trim_start_matches('-').to_owned(), message.to_owned());
+                }
+                ("ca", _) => read.ca_changed = true,
+                ("revision", _) => read.revision = rest.parse().ok(),
+                // Free pages may still have earlier versions.
+                ("data-version", _) => read.data_version = read.data_version.max(rest.parse().ok()),
+                ("v2", _) => read.has_v2_keys = Some(rest == "found"),
+                ("failure", _) => read.failures.push(rest.to_owned()),
+                _ => {}
+            }
+        }
+        read
+    }
+}

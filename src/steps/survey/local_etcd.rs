@@ -1,0 +1,113 @@
+//! Asks etcd with etcdctl on a node: the node's own if it refuses this computer's certificate, and members
+//! whose nodes are not surveyed.
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::{facts::Running, process::Process};
+use crate::{
+    cluster::{Address, CLIENT_PORT},
+    event::observation::MemberSeen,
+    plan::Access,
+    sanitize,
+    steps::{
+        Facts, Script,
+        certificates::{CA, client_pair},
+        install::tarball,
+        members::quorum_check,
+        task::script::quote,
+        verify,
+    },
+};
+
+/// Labels the answers of the node's own etcd. Those of others are labeled with their address.
+pub const OWN: &str = "own";
+
+fn script(facts: &Facts, calls: &str) -> Script {
+    let own = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
+    let own = own.unwrap_or_else(|| tarball::path(facts.upstream, "etcdctl"));
+    let text = format!(
+        "{}etcdctl={}\n[ -x \"$etcdctl\" ] || etcdctl=etcdctl\n{calls}",
+        include_str!("local_etcd.sh"),
+        quote(&own),
+    );
+    Script::new(text).within(Duration::from_secs(30))
+}
+
+/// Asks the node's etcd with its own settings and files.
+#[must_use]
+pub fn own(facts: &Facts, process: &Process) -> Script {
+    let urls = process.setting("ETCD_LISTEN_CLIENT_URLS");
+    let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
+    let url =
+        urls.and_then(|urls| urls.split(',').find(listens)).unwrap_or("http://localhost:2379");
+    let url = url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]");
+    let pair = |cert, key| process.setting(cert).zip(process.setting(key));
+    // Clients may have a CA of their own.
+    let pair = pair("ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE")
+        .or(pair("ETCD_CERT_FILE", "ETCD_KEY_FILE"));
+    let tls = match pair {
+        _ if !url.starts_with("https:") => String::new(),
+        Some((cert, key)) => {
+            format!("--insecure-skip-tls-verify --cert {} --key {}", quote(cert), quote(key))
+        }
+        None => "--insecure-skip-tls-verify".to_owned(),
+    };
+    let url = quote(&url);
+    script(facts, &format!("is_local {url} && ask {OWN} \"$etcdctl\" --endpoints {url} {tls}\n"))
+}
+
+/// Asks all of them at once, since each may be down. A tunnel without an answer would block the connection.
+#[must_use]
+pub fn others(facts: &Facts, addresses: &[Address]) -> Script {
+    let [cert, key] = client_pair(&facts.etcd);
+    let ask = |address: &Address| {
+        format!(
+            "{} && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
+            quorum_check::listens(*address, CLIENT_PORT),
+            address.client_url(),
+        )
+    };
+    script(facts, &(addresses.iter().map(ask).collect::<String>() + "wait\n"))
+}
+
+/// The answers with that label; `None` if that etcd gave none.
+#[must_use]
+pub fn read(output: &str, label: &str) -> Option<Running> {
+    let line = |key: &str| {
+        let prefix = format!("{label} {key} ");
+        output.lines().find_map(|line| line.strip_prefix(&prefix))
+    };
+    let json = |key| serde_json::from_str::<Value>(line(key)?).ok().map(sanitize::answer);
+    let status = json("status")?;
+    let status = status.pointer("/0/Status")?;
+    let list = json("members").unwrap_or_else(|| verify::of_peers(&Value::Null));
+    let mut seen = verify::member(&OWN.parse().ok()?, status, &list)?;
+    let is_denied = line("read").is_some_and(verify::is_denial);
+    seen.reads = is_denied || json("read").is_some_and(|read| read.get("header").is_some());
+    let access = if is_denied { Access::Denied } else { Access::Open };
+    Some(Running::new(&seen, status, access))
+}
+
+impl Running {
+    /// `status` is etcd's answer from which `seen` was made.
+    #[must_use]
+    pub fn new(seen: &MemberSeen, status: &Value, access: Access) -> Self {
+        Self {
+            cluster: seen.cluster,
+            id: seen.id,
+            version: Some(seen.version),
+            index: verify::raft_index(status),
+            members: seen.knows.clone(),
+            leader: seen.leader,
+            quorum: seen.reads && seen.leader.is_some() && !seen.knows.is_empty(),
+            revision: Some(verify::revision(status)),
+            db_bytes: seen.db_bytes,
+            is_full: seen.has_alarm("NOSPACE"),
+            is_corrupt: seen.has_alarm("CORRUPT"),
+            access,
+            distrust: seen.errors.iter().find(|error| *error == verify::OLD_CA).cloned(),
+        }
+    }
+}

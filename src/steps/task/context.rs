@@ -1,0 +1,39 @@
+//! What the tasks of a node are made from.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    cluster::{Cluster, Member, MemberName},
+    steps::{Facts, Material, reconcile::Role},
+};
+
+/// Everything that the tasks of a node depend on.
+#[derive(Clone, Copy, Debug)]
+pub struct NodeContext<'a> {
+    pub cluster: &'a Cluster,
+    pub member: &'a Member,
+    /// The files that are copied to it.
+    pub files: &'a Material,
+    pub facts: &'a Facts,
+}
+
+impl<'a> NodeContext<'a> {
+    /// Whether the node has the data of a member of the existing cluster.
+    #[must_use]
+    pub fn is_member(&self) -> bool {
+        let role = self.facts.existing.as_ref().map(|existing| existing.role(&self.member.name));
+        matches!(role, Some(Role::Member(_)))
+    }
+
+    /// The nodes that have both files and facts, in the order of the cluster file.
+    pub fn all(
+        cluster: &'a Cluster,
+        materials: &'a BTreeMap<MemberName, Material>,
+        facts: &'a BTreeMap<MemberName, Facts>,
+    ) -> impl Iterator<Item = Self> {
+        cluster.members.iter().filter_map(move |member| {
+            let (files, facts) = (materials.get(&member.name)?, facts.get(&member.name)?);
+            Some(Self { cluster, member, files, facts })
+        })
+    }
+}

@@ -1,0 +1,106 @@
+//! Faults for practice. Each breaks practice machines as real ones break, and the user finds and repairs
+//! it.
+
+use crate::{
+    cluster::{Cluster, MemberName},
+    event::Step,
+    steps::{
+        Facts, Script,
+        certificates::{CERT, public_file},
+        configure::{data_dir, env_file},
+    },
+};
+
+const FULL_DISK: &str = include_str!("faults/full_disk.sh");
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mishap {
+    TwoStopped,
+    NoData,
+    WrongSetting,
+    CutOff,
+    FullDisk,
+    ExpiredCertificate,
+}
+
+impl Mishap {
+    pub const ALL: [Self; 6] = [
+        Self::TwoStopped,
+        Self::NoData,
+        Self::WrongSetting,
+        Self::CutOff,
+        Self::FullDisk,
+        Self::ExpiredCertificate,
+    ];
+
+    /// Its name in the menu.
+    #[must_use]
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::TwoStopped => "Stop two members",
+            Self::NoData => "Lose a member's data",
+            Self::WrongSetting => "Mistype a setting",
+            Self::CutOff => "Cut a member off from the others",
+            Self::FullDisk => "Fill a disk",
+            Self::ExpiredCertificate => "Let a certificate expire",
+        }
+    }
+
+    /// How many members it affects. The others keep a quorum.
+    #[must_use]
+    pub fn members(self) -> usize {
+        if self == Self::TwoStopped { 2 } else { 1 }
+    }
+
+    /// Where to look.
+    #[must_use]
+    pub fn hint(self, node: &MemberName) -> String {
+        match self {
+            Self::TwoStopped => format!("On {node}, `systemctl status etcd` says since when."),
+            Self::NoData => format!("On {node}, compare /var/lib/etcd with another member's."),
+            Self::WrongSetting => format!("On {node}, `journalctl -u etcd` names the setting."),
+            Self::CutOff => format!("On {node}, `ip route` shows the way to the others."),
+            Self::FullDisk => format!("On {node}, `df -h` shows how full each disk is."),
+            Self::ExpiredCertificate => {
+                format!("Copy this computer's kubernetes.pem to /etc/etcd on {node}.")
+            }
+        }
+    }
+
+    /// Breaks an affected node. Nothing is deleted. `expired` makes a certificate for it that has expired.
+    ///
+    /// # Errors
+    /// If the expired certificate cannot be issued.
+    pub fn script<E>(
+        self,
+        cluster: &Cluster,
+        node: &MemberName,
+        expired: impl FnOnce() -> Result<String, E>,
+    ) -> Result<Script, E> {
+        let others = cluster.members.iter().filter(|member| member.name != *node);
+        Ok(Script::new(match self {
+            Self::TwoStopped => "systemctl stop etcd\n".to_owned(),
+            Self::NoData => format!(
+                "systemctl stop etcd\n\
+                 mv {}/member \"/root/etcd-data.$(date +%s)\" || exit 1\n\
+                 systemctl start --no-block etcd\n",
+                data_dir::dir(cluster)
+            ),
+            Self::WrongSetting => format!(
+                "echo ETCD_HEARTBEAT_INTERVAL=fast >>{}\n\
+                 systemctl restart --no-block etcd\n",
+                env_file::PATH
+            ),
+            Self::CutOff => {
+                others.map(|other| format!("ip route add blackhole {}\n", other.address)).collect()
+            }
+            Self::FullDisk => FULL_DISK.replace("@DATA@", &data_dir::dir(cluster)),
+            // It is for the same key, and open connections stay.
+            Self::ExpiredCertificate => {
+                let cert = expired()?;
+                let facts = Facts::default();
+                public_file(Step::Certificates, "certificate", "", CERT, &cert, &facts).change.text
+            }
+        }))
+    }
+}

@@ -1,0 +1,138 @@
+//! The lesson for each step, from one Markdown file each.
+//!
+//! Pure, and not a Markdown renderer: it only splits a lesson into sections and blocks. The screen
+//! wraps
+//! the lines.
+
+use std::sync::LazyLock;
+
+use crate::event::Step;
+
+/// The explanation of a step.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Lesson<'a> {
+    /// `Install`.
+    pub title: &'a str,
+    /// Why the step exists.
+    pub why: Vec<Block<'a>>,
+    /// The commands in the lab.
+    pub lab: Vec<Block<'a>>,
+    /// The commands that quorate runs instead; `…` stands for omitted words.
+    pub commands: Vec<Block<'a>>,
+    /// Why the two differ.
+    pub because: Vec<Block<'a>>,
+    /// The command to type by hand, and what to know about it.
+    pub by_hand: Vec<Block<'a>>,
+    /// Background, for the side column.
+    pub more: Vec<Block<'a>>,
+    /// Something to try on a node.
+    pub try_it: Vec<Block<'a>>,
+    /// A question for the student's report.
+    pub question: Vec<Block<'a>>,
+    /// Mistakes in the lab, and how quorate handles them.
+    pub defects: Vec<Defect<'a>>,
+}
+
+impl<'a> Lesson<'a> {
+    /// The command to type by hand.
+    #[must_use]
+    pub fn line(&self) -> Option<&'a str> {
+        self.by_hand.iter().find_map(|block| match block {
+            Block::Code(line) => Some(*line),
+            Block::Text(_) => None,
+        })
+    }
+}
+
+/// A piece of a lesson.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Block<'a> {
+    /// A paragraph. Line breaks count as spaces; `*word*`, `**word**` and `` `word` `` are marked.
+    Text(&'a str),
+    /// Lines that are shown unchanged.
+    Code(&'a str),
+}
+
+/// A mistake in the lab.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Defect<'a> {
+    /// 1 to 13; other places refer to it.
+    pub number: u8,
+    /// The mistake and its effect. Line breaks count as spaces.
+    pub says: &'a str,
+    /// What quorate does instead.
+    pub handled_by: &'a str,
+}
+
+/// The lesson of a step.
+#[must_use]
+pub fn lesson(step: Step) -> Lesson<'static> {
+    read(match step {
+        Step::Preflight => include_str!("../../../assets/lessons/preflight.md"),
+        Step::Members => include_str!("../../../assets/lessons/members.md"),
+        Step::Certificates => include_str!("../../../assets/lessons/certificates.md"),
+        Step::Install => include_str!("../../../assets/lessons/install.md"),
+        Step::Configure => include_str!("../../../assets/lessons/configure.md"),
+        Step::Start => include_str!("../../../assets/lessons/start.md"),
+        Step::Verify => include_str!("../../../assets/lessons/verify.md"),
+        Step::Reset => include_str!("../../../assets/lessons/reset.md"),
+        Step::Drill => include_str!("../../../assets/lessons/drill.md"),
+    })
+}
+
+/// The glossary: ten terms and their meanings.
+#[must_use]
+pub fn words() -> &'static [(&'static str, &'static str)] {
+    static WORDS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
+        let text = include_str!("../../../assets/lessons/words.md");
+        text.lines().filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
+    });
+    &WORDS
+}
+
+/// Splits a lesson into sections; unknown ones are ignored.
+fn read(text: &str) -> Lesson<'_> {
+    let mut lesson = Lesson::default();
+    let mut sections = text.split("\n## ");
+    lesson.title = sections.next().and_then(|head| head.strip_prefix("# ")).unwrap_or("").trim();
+    for section in sections {
+        let (name, body) = section.split_once('\n').unwrap_or((section, ""));
+        match name {
+            "Why" => lesson.why = blocks(body),
+            "The lab" => lesson.lab = blocks(body),
+            "quorate" => lesson.commands = blocks(body),
+            "Because" => lesson.because = blocks(body),
+            "By hand" => lesson.by_hand = blocks(body),
+            "More" => lesson.more = blocks(body),
+            "Try it" => lesson.try_it = blocks(body),
+            "Question for your report" => lesson.question = blocks(body),
+            "Defects" => lesson.defects = body.split("- defect: ").filter_map(defect).collect(),
+            _ => {}
+        }
+    }
+    lesson
+}
+
+/// Code is between fences, and paragraphs are separated by empty lines.
+fn blocks(body: &str) -> Vec<Block<'_>> {
+    let fenced = body.split("```").enumerate();
+    fenced
+        .flat_map(|(at, part)| {
+            if at % 2 == 1 {
+                return vec![Block::Code(part.trim_matches('\n'))];
+            }
+            let paragraphs = part.split("\n\n").map(str::trim).filter(|text| !text.is_empty());
+            paragraphs.map(Block::Text).collect()
+        })
+        .collect()
+}
+
+fn defect(text: &str) -> Option<Defect<'_>> {
+    let (number, rest) = text.split_once("\n  - says: ")?;
+    let (says, handled_by) = rest.split_once("\n  - handled by: ")?;
+    let number = number.trim().parse().ok()?;
+    Some(Defect { number, says: says.trim(), handled_by: handled_by.trim() })
+}
+
+#[cfg(test)]
+mod tests;
