@@ -2,51 +2,25 @@
 //!
 //! The engine knows no front end: it takes orders, and reports events.
 
-mod archives;
+pub mod command;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod config;
 pub mod connector;
 mod coordinator;
-#[warn(clippy::disallowed_methods)] // pure
-mod donation;
+pub mod diagnose;
 mod drill;
-#[warn(clippy::disallowed_methods)] // pure
-pub mod evaluate;
-mod examine;
-#[warn(clippy::disallowed_methods)] // pure
-mod failures;
-pub mod identity;
+pub mod etcd;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod job;
-#[warn(clippy::disallowed_methods)] // pure
-pub mod manual_step;
 pub mod message;
-#[warn(clippy::disallowed_methods)] // pure
-mod node_lock;
 pub mod observe;
-mod old_ca;
-pub mod order;
-pub mod output;
-#[cfg(test)]
-mod pretended;
-#[warn(clippy::disallowed_methods)] // pure
-pub mod progress;
-pub mod prove;
-pub mod quorum_monitor;
-#[warn(clippy::disallowed_methods)] // pure
-pub mod round;
-mod running;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod scheduler;
-pub mod shell_diagnosis;
-pub mod ssh_connector;
 pub mod status;
 #[cfg(test)]
 mod tests;
-#[warn(clippy::disallowed_methods)] // pure
-mod tls;
-pub mod undo;
 pub mod vault;
+pub mod verify;
 pub mod worker;
 
 use std::{
@@ -59,9 +33,9 @@ use std::{
 };
 
 pub use self::{
+    command::{DrillStep, Order},
     config::RunConfig,
     connector::{ConnectFailure, Connection, Connector},
-    order::{DrillStep, Order},
     vault::{Vault, VaultError},
 };
 use self::{coordinator::Coordinator, message::Message};

@@ -22,12 +22,14 @@ use super::{
     run::{begin_log, begins, vault},
 };
 use crate::{
-    engine::{self, Order, Run, RunConfig, ssh_connector::SshConnector},
+    engine,
+    engine::{Order, Run, RunConfig, connector::ssh::SshConnector},
     event::{Ended, Intent, Stamped},
     exit::Exit,
     history::run_log::RunLog,
     pki::{Authority, describe::issuer},
-    screen::{self, Capabilities, Context, Model, OpenedFrom, RunMode},
+    screen,
+    screen::{Capabilities, Context, Model, OpenedFrom, RunMode},
     tui,
 };
 

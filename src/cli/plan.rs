@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, Identity, MemberName},
-    engine::{Vault, VaultError, evaluate, observe},
+    engine::{Vault, VaultError, coordinator::evaluate, observe},
     event::{Finding, Intent, Severity},
     exit::Exit,
     plain::{ask, lines},

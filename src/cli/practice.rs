@@ -18,11 +18,12 @@ use super::{
 };
 use crate::{
     cluster::{MemberName, etcd::Source},
-    engine::ssh_connector::SshConnector,
+    engine::connector::ssh::SshConnector,
     exit::Exit,
     pki::Verdict,
     plain::{ask, lines::Paint},
-    practice::{self, Options, State},
+    practice,
+    practice::{Options, State},
     ssh::{prompt::Prompter, ssh_config::in_home},
     steps::Request,
 };

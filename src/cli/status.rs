@@ -18,8 +18,8 @@ use super::{
 use crate::{
     cluster::Member,
     engine::{
-        prove::NoAnswer,
         status::{Asked, Health, LogIn, Status, StatusReader, log_in},
+        verify::NoAnswer,
     },
     event::observation::MemberSeen,
     exit::Exit,

@@ -23,17 +23,20 @@ use super::{
 };
 use crate::{
     cluster::{ClusterName, Login},
-    engine::ssh_connector::SshConnector,
+    engine::connector::ssh::SshConnector,
     event::Intent,
     exit::Exit,
     history::draft,
     pki::gitignore,
-    practice::{self, Options},
+    practice,
+    practice::Options,
+    screen,
     screen::{
-        self, Context, Model, Msg, OpenedFrom, PageId, pages::welcome::Chosen, wizard::draft::Draft,
+        Context, Model, Msg, OpenedFrom, PageId, pages::welcome::Chosen, wizard::draft::Draft,
     },
     ssh::ssh_config,
-    tui::{self, PrompterSlot},
+    tui,
+    tui::PrompterSlot,
 };
 
 /// Opens the wizard; `practise` preselects the practice machines.

@@ -1,5 +1,7 @@
 //! How the engine connects to a node.
 
+pub mod ssh;
+
 use crate::{
     cluster::Member,
     event::Finding,

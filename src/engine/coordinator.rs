@@ -1,7 +1,10 @@
 //! The engine's main loop: it takes in reports and orders, updates the progress, and hands out jobs.
 
+mod commands;
 mod drill;
-mod orders;
+#[warn(clippy::disallowed_methods)] // pure
+pub mod evaluate;
+pub mod output;
 mod reconcile;
 mod remedy;
 
@@ -16,15 +19,13 @@ use std::{
     time::{Duration, Instant},
 };
 
+use self::output::Outputs;
 use super::{
-    Connector, RunConfig, evaluate,
+    Connector, RunConfig,
+    etcd::quorum_monitor,
     job::{Done, Job},
-    manual_step,
     message::Message,
-    output::Outputs,
-    progress::{self, RunProgress},
-    quorum_monitor,
-    scheduler::{NextAction, schedule},
+    scheduler::{NextAction, manual_step, progress, progress::RunProgress, schedule},
     worker::Worker,
 };
 use crate::{

@@ -18,7 +18,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{config::RunConfig, connector::Connector, identity::Identity, message::Message};
+use super::{config::RunConfig, connector::Connector, etcd::identity::Identity, message::Message};
 use crate::{
     cluster::{Address, CLIENT_PORT, EtcdVersion, Member, MemberName},
     event::{

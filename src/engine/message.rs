@@ -1,6 +1,6 @@
 //! What the coordinator hears: reports from its threads, and orders from the user.
 
-use super::{job::Done, order::Order};
+use super::{command::Order, job::Done};
 use crate::{
     cluster::MemberName,
     event::{RunEvent, TaskId},

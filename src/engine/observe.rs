@@ -1,5 +1,9 @@
 //! Surveys nodes without changing anything: for a worker, and for a plan without a run.
 
+pub(super) mod examine;
+#[warn(clippy::disallowed_methods)] // pure
+pub(super) mod tls;
+
 use std::{
     collections::BTreeMap,
     sync::Arc,
@@ -7,11 +11,11 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
+use self::examine::Examination;
 use super::{
     connector::{Connection, Connector},
-    examine::Examination,
-    failures::no_survey,
-    running,
+    diagnose::failures::no_survey,
+    etcd::discover,
     vault::Vault,
     worker::lines,
 };
@@ -38,7 +42,7 @@ pub fn survey(
 ) -> Result<Result<Facts, BadAnswer>, HostError> {
     let (_, mut facts) = survey_after(None, host, cluster, member, etcd)?;
     if let Ok(facts) = &mut facts {
-        facts.running = running::ask(host, member, facts, None)?;
+        facts.running = discover::ask(host, member, facts, None)?;
     }
     Ok(facts)
 }

@@ -3,12 +3,22 @@
 //! It serves `up`, `check`, `members` and `reset` alike. A barrier is a job that is not handed out
 //! yet. After a lost connection, a node is surveyed again, and repeats its step.
 
+#[warn(clippy::disallowed_methods)] // pure
+pub mod manual_step;
+#[warn(clippy::disallowed_methods)] // pure
+pub(super) mod node_lock;
+#[warn(clippy::disallowed_methods)] // pure
+pub(super) mod peer_copy;
+#[warn(clippy::disallowed_methods)] // pure
+pub mod progress;
+#[warn(clippy::disallowed_methods)] // pure
+pub mod round;
+pub mod undo;
+
+use self::progress::{NodeProgress, RunProgress, WriteProof};
 use super::{
     config::RunConfig,
-    donation,
     job::{Job, Proof},
-    manual_step, node_lock,
-    progress::{NodeProgress, RunProgress, WriteProof},
 };
 use crate::{
     cluster::MemberName,
@@ -36,7 +46,7 @@ pub fn schedule(config: &RunConfig, run: &RunProgress) -> Vec<(MemberName, NextA
         .filter(|(_, progress)| !progress.busy && !progress.given_up)
         .filter_map(|(name, progress)| {
             let own = next(config, run, name, progress);
-            let next = own.or_else(|| donation::next(config, run, name, progress))?;
+            let next = own.or_else(|| peer_copy::next(config, run, name, progress))?;
             Some((name.clone(), next))
         })
         .collect();
@@ -63,7 +73,7 @@ fn next(
         return survey().or_else(back);
     }
     if let Some(donation) = &progress.donations.awaits {
-        return donation::waits(run, donation);
+        return peer_copy::waits(run, donation);
     }
     if progress.failed() {
         return manual_step::check_finished(config, name, progress);

@@ -1,12 +1,12 @@
 //! How a cluster is right now, as its own members say: whether clients can write, and how many members may
 //! still fail.
 
-mod ask;
+mod poll;
 
 use std::collections::BTreeSet;
 
-pub use self::ask::{LogIn, StatusReader, log_in};
-use super::prove::NoAnswer;
+pub use self::poll::{LogIn, StatusReader, log_in};
+use super::verify::NoAnswer;
 use crate::{
     cluster::{Address, MemberId},
     event::{

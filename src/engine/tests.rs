@@ -1,7 +1,9 @@
 //! The engine's own logic, on hosts that only pretend: who may do what, and when.
 
-mod donation;
+#[cfg(test)]
+pub(super) mod fake_host;
 mod manual_step;
+mod peer_copy;
 mod start;
 mod story;
 
@@ -11,7 +13,8 @@ use std::{
     time::Duration,
 };
 
-use super::{pretended::*, *};
+use self::fake_host::*;
+use super::*;
 use crate::{
     cluster::MemberName,
     event::{Ended, RunEvent, RunState, Step, StepOutcome, TaskOutcome},
@@ -38,7 +41,7 @@ fn promise_1_the_text_is_the_command() {
     assert!(sent != shown, "a key was copied");
     for (node, text) in world.ran.lock().unwrap().iter() {
         let ours = ["survey ends", "running for", "flock"];
-        let looks = ours.iter().any(|w| text.contains(w)) || text == super::prove::JOURNAL;
+        let looks = ours.iter().any(|w| text.contains(w)) || text == super::verify::JOURNAL;
         assert!(looks || sent.contains(text), "{node} ran what nobody was shown: {text}");
     }
 }

@@ -1,5 +1,8 @@
 //! The one place that holds the bytes of certificates, keys and what is lent while a run lasts.
 
+pub(super) mod archives;
+pub(super) mod old_ca;
+
 use std::{
     collections::BTreeMap,
     io,
@@ -7,10 +10,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use super::{
-    archives::{self, ArchiveError},
-    old_ca::OldCa,
-};
+use self::{archives::ArchiveError, old_ca::OldCa};
 use crate::{
     cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
     pki::{client::Client, files, pem::normalize},

@@ -1,8 +1,8 @@
 //! One thread per node. It owns the connection, and does one job at a time. A bug in a job is a failure
 //! of that node only.
 
-mod donation;
 mod node_lock;
+mod peer_copy;
 mod upload;
 
 use std::{
@@ -19,14 +19,15 @@ use std::{
 use super::{
     config::RunConfig,
     connector::{Connection, Connector},
-    examine::{Examination, Probes},
-    failures,
+    coordinator::output::Progress,
+    diagnose::failures,
     job::{Done, Job, Proof},
-    manual_step,
     message::Message,
     observe,
-    output::Progress,
-    prove::{self, Prover},
+    observe::examine::{Examination, Probes},
+    scheduler::manual_step,
+    verify,
+    verify::Prover,
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
@@ -392,7 +393,7 @@ impl Worker {
             let journal = Script::new(format!(
                 "{}{}[ -z \"$id\" ] || why_ended \"$id\"\n",
                 inspect::FATAL,
-                prove::JOURNAL,
+                verify::JOURNAL,
             ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
                 said.extend(answers.iter().flat_map(lines));
@@ -474,7 +475,7 @@ impl Worker {
         };
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
-        let node = prove::Node { host, connect: &connect };
+        let node = verify::Node { host, connect: &connect };
         prover.prove(proof, version, node, &self.cancel, &mut |event| {
             let _ = self.reports.send(Message::Event(event));
         })

@@ -10,7 +10,7 @@ use std::{
 
 use crate::{
     cluster::{Cluster, MemberName},
-    engine::{shell_diagnosis::ShellDiagnosis, ssh_connector::SshConnector},
+    engine::{connector::ssh::SshConnector, diagnose::shell::ShellDiagnosis},
     screen::Msg,
     ssh::shell::{ShellEnd, ShellEvent, ShellHandle, ShellInput, Size, owner},
 };

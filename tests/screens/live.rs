@@ -5,8 +5,8 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     engine::{
-        prove::NoAnswer,
         status::{Asked, Status},
+        verify::NoAnswer,
     },
     screen::{
         Dialog, Effect, Exit, Keep, Model, Msg, Order,

@@ -10,7 +10,7 @@ use std::{
 
 use quorate::{
     cluster::{Login, Member},
-    engine::{Connector, ssh_connector::SshConnector},
+    engine::{Connector, connector::ssh::SshConnector},
     ssh::{
         Cancel,
         prompt::{PresentedHostKey, Prompt, Prompter, Reply, Standing},

@@ -11,7 +11,7 @@ use crate::{
     cluster::Cluster,
     engine::{
         Connector, Vault,
-        ssh_connector::SshConnector,
+        connector::ssh::SshConnector,
         status::{LogIn, Status, StatusReader, log_in},
     },
     history::run_log_reader::RunLogReader,

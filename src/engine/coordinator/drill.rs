@@ -9,9 +9,9 @@ use super::Coordinator;
 use crate::{
     cluster::{EtcdVersion, MemberName},
     engine::{
+        command::DrillStep,
         drill::Clients,
         job::{Done, Job},
-        order::DrillStep,
     },
     event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
     steps::{
@@ -331,7 +331,7 @@ mod tests {
         engine::{
             connector::{ConnectFailure, Connection, Connector},
             message::Message,
-            pretended,
+            tests::fake_host,
         },
         event::{Finding, Stamped, drill::Pulse},
         ssh::Cancel,
@@ -356,7 +356,7 @@ mod tests {
     fn with_running_cluster() -> (Coordinator, mpsc::Receiver<Stamped>, mpsc::Receiver<Message>) {
         let dir = tempfile::tempdir().unwrap();
         let (events, told) = mpsc::channel();
-        let mut coordinator = Coordinator::new(pretended::config(dir.path()), events);
+        let mut coordinator = Coordinator::new(fake_host::config(dir.path()), events);
         let (reports, reported) = mpsc::sync_channel(64);
         coordinator.verdict = Some(Ended::Well);
         coordinator.connect = Some(Arc::new(Closed));

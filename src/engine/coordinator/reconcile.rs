@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use super::Coordinator;
+use super::{Coordinator, evaluate, evaluate::Overview};
 use crate::{
-    engine::{
-        evaluate::{self, Overview},
-        round::Round,
-    },
+    engine::scheduler::round::Round,
     event::{Ended, Finding, Intent, Observation, RunEvent},
     plan::{Decision, Reason, Reconciler},
-    steps::reconcile::{self, FileVersion, KnownCluster},
+    steps::{
+        reconcile,
+        reconcile::{FileVersion, KnownCluster},
+    },
 };
 
 /// Between two surveys while members start or elect a leader.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{super::pretended::*, *};
+use super::{fake_host::*, *};
 use crate::event::By;
 
 /// A person who does a task by hand: from then on its probe holds there.

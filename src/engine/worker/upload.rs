@@ -2,7 +2,7 @@
 
 use super::{super::message::Message, Worker, gone};
 use crate::{
-    engine::output::Progress,
+    engine::coordinator::output::Progress,
     event::RunEvent,
     ssh::{HostError, Upload},
     steps::Task,

@@ -19,8 +19,8 @@ use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     engine::{
         Connector,
-        prove::{NoAnswer, ask_as_client, identity_for},
         vault::Vault,
+        verify::{NoAnswer, ask_as_client, identity_for},
     },
     event::observation::MemberSeen,
     ssh::{Answer, Call, Cancel, Host, HostError, Stream, Wire},

@@ -6,13 +6,12 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use super::{
-    config::RunConfig,
-    job::Job,
+    NextAction,
     progress::{NodeProgress, RunProgress},
-    scheduler::NextAction,
 };
 use crate::{
     cluster::MemberName,
+    engine::{config::RunConfig, job::Job},
     event::{By, Finding, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
     steps::{NodeContext, by_hand, diagnose::common_mistakes},
 };
@@ -148,19 +147,19 @@ impl NodeProgress {
     }
 
     /// Announces the watch and drops the old survey.
-    pub(super) fn keep_watching(&mut self, node: &MemberName) -> Option<RunEvent> {
+    pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<RunEvent> {
         let step = self.finished_manual_step()?;
         self.facts = None;
         Some(watching(node, step))
     }
 
     /// The finished step that the user keeps watching while the node does the next one.
-    pub(super) fn kept_manual_step(&self) -> Option<ManualStep> {
+    pub(crate) fn kept_manual_step(&self) -> Option<ManualStep> {
         self.manual_step.filter(|_| self.finished_manual_step().is_some())
     }
 
     /// A check has ended; `all` says whether all tasks are done.
-    pub(super) fn note_check(&mut self, node: &MemberName, all: bool) -> Vec<RunEvent> {
+    pub(crate) fn note_check(&mut self, node: &MemberName, all: bool) -> Vec<RunEvent> {
         let Some(watch) = &mut self.manual_step else { return Vec::new() };
         watch.due = false;
         if !self.by_hand {

@@ -7,9 +7,9 @@ use std::{
     time::Duration,
 };
 
-use super::*;
 use crate::{
     cluster::{Member, MemberName, file::tests::lab},
+    engine::*,
     event::{Ended, RunEvent, RunState, Step, StepOutcome, state::NodeState},
     ssh::{Answer, Call, Host, HostError, Stream, Wire, connect::With},
     steps::{Facts, NodeContext, tasks},
@@ -19,26 +19,26 @@ const SURVEY: &str = "survey 1\nclock NOW.000\nos debian 12 bookworm\nlists ther
                       offer etcd-server 3.4.23-4\nunit ActiveState=inactive\nsurvey ends\n";
 
 /// What a pretended node does with a text that is not the survey; `None` answers well.
-pub(super) type Behaviour =
+pub(crate) type Behaviour =
     Arc<dyn Fn(&MemberName, &str) -> Option<Result<i32, HostError>> + Send + Sync>;
 
 /// Remembers what ran where. A probe holds once its change has run.
-pub(super) struct Pretended {
+pub(crate) struct Pretended {
     node: MemberName,
     behaviour: Behaviour,
     world: Arc<World>,
 }
 
 #[derive(Default)]
-pub(super) struct World {
-    pub(super) ran: Mutex<Vec<(MemberName, String)>>,
-    pub(super) logins: Mutex<BTreeMap<MemberName, usize>>,
-    pub(super) changes: BTreeMap<String, String>,
+pub(crate) struct World {
+    pub(crate) ran: Mutex<Vec<(MemberName, String)>>,
+    pub(crate) logins: Mutex<BTreeMap<MemberName, usize>>,
+    pub(crate) changes: BTreeMap<String, String>,
 }
 
 impl World {
     /// Knows which text is the change of which probe.
-    pub(super) fn of(config: &RunConfig) -> Self {
+    pub(crate) fn of(config: &RunConfig) -> Self {
         let assumed = Facts::assumed(crate::cluster::Release::Bookworm);
         let mut changes = BTreeMap::new();
         for member in &config.cluster.members {
@@ -55,7 +55,7 @@ impl World {
         Self { changes, ..Self::default() }
     }
 
-    pub(super) fn changed(&self) -> Vec<(MemberName, String)> {
+    pub(crate) fn changed(&self) -> Vec<(MemberName, String)> {
         let is_change = |text: &String| self.changes.values().any(|change| change == text);
         let ran = self.ran.lock().unwrap();
         ran.iter().filter(|(_, text)| is_change(text)).cloned().collect()
@@ -98,7 +98,7 @@ impl Host for Pretended {
     }
 }
 
-pub(super) struct Pretend(pub(super) Behaviour, pub(super) Arc<World>);
+pub(crate) struct Pretend(pub(crate) Behaviour, pub(crate) Arc<World>);
 
 impl Connector for Pretend {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
@@ -110,13 +110,13 @@ impl Connector for Pretend {
     }
 }
 
-pub(super) fn now() -> i64 {
+pub(crate) fn now() -> i64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     i64::try_from(since.unwrap().as_secs()).unwrap()
 }
 
 /// A run for the lab's five, with certificates of their own.
-pub(super) fn config(dir: &std::path::Path) -> RunConfig {
+pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     let mut cluster = lab();
     for (path, name) in [
         (&mut cluster.tls.ca, "ca.pem"),
@@ -146,7 +146,7 @@ pub(super) fn config(dir: &std::path::Path) -> RunConfig {
 }
 
 /// Runs it; `react` sees each event and may order something.
-pub(super) fn run(
+pub(crate) fn run(
     config: RunConfig,
     world: &Arc<World>,
     behaviour: Behaviour,
@@ -165,12 +165,12 @@ pub(super) fn run(
     panic!("the run broke off");
 }
 
-pub(super) fn well() -> Behaviour {
+pub(crate) fn well() -> Behaviour {
     Arc::new(|_, _| None)
 }
 
 /// icc-etcd-2 loses its connection while it installs etcd, once.
-pub(super) fn cut_off_once() -> Behaviour {
+pub(crate) fn cut_off_once() -> Behaviour {
     let cut = Mutex::new(false);
     Arc::new(move |node, text| {
         let here = node.as_str() == "icc-etcd-2" && text.contains("apt-get install");
@@ -180,7 +180,7 @@ pub(super) fn cut_off_once() -> Behaviour {
 }
 
 /// apt fails on icc-etcd-4 as long as that is true.
-pub(super) fn apt_fails_while(broken: &Arc<Mutex<bool>>) -> Behaviour {
+pub(crate) fn apt_fails_while(broken: &Arc<Mutex<bool>>) -> Behaviour {
     let broken = Arc::clone(broken);
     Arc::new(move |node, text| {
         let here = node.as_str() == "icc-etcd-4" && text.contains("apt-get install");
@@ -188,6 +188,6 @@ pub(super) fn apt_fails_while(broken: &Arc<Mutex<bool>>) -> Behaviour {
     })
 }
 
-pub(super) fn outcomes(node: &NodeState) -> Vec<(Step, StepOutcome)> {
+pub(crate) fn outcomes(node: &NodeState) -> Vec<(Step, StepOutcome)> {
     node.ended.iter().map(|(step, outcome, _)| (*step, *outcome)).collect()
 }

@@ -1,9 +1,9 @@
 //! What a run itself finds wrong: the name, words and remedy of each finding. What it means for the
 //! cluster is in the catalogue, with the other findings.
 
-use super::connector::ConnectFailure;
 use crate::{
     cluster::MemberName,
+    engine::connector::ConnectFailure,
     event::Finding,
     pki::{Check, Requirement, Verdict},
     ssh::connect::ConnectError,
@@ -16,7 +16,7 @@ const INSPECT: &str = "Run `quorate certs inspect` to see what each file is.";
 const JOURNAL: &str = "Run `journalctl -u etcd` on the node.";
 
 /// Packages that another node wanted to lend did not come.
-pub(super) fn not_donated(node: &MemberName, from: &MemberName, wrong: &str) -> Finding {
+pub(crate) fn not_donated(node: &MemberName, from: &MemberName, wrong: &str) -> Finding {
     Finding::stop(
         "packages-not-lent",
         Some(node),
@@ -27,7 +27,7 @@ pub(super) fn not_donated(node: &MemberName, from: &MemberName, wrong: &str) -> 
 }
 
 /// Nobody is let in to the node.
-pub(super) fn no_entry(node: &MemberName, error: &ConnectError) -> ConnectFailure {
+pub(crate) fn no_entry(node: &MemberName, error: &ConnectError) -> ConnectFailure {
     let mut no = no_login(node, error);
     if matches!(error, ConnectError::HostKeyChanged { .. }) {
         no.finding.remedy = format!(
@@ -72,7 +72,7 @@ fn no_login(node: &MemberName, error: &ConnectError) -> ConnectFailure {
 }
 
 /// The node is a practice machine that is off.
-pub(super) fn switched_off(node: &MemberName, start: &str) -> ConnectFailure {
+pub(crate) fn switched_off(node: &MemberName, start: &str) -> ConnectFailure {
     let reason = "the machine is switched off".to_owned();
     let finding = Finding::stop(
         "no-way-in",
@@ -85,7 +85,7 @@ pub(super) fn switched_off(node: &MemberName, start: &str) -> ConnectFailure {
 }
 
 /// The node gave no survey; why is a clause.
-pub(super) fn no_survey(node: &MemberName, reason: &str) -> Finding {
+pub(crate) fn no_survey(node: &MemberName, reason: &str) -> Finding {
     Finding::stop(
         "no-way-in",
         Some(node),
@@ -96,7 +96,7 @@ pub(super) fn no_survey(node: &MemberName, reason: &str) -> Finding {
 }
 
 /// Another run has the node, since that time of day.
-pub(super) fn at_work(node: &MemberName, holder: &Holder, since: &str) -> Finding {
+pub(crate) fn at_work(node: &MemberName, holder: &Holder, since: &str) -> Finding {
     let NodeLock { user, host, cluster, .. } = &holder.by;
     let says = if holder.ends {
         format!(
@@ -117,7 +117,7 @@ pub(super) fn at_work(node: &MemberName, holder: &Holder, since: &str) -> Findin
 }
 
 /// The node cannot be taken for one run alone; why is what it said.
-pub(super) fn no_lock(node: &MemberName, said: &str) -> Finding {
+pub(crate) fn no_lock(node: &MemberName, said: &str) -> Finding {
     Finding::stop(
         "node-in-use",
         None,
@@ -128,7 +128,7 @@ pub(super) fn no_lock(node: &MemberName, said: &str) -> Finding {
 }
 
 /// A proof cannot be made with the member's files; why is a clause.
-pub(super) fn unusable(node: &MemberName, reason: &str) -> Finding {
+pub(crate) fn unusable(node: &MemberName, reason: &str) -> Finding {
     Finding::stop(
         "certificate-unusable",
         Some(node),
@@ -139,7 +139,7 @@ pub(super) fn unusable(node: &MemberName, reason: &str) -> Finding {
 }
 
 /// What is not right with the member's certificate, if anything is; what it says is a clause.
-pub(super) fn certificate(node: &MemberName, row: Requirement) -> Option<Finding> {
+pub(crate) fn certificate(node: &MemberName, row: Requirement) -> Option<Finding> {
     let id = match row.check {
         Check::Chain => "certificate-chain",
         Check::Key => "certificate-key",
@@ -157,7 +157,7 @@ pub(super) fn certificate(node: &MemberName, row: Requirement) -> Option<Finding
 }
 
 /// The member's files cannot be read; why is a clause.
-pub(super) fn unreadable(node: &MemberName, reason: String) -> Finding {
+pub(crate) fn unreadable(node: &MemberName, reason: String) -> Finding {
     of_certificate("certificate-unusable", node, reason, INSPECT)
 }
 
@@ -168,7 +168,7 @@ fn of_certificate(id: &str, node: &MemberName, says: String, remedy: &str) -> Fi
 
 /// The member does not answer its clients; why is a clause. `unit` is what systemd says of its etcd,
 /// `log` its last lines.
-pub(super) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]) -> Finding {
+pub(crate) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]) -> Finding {
     let (cause, remedy) = match unit {
         "active" => ("Its etcd is running.", JOURNAL),
         "activating" => ("Its etcd is starting. It is ready once a quorum is up.", JOURNAL),
@@ -183,7 +183,7 @@ pub(super) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]
 
 /// The member does not answer its clients, because its certificate has expired; perhaps the one on this
 /// computer has, too.
-pub(super) fn expired(node: &MemberName, here: bool) -> Finding {
+pub(crate) fn expired(node: &MemberName, here: bool) -> Finding {
     let first = if here { "Run `quorate certs renew`, then" } else { "Run" };
     Finding::stop(
         "no-answer",
@@ -195,7 +195,7 @@ pub(super) fn expired(node: &MemberName, here: bool) -> Finding {
 }
 
 /// The member's etcd no longer runs after the proof, or began to run during it: what its node said.
-pub(super) fn restarted(node: &MemberName, unit: &str) -> Finding {
+pub(crate) fn restarted(node: &MemberName, unit: &str) -> Finding {
     let evidence = unit.lines().map(str::to_owned).collect();
     let finding = Finding::stop(
         "restarted",

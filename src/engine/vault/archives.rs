@@ -40,7 +40,7 @@ pub enum ArchiveError {
 
 /// The archives of that version, by architecture. One that is missing is a matter of the nodes that
 /// need it.
-pub(super) fn read(
+pub(crate) fn read(
     folder: &Path,
     version: EtcdVersion,
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {

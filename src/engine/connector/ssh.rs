@@ -7,12 +7,10 @@ use std::{
     time::Duration,
 };
 
-use super::{
-    connector::{ConnectFailure, Connection, Connector},
-    failures,
-};
+use super::{ConnectFailure, Connection, Connector};
 use crate::{
     cluster::{Login, Member, MemberName, Secret},
+    engine::diagnose::failures,
     ssh::{
         Cancel,
         connect::{HostSpec, RootBy},

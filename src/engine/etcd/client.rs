@@ -7,10 +7,13 @@ use std::{
 
 use serde_json::Value;
 
-use super::{LIMIT, micros, run};
+use super::identity::Identity;
 use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
-    engine::{identity::Identity, vault::Vault},
+    engine::{
+        vault::Vault,
+        verify::{LIMIT, micros, run},
+    },
     event::observation::{KnownMember, MemberSeen},
     plan::Access,
     sanitize,
@@ -57,7 +60,7 @@ impl NoAnswer {
     }
 
     /// A refusal of etcd's own users and roles.
-    pub(super) fn is_authorization(&self) -> bool {
+    pub(crate) fn is_authorization(&self) -> bool {
         matches!(self, Self::Unusable(error) if verify::is_denial(error))
     }
 
@@ -198,28 +201,28 @@ type Open<'h> = Connection<Box<dyn Wire + 'h>>;
 
 /// What a member measures, as far as it was asked.
 #[derive(Default)]
-pub(super) struct Metrics {
+pub(crate) struct Metrics {
     /// How long 99 of 100 log writes took at most, in microseconds, and of how many.
-    pub(super) fsync: Option<(u64, u64)>,
+    pub(crate) fsync: Option<(u64, u64)>,
     /// How large its database may become.
     quota_bytes: Option<u64>,
 }
 
 /// All that a member says about itself.
-pub(super) struct Told {
-    pub(super) seen: MemberSeen,
+pub(crate) struct Told {
+    pub(crate) seen: MemberSeen,
     status: Value,
     /// The gateway's refusal shows that authentication is on.
     has_users: bool,
-    pub(super) metrics: Metrics,
+    pub(crate) metrics: Metrics,
 }
 
 /// A member, and the ways to it.
-pub(super) struct Asked<'a> {
-    pub(super) host: &'a mut dyn Host,
-    pub(super) member: &'a Member,
-    pub(super) version: EtcdVersion,
-    pub(super) identity: &'a Identity,
+pub(crate) struct Asked<'a> {
+    pub(crate) host: &'a mut dyn Host,
+    pub(crate) member: &'a Member,
+    pub(crate) version: EtcdVersion,
+    pub(crate) identity: &'a Identity,
 }
 
 impl Asked<'_> {
@@ -230,7 +233,7 @@ impl Asked<'_> {
     }
 
     /// All that a member says about itself; what it measures, only `with_metrics`.
-    pub(super) fn member(&mut self, with_metrics: bool) -> Result<Told, NoAnswer> {
+    pub(crate) fn member(&mut self, with_metrics: bool) -> Result<Told, NoAnswer> {
         match self.by_gateway(with_metrics) {
             Err(refusal) if refusal.is_gateway() => {
                 let mut told = self.by_etcdctl()?;
@@ -255,7 +258,7 @@ impl Asked<'_> {
     }
 
     /// A single question, whichever way the member answers it.
-    pub(super) fn any(&mut self, question: &Question<'_>) -> Result<Value, NoAnswer> {
+    pub(crate) fn any(&mut self, question: &Question<'_>) -> Result<Value, NoAnswer> {
         let request = question.request(self.version);
         match self.open(CLIENT_PORT).and_then(|mut open| post(&mut open, request)) {
             Err(refusal) if refusal.is_gateway() => {
@@ -371,7 +374,7 @@ fn posted((path, body): verify::ApiRequest) -> Request {
 }
 
 /// Asks for a path.
-pub(super) fn got(path: &str) -> Request {
+pub(crate) fn got(path: &str) -> Request {
     Request { method: "GET", path: path.to_owned(), body: None }
 }
 
@@ -392,7 +395,7 @@ fn ask_all<'r>(
 }
 
 /// The answer to the next request.
-pub(super) fn next(open: &mut Open<'_>) -> Result<Value, NoAnswer> {
+pub(crate) fn next(open: &mut Open<'_>) -> Result<Value, NoAnswer> {
     json(&open.answer()?)
 }
 

@@ -6,11 +6,11 @@ use openssl::x509::X509;
 
 /// As PEM, once a member has shown it.
 #[derive(Debug, Default)]
-pub(super) struct OldCa(OnceLock<String>);
+pub(crate) struct OldCa(OnceLock<String>);
 
 impl OldCa {
     /// A running member trusts these certificates; the ones in `new` are on this computer.
-    pub(super) fn learn(&self, trusted: &[u8], new: &str) {
+    pub(crate) fn learn(&self, trusted: &[u8], new: &str) {
         let all = |pem: &[u8]| X509::stack_from_pem(pem).unwrap_or_default();
         let new = all(new.as_bytes());
         let old = all(trusted).into_iter().filter(|ca| !new.contains(ca));
@@ -22,13 +22,13 @@ impl OldCa {
     }
 
     #[must_use]
-    pub(super) fn is_known(&self) -> bool {
+    pub(crate) fn is_known(&self) -> bool {
         self.0.get().is_some()
     }
 
     /// Both: `new`, and the old one, if there is one.
     #[must_use]
-    pub(super) fn beside<'a>(&self, new: &'a str) -> Cow<'a, str> {
+    pub(crate) fn beside<'a>(&self, new: &'a str) -> Cow<'a, str> {
         self.0.get().map_or(Cow::Borrowed(new), |old| Cow::Owned(format!("{new}{old}")))
     }
 }

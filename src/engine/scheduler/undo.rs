@@ -4,12 +4,10 @@
 
 use std::collections::VecDeque;
 
-use super::{
-    config::RunConfig,
-    progress::{RunProgress, WriteProof},
-};
+use super::progress::{RunProgress, WriteProof};
 use crate::{
     cluster::{MemberName, Release},
+    engine::config::RunConfig,
     event::{RunEvent, Step, TaskOutcome},
     steps::{Facts, NodeContext, Task, tasks},
 };
@@ -46,7 +44,7 @@ impl RunProgress {
     }
 
     /// A task was undone, or could not be. After the last one, the node is back at the step before.
-    pub(super) fn undone(
+    pub(crate) fn undone(
         &mut self,
         config: &RunConfig,
         node: &MemberName,

@@ -8,16 +8,13 @@ use std::{
     time::Duration,
 };
 
-use super::{
-    config::RunConfig,
-    donation::DonorSearch,
-    job::{Done, Job, Proof},
-    manual_step::ManualStep,
-    node_lock::Locks,
-    round::Round,
-};
+use super::{manual_step::ManualStep, node_lock::Locks, peer_copy::DonorSearch, round::Round};
 use crate::{
     cluster::MemberName,
+    engine::{
+        config::RunConfig,
+        job::{Done, Job, Proof},
+    },
     event::{By, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
         Facts, NodeContext, Task, by_hand,
@@ -405,7 +402,7 @@ impl NodeProgress {
         Vec::new()
     }
 
-    pub(super) fn end(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
+    pub(crate) fn end(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
         if self.ended.insert(self.step, outcome).is_some() {
             return Vec::new();
         }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{config::RunConfig, progress::RunProgress};
-use crate::{cluster::MemberName, event::Step, steps::reconcile::Stage};
+use super::progress::RunProgress;
+use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
 
 /// Some nodes go through these steps together, while the others wait.
 #[derive(Clone, Debug, Default)]
@@ -13,7 +13,7 @@ pub struct Round {
 }
 
 impl Round {
-    pub(super) fn new(nodes: BTreeMap<MemberName, Stage>) -> Self {
+    pub(crate) fn new(nodes: BTreeMap<MemberName, Stage>) -> Self {
         let mut steps: Vec<_> = nodes.values().flat_map(Stage::steps).collect();
         steps.sort_unstable();
         steps.dedup();
@@ -40,13 +40,13 @@ impl RunProgress {
         config.changes() && (!self.reconciles || self.round.is_some())
     }
 
-    pub(super) fn has_ended_round(&self) -> bool {
+    pub(crate) fn has_ended_round(&self) -> bool {
         let last = self.round.as_ref().and_then(|round| round.steps.last());
         last.is_none_or(|last| self.all_ended(*last))
     }
 
     /// Begins a round. Its nodes repeat steps that they have done before.
-    pub(super) fn begin(&mut self, round: Round) {
+    pub(crate) fn begin(&mut self, round: Round) {
         self.nodes.values_mut().for_each(|progress| progress.busy_ms = 0);
         for node in round.nodes.keys() {
             let Some((progress, first)) = self.nodes.get_mut(node).zip(round.steps.first()) else {
@@ -59,7 +59,7 @@ impl RunProgress {
     }
 
     /// After the last change, all nodes are probed and verified.
-    pub(super) fn begin_verification(&mut self) {
+    pub(crate) fn begin_verification(&mut self) {
         self.round = None;
         for progress in self.nodes.values_mut() {
             progress.ended.retain(|step, _| *step == Step::Preflight);
@@ -69,7 +69,7 @@ impl RunProgress {
     }
 
     /// Surveys all nodes again, before anything else happens.
-    pub(super) fn observe(&mut self) {
+    pub(crate) fn observe(&mut self) {
         self.observing = true;
         self.asked_through_others = self.unreachable();
         self.nodes.values_mut().for_each(|progress| progress.facts = None);

@@ -97,7 +97,7 @@ impl Outputs {
 
 /// What was told of a task's progress: each event is kept in the run log, so there is a limit.
 #[derive(Debug, Default)]
-pub(super) struct Progress {
+pub(crate) struct Progress {
     last: Option<(u8, String)>,
     told: usize,
 }
@@ -107,7 +107,7 @@ impl Progress {
     const MOST: usize = 1000;
 
     /// Whether this is worth telling.
-    pub(super) fn is_news(&mut self, percent: u8, doing: &str) -> bool {
+    pub(crate) fn is_news(&mut self, percent: u8, doing: &str) -> bool {
         let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == doing);
         if same || self.told == Self::MOST {
             return false;

@@ -5,14 +5,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{
-    observe::{read_only, run_one, unix_ms},
-    prove, running, tls,
-    vault::Vault,
-    worker::lines,
-};
+use super::{read_only, run_one, tls, unix_ms};
 use crate::{
     cluster::{Cluster, Member, MemberName},
+    engine::{etcd::discover, vault::Vault, verify, worker::lines},
     event::{Intent, TaskId},
     plan::Rules,
     ssh::{Answer, Host, HostError},
@@ -31,19 +27,19 @@ const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
 /// How long a probe's result is cached.
 const MAX_ANSWER_AGE: Duration = Duration::from_secs(3);
 
-pub(super) struct Examination<'a> {
-    pub(super) cluster: &'a Cluster,
-    pub(super) member: &'a Member,
-    pub(super) files: &'a Material,
+pub(crate) struct Examination<'a> {
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) member: &'a Member,
+    pub(crate) files: &'a Material,
     /// `None`: this computer has no certificates yet.
-    pub(super) vault: Option<&'a Vault>,
-    pub(super) known: Option<&'a KnownCluster>,
-    pub(super) unreachable: &'a [MemberName],
-    pub(super) intent: Intent,
+    pub(crate) vault: Option<&'a Vault>,
+    pub(crate) known: Option<&'a KnownCluster>,
+    pub(crate) unreachable: &'a [MemberName],
+    pub(crate) intent: Intent,
 }
 
 /// The last probes of a node. They are valid only until a task changes it.
-pub(super) struct Probes {
+pub(crate) struct Probes {
     at: Instant,
     facts: Facts,
     /// By the probe's script.
@@ -51,7 +47,7 @@ pub(super) struct Probes {
 }
 
 impl Probes {
-    pub(super) fn recent_answer(&self, script: &Script) -> Option<Answer> {
+    pub(crate) fn recent_answer(&self, script: &Script) -> Option<Answer> {
         let (_, answer) = self.answers.get(&script.text)?;
         (self.at.elapsed() < MAX_ANSWER_AGE).then(|| answer.clone())
     }
@@ -70,7 +66,7 @@ impl Probes {
 }
 
 impl Examination<'_> {
-    pub(super) fn run(
+    pub(crate) fn run(
         &self,
         host: &mut dyn Host,
         facts: &mut Facts,
@@ -84,7 +80,7 @@ impl Examination<'_> {
             let output = run_one(host, &inspect::script(self.cluster, facts, timeout, false))?;
             facts.inspection = Inspection::read(&output);
         }
-        facts.running = running::ask(host, self.member, facts, self.vault)?;
+        facts.running = discover::ask(host, self.member, facts, self.vault)?;
         // No other member can reach it, so only its revision counts.
         if facts.is_stranded() && facts.data.is_some() {
             facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
@@ -94,10 +90,10 @@ impl Examination<'_> {
         if let Some(vault) =
             self.vault.filter(|_| listens && !has_list && self.intent == Intent::Up)
         {
-            facts.peer_members = prove::members_without_quorum(host, self.member, vault);
+            facts.peer_members = verify::members_without_quorum(host, self.member, vault);
             if facts.is_silent() && facts.peer_members.is_some() {
                 facts.inspection.revision =
-                    prove::revision_without_quorum(host, self.member, vault, timeout);
+                    verify::revision_without_quorum(host, self.member, vault, timeout);
             }
         }
         let others = reconcile::addresses_to_ask(

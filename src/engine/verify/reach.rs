@@ -7,13 +7,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{
-    NoAnswer, Node, Prover, SETTLE, Tell,
-    ask::{got, next},
-    fatal, micros,
-};
+use super::{NoAnswer, Node, Prover, SETTLE, Tell, fatal, micros};
 use crate::{
     cluster::{CLIENT_PORT, Member, PEER_PORT},
+    engine::etcd::client::{got, next},
     event::{Observation, RunEvent, observation::PathSeen},
     ssh::{Cancel, Host, HostError},
     steps::verify::PathFault,

@@ -5,14 +5,12 @@
 use std::collections::BTreeSet;
 
 use super::{
-    config::RunConfig,
-    failures,
-    job::Job,
+    NextAction,
     progress::{NodeProgress, RunProgress},
-    scheduler::NextAction,
 };
 use crate::{
     cluster::MemberName,
+    engine::{config::RunConfig, diagnose::failures, job::Job},
     event::{Remedy, RunEvent, StepOutcome},
     steps::{
         Facts,
@@ -48,7 +46,7 @@ impl RunProgress {
     }
 
     /// A node answered whether it can donate something.
-    pub(super) fn offer_donation(
+    pub(crate) fn offer_donation(
         &mut self,
         to: &MemberName,
         missing: &Missing,
@@ -85,7 +83,7 @@ impl RunProgress {
     }
 
     /// The packages have been copied to this computer, or the copy failed.
-    pub(super) fn fetched(&mut self, to: &MemberName, wrong: Option<String>) -> Vec<RunEvent> {
+    pub(crate) fn fetched(&mut self, to: &MemberName, wrong: Option<String>) -> Vec<RunEvent> {
         let Some(progress) = self.nodes.get_mut(to) else { return Vec::new() };
         let Some(donation) = progress.donations.awaits.take() else { return Vec::new() };
         let Some(wrong) = wrong else { return Vec::new() };
@@ -97,7 +95,7 @@ impl RunProgress {
     }
 
     /// Marks a possible donor as asked.
-    pub(super) fn asks(&mut self, donor: &MemberName, job: &Job) {
+    pub(crate) fn asks(&mut self, donor: &MemberName, job: &Job) {
         if let Job::Ask { to, missing } = job
             && let Some(search) =
                 self.nodes.get_mut(to).and_then(|progress| progress.search(missing))
@@ -118,7 +116,7 @@ fn kind(facts: &Facts) -> (String, String) {
 }
 
 /// A node that waits for packages fails if its donor is given up.
-pub(super) fn waits(run: &RunProgress, donation: &Donation) -> Option<NextAction> {
+pub(crate) fn waits(run: &RunProgress, donation: &Donation) -> Option<NextAction> {
     let gone = run.nodes.get(donation.from()).is_none_or(|donor| donor.given_up);
     if run.stopping {
         return Some(NextAction::EndStep(StepOutcome::Stopped));
@@ -127,7 +125,7 @@ pub(super) fn waits(run: &RunProgress, donation: &Donation) -> Option<NextAction
 }
 
 /// What an idle node can do for another one.
-pub(super) fn next(
+pub(crate) fn next(
     config: &RunConfig,
     run: &RunProgress,
     name: &MemberName,

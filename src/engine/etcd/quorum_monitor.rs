@@ -11,9 +11,9 @@ use std::{
     time::Duration,
 };
 
-use super::{config::RunConfig, connector::Connector, message::Message};
 use crate::{
     cluster::{Member, MemberName, PEER_PORT},
+    engine::{config::RunConfig, connector::Connector, message::Message},
     event::{Observation, RunEvent},
     ssh::{
         Cancel, Host,

@@ -2,14 +2,15 @@
 
 use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 
-use super::{
-    config::RunConfig,
-    failures,
-    progress::{RunProgress, WriteProof},
-    tls, went_well,
-};
 use crate::{
     cluster::{Digest, Identity, Member, MemberName},
+    engine::{
+        config::RunConfig,
+        diagnose::failures,
+        observe::tls,
+        scheduler::progress::{RunProgress, WriteProof},
+        went_well,
+    },
     event::{
         Ended, Finding, Intent, MemberPlan, Observation, RunEvent, RunState, Severity, StepOutcome,
         words::all,

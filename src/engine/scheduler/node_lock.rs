@@ -6,13 +6,15 @@
 use std::collections::BTreeSet;
 
 use super::{
-    config::RunConfig,
-    job::{Done, Job},
+    NextAction,
     progress::{NodeProgress, RunProgress},
-    scheduler::NextAction,
 };
 use crate::{
     cluster::MemberName,
+    engine::{
+        config::RunConfig,
+        job::{Done, Job},
+    },
     event::{Finding, RunEvent, StepOutcome},
 };
 
@@ -27,7 +29,7 @@ pub struct Locks {
 }
 
 /// Replaces changes with locking until all nodes are locked.
-pub(super) fn before_changes(
+pub(crate) fn before_changes(
     config: &RunConfig,
     run: &RunProgress,
     mut next: Vec<(MemberName, NextAction)>,
@@ -59,7 +61,7 @@ pub(super) fn before_changes(
 }
 
 fn changes(next: &NextAction) -> bool {
-    use super::job::Proof;
+    use crate::engine::job::Proof;
     matches!(
         next,
         NextAction::Job(
@@ -77,7 +79,7 @@ impl RunProgress {
     }
 
     /// Whether another run has locked a node. A retry of that node tries the lock again.
-    pub(super) fn is_kept_out(&self) -> bool {
+    pub(crate) fn is_kept_out(&self) -> bool {
         let at = self.locks.kept_out.as_ref().and_then(|name| self.nodes.get(name));
         at.is_some_and(NodeProgress::failed)
     }
@@ -89,7 +91,7 @@ impl RunProgress {
     }
 
     /// Notes which nodes are locked.
-    pub(super) fn note_lock(&mut self, config: &RunConfig, node: &MemberName, done: &Done) {
+    pub(crate) fn note_lock(&mut self, config: &RunConfig, node: &MemberName, done: &Done) {
         match done {
             Done::Surveyed(_) if !(config.changes() && config.go) => {}
             Done::Surveyed(_) | Done::Locked => {
@@ -102,7 +104,7 @@ impl RunProgress {
     }
 
     /// Another run has locked that node. This is reported only once.
-    pub(super) fn kept_out(&mut self, node: &MemberName, finding: Finding) -> Vec<RunEvent> {
+    pub(crate) fn kept_out(&mut self, node: &MemberName, finding: Finding) -> Vec<RunEvent> {
         let first = !self.is_kept_out();
         let ended = self.end(node, StepOutcome::Failed);
         if !first {

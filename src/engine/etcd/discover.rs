@@ -1,13 +1,13 @@
 //! Asks the etcd that runs on a node who it is: as a client of this cluster, and where that is not
 //! accepted, with its own files.
 
-use super::{
-    observe::run_one,
-    prove::{NoAnswer, ask_member},
-    vault::Vault,
-};
 use crate::{
     cluster::{EtcdVersion, Member},
+    engine::{
+        observe::run_one,
+        vault::Vault,
+        verify::{NoAnswer, ask_member},
+    },
     ssh::{Host, HostError, https::TlsFault},
     steps::{
         Facts,
@@ -19,7 +19,7 @@ use crate::{
 ///
 /// # Errors
 /// If the connection to the node is gone.
-pub(super) fn ask(
+pub(crate) fn ask(
     host: &mut dyn Host,
     member: &Member,
     facts: &Facts,

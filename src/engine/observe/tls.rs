@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// Whether the node has exactly these files. Then nothing needs to be read or parsed.
-pub(super) fn is_identical(files: &Material, facts: &Facts) -> bool {
+pub(crate) fn is_identical(files: &Material, facts: &Facts) -> bool {
     !facts.is_foreign()
         && has_same_cas(files, facts)
         && has_text(facts, CERT, &files.cert)
@@ -44,7 +44,7 @@ fn has(facts: &Facts, path: &str, digest: &Digest) -> bool {
 }
 
 /// `now_unix` is by the node's clock.
-pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
+pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     if is_identical(files, facts) {
         return Tls {
             trust: Trust::New,
@@ -95,7 +95,7 @@ pub(super) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
 }
 
 /// The user that etcd's authentication sees in a node's requests.
-pub(super) fn client_name(files: &Material) -> Option<String> {
+pub(crate) fn client_name(files: &Material) -> Option<String> {
     let chain = parse(files.client.as_ref().map_or(&files.cert, |client| &client.cert).as_bytes());
     Some(sanitize::line(describe::common_name(chain.first()?)?.as_bytes()))
 }

@@ -1,6 +1,5 @@
 //! The proofs of a member, made through its node's SSH connection with the cluster's certificate.
 
-mod ask;
 mod reach;
 
 use std::{
@@ -8,15 +7,17 @@ use std::{
     time::{Duration, Instant},
 };
 
-pub(crate) use self::ask::identity_for;
-use self::ask::{Asked, Told};
-pub use self::ask::{
+pub(crate) use super::etcd::client::identity_for;
+pub use super::etcd::client::{
     NoAnswer, ask_as_client, ask_member, members_without_quorum, revision_without_quorum,
 };
 use super::{
     config::RunConfig,
-    failures,
-    identity::Identity,
+    diagnose::failures,
+    etcd::{
+        client::{Asked, Told},
+        identity::Identity,
+    },
     job::{Done, Proof},
     vault::Vault,
 };

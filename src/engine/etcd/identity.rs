@@ -2,9 +2,9 @@
 
 use openssl::error::ErrorStack;
 
-use super::vault::Vault;
 use crate::{
     cluster::{CLIENT_PORT, MemberName},
+    engine::vault::Vault,
     ssh::https::TlsClient,
     steps::certificates::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
 };
