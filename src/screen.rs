@@ -4,12 +4,11 @@
 //! Pure: no clock, file, network, terminal or thread. Effects say what the front end has to do; the
 //! results come back as messages.
 
+pub mod answers;
 pub mod context;
 mod dialog;
 pub mod faults;
-pub mod form;
-pub mod key_hints;
-pub mod keymap;
+pub mod input;
 mod kubernetes;
 pub mod live;
 pub mod model;
@@ -19,23 +18,20 @@ mod page;
 pub mod pages;
 pub mod replay;
 mod run_events;
-mod stations;
 pub mod status_line;
 mod update;
 mod view;
 pub mod widgets;
-pub mod wizard;
 
 pub(crate) use self::page::{BottomPane, Page};
 pub use self::{
     context::{Capabilities, Context, Look, OpenedFrom, Overlay, RunMode},
     dialog::{About, Asked, Choice, Dialog},
-    key_hints::{KeyHint, key_hints},
+    input::key_hints::{KeyHint, key_hints},
     model::Model,
     msg::{Effect, Exit, Keep, Msg, Watch},
-    navigation::Open,
+    navigation::{Open, breadcrumbs::StepStatus},
     pages::{PageId, Pages},
-    stations::StepStatus,
     status_line::status_line,
     update::update,
     view::view,

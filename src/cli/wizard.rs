@@ -32,7 +32,7 @@ use crate::{
     practice::Options,
     screen,
     screen::{
-        Context, Model, Msg, OpenedFrom, PageId, pages::welcome::Chosen, wizard::draft::Draft,
+        Context, Model, Msg, OpenedFrom, PageId, answers::draft::Draft, pages::welcome::Chosen,
     },
     ssh::ssh_config,
     tui,

@@ -10,11 +10,10 @@ use std::{
 
 use jiff::tz::Offset;
 
-use super::{Dialog, Effect, Order, PageId, live, pages, replay};
+use super::{Dialog, Effect, Order, PageId, live, navigation::wizard, pages, replay};
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{Ended, Intent, RunState, Step, state::NodeState},
-    screen::wizard,
     ssh::host_keys::Place,
     steps::Request,
 };
@@ -145,12 +144,12 @@ pub struct Context {
     pub said: Option<String>,
     /// What the user chose to do next.
     pub chosen: Option<pages::welcome::Chosen>,
-    pub nodes: wizard::nodes::State,
+    pub nodes: super::answers::nodes::State,
     /// SSH keys and passwords.
-    pub access: wizard::access::State,
-    pub certificates: wizard::certificates::State,
+    pub access: super::answers::access::State,
+    pub certificates: super::answers::certificates::State,
     /// Name, token and data directory.
-    pub etcd: wizard::etcd::State,
+    pub etcd: super::answers::etcd::State,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
     /// The size of the window, in columns and rows.

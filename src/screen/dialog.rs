@@ -7,7 +7,10 @@ use tui_input::Input;
 
 pub use self::choice::Choice;
 pub(crate) use self::typed::{compare, edit};
-use super::{DrillStep, Effect, Exit, Model, Order, key_hints::KeyHint, keymap::Command};
+use super::{
+    DrillStep, Effect, Exit, Model, Order,
+    input::{key_hints::KeyHint, keymap::Command},
+};
 use crate::{
     cluster::{MemberName, Secret},
     event::{Remedy, Step},

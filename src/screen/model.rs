@@ -6,8 +6,10 @@ use std::{
 };
 
 use super::{
-    Context, PageId, Pages, StepStatus, form::LetterKeys, key_hints::key_hints, keymap::Command,
-    live, page::Page,
+    Context, PageId, Pages, StepStatus,
+    input::{form::LetterKeys, key_hints::key_hints, keymap::Command},
+    live,
+    page::Page,
 };
 use crate::event::Step;
 

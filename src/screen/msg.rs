@@ -6,14 +6,14 @@ use crossterm::event::KeyEvent;
 
 use super::{
     Open, Order,
-    form::Completion,
-    pages::welcome::Known,
-    replay::{SeekResult, inside::Opened},
-    wizard::{
+    answers::{
         certificates::{FolderContents, Wanted},
         etcd::{Made, NotSaved},
         nodes::{SshRoute, Tried},
     },
+    input::form::Completion,
+    pages::welcome::Known,
+    replay::{SeekResult, inside::Opened},
 };
 use crate::{
     cluster::{Address, Cluster, MemberName},

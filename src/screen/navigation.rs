@@ -1,6 +1,9 @@
 //! Navigation between pages.
 
-use super::{Effect, Model, PageId, wizard};
+pub(super) mod breadcrumbs;
+pub mod wizard;
+
+use super::{Effect, Model, PageId};
 use crate::{cluster::MemberName, event::Step};
 
 /// A page to open, with what it needs to know.

@@ -7,11 +7,12 @@ use tui_input::InputRequest;
 
 use super::{
     About, Choice, Context, Effect, KeyHint,
-    form::{Form, LetterKeys},
-    keymap::Command,
-    stations::{self, StepStatus},
+    input::{
+        form::{Form, LetterKeys},
+        keymap::Command,
+    },
+    navigation::{breadcrumbs, breadcrumbs::StepStatus, wizard},
     widgets::{layout::Parts, log, row_writer::RowWriter, theme::Theme},
-    wizard,
 };
 use crate::event::Step;
 
@@ -50,7 +51,7 @@ pub(crate) trait Page {
 
     /// The steps that row 2 shows.
     fn stations(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
-        if wizard::is_open(cx) { wizard::stations(cx) } else { stations::of_the_run(cx) }
+        if wizard::is_open(cx) { wizard::stations(cx) } else { breadcrumbs::of_the_run(cx) }
     }
 
     /// The step whose lesson `w` shows first, if it shows lessons.

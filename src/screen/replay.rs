@@ -5,13 +5,16 @@ pub mod inside;
 
 use std::time::Duration;
 
-use super::PageId;
+use super::{
+    PageId,
+    input::{key_hints::KeyHint, keymap::Command},
+};
 use crate::{
     event::{Looked, RunState, Stamped, step::Step},
     history::{chapters::Chapter, timeline::Timeline},
     screen::{
-        Capabilities, Effect, Exit, Model, Page, RunMode, key_hints::KeyHint, keymap::Command,
-        pages::by_hand::ByHand, run_events::is_reviewed,
+        Capabilities, Effect, Exit, Model, Page, RunMode, pages::by_hand::ByHand,
+        run_events::is_reviewed,
     },
 };
 

@@ -2,7 +2,7 @@
 
 use super::{
     About, Dialog, Model, Overlay, PageId,
-    keymap::{Command, key_of},
+    input::keymap::{Command, key_of},
     replay,
 };
 use crate::ssh::prompt::Standing;
@@ -83,7 +83,7 @@ pub fn idle(model: &Model, command: Option<Command>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::screen::keymap::KEYS;
+    use crate::screen::input::keymap::KEYS;
 
     #[test]
     fn why_a_key_does_nothing_fits_at_80_columns() {

@@ -7,12 +7,13 @@ use tui_input::InputRequest;
 
 use super::{
     Dialog, Effect, Exit, Keep, Model, Msg, Order, Overlay, PageId, dialog,
-    keymap::{Command, command_for},
+    input::keymap::{Command, command_for},
+    navigation::wizard,
     pages, replay, run_events, status_line,
 };
 use crate::{
     event::{Looked, Step},
-    screen::{Open, live, navigation, wizard},
+    screen::{Open, live, navigation},
 };
 
 /// How far Page Up and Page Down scroll, in lines.
@@ -90,27 +91,27 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Reported(how) => pages::cluster::reported(cx, how),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return paste(model, &text),
-        Msg::Tried { address, tried } => return wizard::access::tried(cx, address, tried),
-        Msg::KeySeen(seen) => return wizard::access::saw(cx, &seen),
+        Msg::Tried { address, tried } => return super::answers::access::tried(cx, address, tried),
+        Msg::KeySeen(seen) => return super::answers::access::saw(cx, &seen),
         Msg::Building { percent, doing } => pages.building.told(cx, percent, doing),
         Msg::Built(how) => pages.building.ended(how),
         Msg::Known(known) => pages.welcome.known(cx, known),
         Msg::Sorted { wanted, how } => {
-            wizard::certificates::sorted(cx, *wanted, how.map(|looked| *looked));
+            super::answers::certificates::sorted(cx, *wanted, how.map(|looked| *looked));
         }
         Msg::Completed { so_far, how } => {
             if pages.get(cx.page).form(cx).is_some_and(|form| form.complete(&so_far, &how.more)) {
                 cx.said = how.says;
             }
         }
-        Msg::Requested(how) => wizard::certificates::requested(cx, how),
-        Msg::Saved(how) => return wizard::etcd::saved(cx, how),
+        Msg::Requested(how) => super::answers::certificates::requested(cx, how),
+        Msg::Saved(how) => return super::answers::etcd::saved(cx, how),
         Msg::Checked(checks) => return pages.welcome.checked(cx, checks),
-        Msg::Found { name, way } => return wizard::nodes::found(cx, name, way),
+        Msg::Found { name, way } => return super::answers::nodes::found(cx, name, way),
         Msg::Run(stamped) => return run_events::happened(model, &stamped),
         Msg::RunGone => return gone(model),
         Msg::Asked { id, ask } if cx.page == PageId::Access => {
-            return wizard::access::asked(cx, id, ask);
+            return super::answers::access::asked(cx, id, ask);
         }
         Msg::Asked { .. } if cx.page == PageId::Nodes => {
             // It was asked just before the user left the page for it.
@@ -124,7 +125,7 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Kept { keep: Keep::Ticket { .. }, how } => return pages.review.saved(cx, how),
         Msg::Kept { keep: Keep::Kubernetes, how } => pages.cluster.connected(cx, how),
         Msg::Kept { keep: Keep::Certificates, how } => return pages::cluster::renewed(cx, how),
-        Msg::Kept { keep: Keep::Bundle, how } => pages::cluster::trouble::bundled(cx, how),
+        Msg::Kept { keep: Keep::Bundle, how } => pages::cluster::failure::bundled(cx, how),
         Msg::Shell(bytes) => pages.by_hand.said(&bytes),
         Msg::Overheard(finding) => return pages::by_hand::overheard(cx, finding),
         Msg::ShellEnded(how) => pages.by_hand.ended = Some(how),

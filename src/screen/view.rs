@@ -42,7 +42,7 @@ fn whole(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
         }
         Some(Overlay::Log) => log::draw(model, theme, RowWriter::new(parts.body, buf)),
         Some(Overlay::Diffs) => diffs::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Checks) => pages::by_hand::look::checks(
+        Some(Overlay::Checks) => pages::by_hand::view::checks(
             &model.pages.by_hand,
             model,
             theme,
@@ -50,7 +50,7 @@ fn whole(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
         ),
         Some(Overlay::Script) => script::draw(model, theme, RowWriter::new(parts.body, buf)),
         Some(Overlay::Kubernetes) => {
-            pages::cluster::look::kubernetes(
+            pages::cluster::view::kubernetes(
                 &model.pages.cluster,
                 model,
                 RowWriter::new(parts.body, buf),

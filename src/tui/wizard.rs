@@ -23,13 +23,13 @@ use crate::{
     engine::{ConnectFailure, Connection, Connector, observe},
     screen::{
         Effect, Exit, Model, Msg,
-        form::Completion,
-        view,
-        wizard::{
+        answers::{
             certificates::{FolderContents, Wanted},
             etcd::{Made, NotSaved},
             nodes::{Gate, SshRoute, Tried},
         },
+        input::form::Completion,
+        view,
     },
     ssh::{Cancel, ssh_config::Settings},
 };

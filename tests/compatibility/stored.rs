@@ -17,7 +17,7 @@ use quorate::{
     },
     pki::{Pairs, issue_for},
     screen::{
-        Context, Model, Msg, PageId, pages::welcome::Chosen, update, view, wizard::draft::Draft,
+        Context, Model, Msg, PageId, answers::draft::Draft, pages::welcome::Chosen, update, view,
     },
 };
 use ratatui::{Terminal, backend::TestBackend};

@@ -9,7 +9,7 @@ use quorate::{
     cluster::{EtcdVersion, etcd::Source, file},
     event::{Ended, table},
     history::cluster_lock,
-    screen::{PageId, wizard::draft::Draft},
+    screen::{PageId, answers::draft::Draft},
 };
 
 use super::stored::{folded, resume_draft, screen, text};

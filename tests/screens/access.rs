@@ -5,8 +5,9 @@ use std::{net::IpAddr, time::Duration};
 use crossterm::event::KeyCode;
 use quorate::{
     screen::{
-        Model, Msg, PageId, update,
-        wizard::nodes::{Gate, Tried},
+        Model, Msg, PageId,
+        answers::nodes::{Gate, Tried},
+        update,
     },
     ssh::{
         host_keys::Place,

@@ -9,9 +9,9 @@ use quorate::{
     },
     screen::{
         Effect, Model, Msg, PageId,
-        form::Completion,
+        answers::certificates::{CHECKS, Folder, FolderContents, Source, Wanted, source},
+        input::form::Completion,
         update,
-        wizard::certificates::{CHECKS, Folder, FolderContents, Source, Wanted, source},
     },
 };
 

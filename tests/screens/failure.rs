@@ -6,7 +6,7 @@ use quorate::{
     event::{Remedy, RunEvent, Stamped, Step},
     screen::{
         Effect, Exit, Keep, Model, Msg, Order, PageId, StepStatus, faults,
-        pages::cluster::trouble::WayOut, update,
+        pages::cluster::failure::WayOut, update,
     },
     steps::reconcile::operation::RECOVER,
 };

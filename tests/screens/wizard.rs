@@ -3,17 +3,18 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Etcd, EtcdVersion, Release, etcd::Source, kubeadm},
-    practice::{self, Check, Verdict},
+    practice,
+    practice::{Check, Verdict},
     screen::{
         Context, Effect, Exit, Model, Msg, OpenedFrom, PageId,
-        pages::welcome::{Chosen, Known},
-        update,
-        wizard::{
+        answers::{
             certificates,
             draft::Draft,
             etcd::{Made, NotSaved, PURPOSE},
             nodes::{Gate, SshRoute, Tried},
         },
+        pages::welcome::{Chosen, Known},
+        update,
     },
     ssh::connect::With,
     steps::Facts,

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use crate::{cli::folder::unread, sanitize, screen::form::Completion, ssh::ssh_config::in_home};
+use crate::{
+    cli::folder::unread, sanitize, screen::input::form::Completion, ssh::ssh_config::in_home,
+};
 
 /// What row 23 has room for, in characters.
 const ROOM: usize = 76;

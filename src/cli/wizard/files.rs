@@ -12,21 +12,16 @@ use std::{
 
 use super::complete;
 use crate::{
-    cli::{
-        artifacts::move_aside,
-        find::FILE,
-        folder::{self, Folder},
-        practice::releases,
-    },
+    cli::{artifacts::move_aside, find::FILE, folder, folder::Folder, practice::releases},
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
     screen::{
-        form::Completion,
-        widgets::text::capital,
-        wizard::{
+        answers::{
             certificates::{FolderContents, Source, Wanted},
             etcd::{Made, NotSaved},
         },
+        input::form::Completion,
+        widgets::text::capital,
     },
     ssh::ssh_config::in_home,
     tui::{Files, ScreenPrompter},

@@ -1,21 +1,24 @@
 //! The page for SSH access: host keys, passwords and passphrases.
 
-pub(crate) mod look;
+pub(crate) mod view;
 
 use crate::{
     event::words::number,
     screen::{
         About, Choice, Context, Dialog, Effect, Exit, KeyHint, Open, Page,
-        form::{Form, LetterKeys},
-        keymap::Command,
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
-        wizard::{
+        answers::{
             access::{
                 At, compared, edit, edited, leave, login, paste, rows, secrets, status, step,
                 still_for, to_go, try_again, typing,
             },
-            nodes::{self, Tried},
+            nodes,
+            nodes::Tried,
         },
+        input::{
+            form::{Form, LetterKeys},
+            keymap::Command,
+        },
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
     ssh::prompt::{PresentedHostKey, Prompt},
 };
@@ -129,7 +132,7 @@ impl Page for Access {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
@@ -137,7 +140,7 @@ impl Page for Access {
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &look::how_do_i_know(), skip);
+        sidebar::paragraphs(writer, &view::how_do_i_know(), skip);
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

@@ -1,12 +1,12 @@
 //! Shown while the practice machines are built: the wait is the first lesson, about quorum.
 
-pub(crate) mod look;
+pub(crate) mod view;
+
 use std::time::Duration;
 
 use crate::screen::{
     BottomPane, Context, Effect, Exit, Page, StepStatus,
-    key_hints::KeyHint,
-    keymap::Command,
+    input::{key_hints::KeyHint, keymap::Command},
     widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 use ratatui::buffer::Buffer;
@@ -121,7 +121,7 @@ impl Page for Building {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

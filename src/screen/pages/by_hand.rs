@@ -3,7 +3,7 @@
 //! This page only keeps the shell's screen. The run checks the node and finds mistakes.
 
 mod keys;
-pub(crate) mod look;
+pub(crate) mod view;
 
 use std::fmt;
 
@@ -18,8 +18,7 @@ use crate::{
     },
     screen::{
         BottomPane, Context, Dialog, Effect, Open, Order, Page,
-        key_hints::KeyHint,
-        keymap::Command,
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
     steps::training::{checklist::checklist_item, lesson::lesson},
@@ -398,7 +397,7 @@ impl Page for ByHand {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(self, cx, theme, parts, buf);
+        view::draw(self, cx, theme, parts, buf);
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
@@ -413,7 +412,7 @@ impl Page for ByHand {
         mut skip: usize,
     ) {
         if cx.lesson.is_none() {
-            look::beside(self, cx, theme, writer, &mut skip);
+            view::beside(self, cx, theme, writer, &mut skip);
         }
         sidebar::lesson(cx, self.lesson(cx), theme, writer, false, skip);
     }

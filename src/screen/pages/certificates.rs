@@ -1,16 +1,18 @@
 //! The page for certificates: your own from a folder, or new ones that quorate creates.
 
 mod keys;
-pub(crate) mod look;
+pub(crate) mod view;
 
 use crate::{
     event::words::number,
     screen::{
         BottomPane, Context, Effect, Exit, KeyHint, Open, Page,
-        form::{Form, LetterKeys},
-        keymap::Command,
+        answers::certificates::{At, CHECKS, Choice, Folder, at, count, looked, places, read},
+        input::{
+            form::{Form, LetterKeys},
+            keymap::Command,
+        },
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
-        wizard::certificates::{At, CHECKS, Choice, Folder, at, count, looked, places, read},
     },
 };
 use ratatui::buffer::Buffer;
@@ -130,19 +132,19 @@ impl Page for Certificates {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        look::title(cx)
+        view::title(cx)
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &look::more(cx), skip);
+        sidebar::paragraphs(writer, &view::more(cx), skip);
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
-        Some(look::other_problems)
+        Some(view::other_problems)
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

@@ -5,8 +5,7 @@ use ratatui::{buffer::Buffer, text::Span};
 use crate::{
     screen::{
         Context, Effect, Exit, Open, Page, PageId,
-        key_hints::KeyHint,
-        keymap::Command,
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{buttons::choice, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
     steps::reconcile::operation::{APPLY, OPERATIONS, Operation},

@@ -1,21 +1,20 @@
 //! The page of a cluster: how it is now, and what you can do.
 
 mod choices;
-pub(crate) mod look;
-pub mod trouble;
-mod trouble_look;
+pub mod failure;
+pub(crate) mod view;
 
 use std::path::PathBuf;
 
+use self::failure::Trouble;
 use crate::{
     event::{Intent, RunState, Step, words::number},
     screen::{
         About, BottomPane, Choice, Context, Dialog, Effect, Exit, Keep, Open, Overlay, Page,
         PageId, Watch,
-        key_hints::KeyHint,
-        keymap::Command,
-        live::{self, Health, Status},
-        pages::cluster::trouble::Trouble,
+        input::{key_hints::KeyHint, keymap::Command},
+        live,
+        live::{Health, Status},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -216,9 +215,9 @@ impl Page for Cluster {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         if in_trouble(cx) {
-            return trouble_look::draw(&self.trouble, cx, theme, RowWriter::new(parts.body, buf));
+            return failure::view::draw(&self.trouble, cx, theme, RowWriter::new(parts.body, buf));
         }
-        look::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
@@ -227,7 +226,7 @@ impl Page for Cluster {
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
         let lines =
-            if in_trouble(cx) { trouble_look::ticket(&self.trouble, cx) } else { look::next(cx) };
+            if in_trouble(cx) { failure::view::ticket(&self.trouble, cx) } else { view::next(cx) };
         sidebar::paragraphs(writer, &lines, skip);
     }
 

@@ -1,14 +1,14 @@
 //! The drill: the leader is stopped while one client writes and one reads.
 
-pub(crate) mod look;
+pub(crate) mod view;
+
 use super::PageId;
 use crate::{
     cluster::MemberName,
     event::{Step, drill::DrillState, words::number},
     screen::{
         Context, Dialog, DrillStep, Effect, Open, Order, Page, StepStatus,
-        key_hints::KeyHint,
-        keymap::Command,
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
     steps::training::{
@@ -225,7 +225,7 @@ impl Page for Drill {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

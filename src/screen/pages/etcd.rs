@@ -1,18 +1,20 @@
 //! The page for etcd's settings: name, token, folder, data directory and version.
 
-pub(crate) mod look;
+pub(crate) mod view;
 
 use crate::{
     cluster::Identity,
     screen::{
         About, Choice, Context, Effect, Exit, KeyHint, Open, Page,
-        form::{Form, LetterKeys},
-        keymap::Command,
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
-        wizard::{
+        answers::{
             etcd::{FOLDER, PURPOSE, Purpose, cluster, edited, made_aside, purpose},
             nodes,
         },
+        input::{
+            form::{Form, LetterKeys},
+            keymap::Command,
+        },
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 use ratatui::buffer::Buffer;
@@ -94,15 +96,15 @@ impl Page for Etcd {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        if look::about_releases(cx) { "Which etcd?" } else { "Token" }.to_owned()
+        if view::about_releases(cx) { "Which etcd?" } else { "Token" }.to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        let lines = if look::about_releases(cx) { look::releases() } else { look::token(cx) };
+        let lines = if view::about_releases(cx) { view::releases() } else { view::token(cx) };
         sidebar::paragraphs(writer, &lines, skip);
     }
 

@@ -1,6 +1,7 @@
 //! Guided mode: explains each step, and waits for the user before it runs.
 
-pub(crate) mod look;
+pub(crate) mod view;
+
 use super::PageId;
 use crate::{
     cluster::MemberName,
@@ -11,8 +12,7 @@ use crate::{
     },
     screen::{
         Context, Dialog, Effect, Open, Order, Overlay, Page,
-        key_hints::KeyHint,
-        keymap::Command,
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -239,7 +239,7 @@ impl Page for Guided {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(self, cx, theme, RowWriter::new(parts.body, buf), parts.bottom_pane.is_some());
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf), parts.bottom_pane.is_some());
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

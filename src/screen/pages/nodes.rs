@@ -1,19 +1,21 @@
 //! The page for the nodes: a row for each member.
 
-pub(crate) mod look;
+pub(crate) mod view;
 
 use crate::screen::{
     Context, Effect, Exit, KeyHint, Open, Page,
-    form::{Field, Form, LetterKeys},
-    keymap::Command,
-    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
-    wizard::{
+    answers::{
         access,
         nodes::{
             COLUMNS, Pasted, Tried, Wrong, count, member, members, read_pasted, row, rows,
             try_again, try_rows, with_user,
         },
     },
+    input::{
+        form::{Field, Form, LetterKeys},
+        keymap::Command,
+    },
+    widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
 use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
@@ -134,7 +136,7 @@ impl Page for Nodes {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
@@ -142,7 +144,7 @@ impl Page for Nodes {
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &look::this_row(cx), skip);
+        sidebar::paragraphs(writer, &view::this_row(cx), skip);
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {

@@ -1,13 +1,13 @@
 //! The review: what will change, and the cluster you will get. Nothing changes before you say go.
 
-pub(crate) mod look;
+pub(crate) mod view;
+
 use super::PageId;
 use crate::{
     event::{Intent, Severity},
     screen::{
         About, BottomPane, Choice, Context, Dialog, Effect, Exit, Keep, Open, Order, Page, RunMode,
-        key_hints::KeyHint,
-        keymap::Command,
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{
             diffs, layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme,
         },
@@ -183,7 +183,7 @@ impl Page for Review {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, _: &Context) -> String {
@@ -191,7 +191,7 @@ impl Page for Review {
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &look::about(self, cx), skip);
+        sidebar::paragraphs(writer, &view::about(self, cx), skip);
     }
 
     fn answered(&mut self, cx: &mut Context, _: About, choice: Choice) -> Vec<Effect> {

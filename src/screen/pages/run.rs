@@ -1,13 +1,16 @@
 //! The run: the progress of all nodes.
 
-pub(crate) mod look;
+pub(crate) mod view;
+
 use super::PageId;
 use crate::{
     event::{Step, state::Link},
     screen::{
         Context, Dialog, Effect, Open, Order, Page,
-        key_hints::{KeyHint, bookmark},
-        keymap::Command,
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+        },
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -88,7 +91,7 @@ impl Page for Run {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(cx, theme, RowWriter::new(parts.body, buf), parts.bottom_pane.is_some());
+        view::draw(cx, theme, RowWriter::new(parts.body, buf), parts.bottom_pane.is_some());
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {

@@ -1,18 +1,19 @@
 //! The first page: what you can do, your clusters, and whether practice can run here.
 
-pub(crate) mod look;
+pub(crate) mod view;
+
 use std::cmp::Reverse;
 
 use crate::{
     cluster::ClusterName,
     pki::Verdict,
-    practice::{self, Check},
+    practice,
+    practice::Check,
     screen::{
         About, Choice, Context, Dialog, Effect, Exit, Open, Page, StepStatus,
-        key_hints::KeyHint,
-        keymap::Command,
+        answers::draft::Draft,
+        input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
-        wizard::draft::Draft,
     },
 };
 use ratatui::buffer::Buffer;
@@ -229,7 +230,7 @@ impl Page for Welcome {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        look::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, _: &Context) -> String {

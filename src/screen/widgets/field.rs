@@ -4,7 +4,7 @@ use ratatui::{style::Style, text::Span};
 
 use super::{text, theme::Theme};
 use crate::{
-    screen::{Asked, form::Form},
+    screen::{Asked, input::form::Form},
     ssh::prompt::Prompt,
 };
 

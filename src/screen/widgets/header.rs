@@ -11,8 +11,12 @@ use crate::{
     event::Intent,
     screen::{
         Model, Overlay, PageId, RunMode, StepStatus,
-        pages::cluster::{self, Proof, proof},
-        wizard::{self, etcd, nodes},
+        answers::{etcd, nodes},
+        navigation::wizard,
+        pages::{
+            cluster,
+            cluster::{Proof, proof},
+        },
     },
 };
 

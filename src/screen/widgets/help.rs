@@ -4,7 +4,10 @@ use ratatui::text::{Line, Span};
 
 use super::{row_writer::RowWriter, text, theme::Theme};
 use crate::{
-    screen::{Model, key_hints, keymap::KEYS},
+    screen::{
+        Model,
+        input::{key_hints, keymap::KEYS},
+    },
     steps::training::lesson,
 };
 

@@ -6,7 +6,11 @@ use ratatui::{
 };
 
 use super::{header::cells, layout::Parts, row_writer::RowWriter, text, theme::Theme};
-use crate::screen::{KeyHint, Model, key_hints, keymap::Command, status_line};
+use crate::screen::{
+    KeyHint, Model,
+    input::{key_hints, keymap::Command},
+    status_line,
+};
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let width = usize::from(parts.says.width);

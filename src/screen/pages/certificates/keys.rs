@@ -4,7 +4,7 @@ use crate::{
     pki::Verdict,
     screen::{
         Context, Effect, Open,
-        wizard::{
+        answers::{
             certificates::{At, Choice, looked, places, read, source, told},
             etcd,
         },

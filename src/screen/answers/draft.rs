@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{PAGES, go_to};
+use super::{certificates, etcd::PURPOSE, nodes::COLUMNS};
 use crate::{
     cluster::MemberName,
     screen::{
         Context, Effect,
-        form::{Field, Form},
-        wizard::{certificates, etcd::PURPOSE, nodes::COLUMNS},
+        input::form::{Field, Form},
+        navigation::wizard::{PAGES, go_to},
     },
 };
 
@@ -46,7 +46,7 @@ impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     #[must_use]
     pub fn of(cx: &Context) -> Option<Self> {
-        let done = super::place(cx.page).unwrap_or_default();
+        let done = crate::screen::navigation::wizard::place(cx.page).unwrap_or_default();
         let untouched = Context { etcd: cx.etcd.untouched(), ..Context::default() };
         let (draft, nothing) = (Self::taken(cx, done), Self::taken(&untouched, done));
         (draft != nothing).then_some(draft)
@@ -104,11 +104,17 @@ impl Draft {
         // No login has been tried yet, so Access may have nothing to ask: start one page earlier.
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         let mut effects = page
-            .map(|page| if page == super::PageId::Access { super::PageId::Nodes } else { page })
+            .map(|page| {
+                if page == crate::screen::navigation::wizard::PageId::Access {
+                    crate::screen::navigation::wizard::PageId::Nodes
+                } else {
+                    page
+                }
+            })
             .map(|page| go_to(cx, page))
             .unwrap_or_default();
         // On every other page, too: a certificate folder that is not read would count as none.
-        if cx.page != super::PageId::Certificates {
+        if cx.page != crate::screen::navigation::wizard::PageId::Certificates {
             effects.extend(certificates::opened(cx));
         }
         effects
@@ -118,7 +124,7 @@ impl Draft {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::screen::{Model, PageId, wizard::certificates::source};
+    use crate::screen::{Model, PageId, answers::certificates::source};
 
     #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {

@@ -7,11 +7,11 @@ use ratatui::text::{Line, Span};
 use crate::{
     screen::{
         Asked, Context,
-        widgets::{field, row_writer::RowWriter, text, theme::Theme},
-        wizard::{
+        answers::{
             access::{At, Row, member_called, refused, typing},
             nodes::Tried,
         },
+        widgets::{field, row_writer::RowWriter, text, theme::Theme},
     },
     ssh::{connect::With, prompt::Prompt, ssh_config::UserBy},
 };

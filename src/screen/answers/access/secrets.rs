@@ -9,7 +9,7 @@ use tui_input::InputRequest;
 use super::{At, Key, rows, selection::focus};
 use crate::{
     cluster::Secret,
-    screen::{Context, Effect, wizard::nodes::Tried},
+    screen::{Context, Effect, answers::nodes::Tried},
     ssh::prompt::{Prompt, Reply},
 };
 

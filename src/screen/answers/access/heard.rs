@@ -6,9 +6,9 @@ use crate::{
     cluster::Address,
     screen::{
         Context, Effect,
+        answers::{nodes, nodes::Tried},
         dialog::{Asked, Typed},
         pages::PageId,
-        wizard::nodes::{self, Tried},
     },
     ssh::prompt::{PresentedHostKey, Prompt, Reply, Standing},
 };

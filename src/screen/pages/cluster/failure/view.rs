@@ -3,16 +3,14 @@
 
 use ratatui::text::Line;
 
+use super::{Trouble, WayOut};
 use crate::{
     event::Step,
     screen::{
         Context,
         faults::{Fault, changed, faults, headline},
         live,
-        pages::cluster::{
-            look,
-            trouble::{Trouble, WayOut},
-        },
+        pages::cluster::view,
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
     steps::reconcile::operation::RECOVER,
@@ -31,7 +29,7 @@ pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowW
     let sign = if fault.is_some() { theme.wrong() } else { theme.warning() };
     if let Some(status) = live::ill(cx) {
         // What it means for the cluster comes first.
-        look::now(status, theme, &mut writer);
+        view::now(status, theme, &mut writer);
         writer.wrapped("     ", "     ", says, Style::new());
     } else {
         writer.put(3, Line::from(sign));
@@ -127,7 +125,7 @@ fn told(page: &Trouble, way: WayOut, cx: &Context) -> (String, String) {
 }
 
 /// Text to paste into a support ticket.
-pub(super) fn ticket(page: &Trouble, cx: &Context) -> Vec<String> {
+pub(crate) fn ticket(page: &Trouble, cx: &Context) -> Vec<String> {
     let mut lines = Vec::new();
     let at = cx.clock(cx.run.ms).unwrap_or_default();
     if let Some(fault) = page.fault(cx) {

@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::{Address, MemberName, address::AddressError},
-    screen::form::{Field, Form},
+    screen::input::form::{Field, Form},
 };
 
 /// Name and address.

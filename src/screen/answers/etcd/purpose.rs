@@ -9,7 +9,7 @@ use crate::{
         etcd::{Source, release},
         kubeadm,
     },
-    screen::{Context, PageId, keymap::Command},
+    screen::{Context, PageId, input::keymap::Command},
 };
 
 /// The choice as stored in the field and in the saved answers.

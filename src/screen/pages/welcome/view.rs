@@ -9,12 +9,13 @@ use ratatui::{
 
 use crate::{
     pki::Verdict,
-    practice::{self, Check},
+    practice,
+    practice::Check,
     screen::{
         Context,
+        navigation::wizard,
         pages::welcome::{Chosen, Known, Welcome},
         widgets::{row_writer::RowWriter, text, theme::Theme},
-        wizard,
     },
 };
 

@@ -11,11 +11,11 @@ use crate::{
     event::words::number,
     screen::{
         Context,
-        widgets::{buttons::buttons, row_writer::RowWriter, text, theme::Theme},
-        wizard::{
+        answers::{
             access::{At, Key, Row, kind, rows, to_go, twins},
             nodes::{Gate, Tried},
         },
+        widgets::{buttons::buttons, row_writer::RowWriter, text, theme::Theme},
     },
     ssh::prompt::Standing,
     steps::preflight::cross_node::NEW_HOST_KEYS,

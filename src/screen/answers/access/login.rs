@@ -7,7 +7,10 @@ use crate::{
     cluster::Login,
     screen::{
         Context, Effect, PageId,
-        wizard::nodes::{self, Gate, Tried},
+        answers::{
+            nodes,
+            nodes::{Gate, Tried},
+        },
     },
     ssh::prompt::{Prompt, Reply},
 };
@@ -102,8 +105,9 @@ mod tests {
 
     use super::*;
     use crate::screen::{
-        Msg, update,
-        wizard::{access::At, draft::Draft},
+        Msg,
+        answers::{access::At, draft::Draft},
+        update,
     };
 
     fn press(model: &mut Model, code: KeyCode) -> Vec<Effect> {
@@ -158,7 +162,7 @@ mod tests {
         assert!(matches!(effects.first(), Some(Effect::StopTrying)), "before anything is tried");
         assert_eq!(tries(&effects), [Some("debian"), Some("debian")]);
         assert_eq!(model.access.user(), "debian");
-        let cluster = crate::screen::wizard::etcd::cluster(&model).unwrap();
+        let cluster = crate::screen::answers::etcd::cluster(&model).unwrap();
         assert_eq!(cluster.login.user.as_deref(), Some("debian"));
         // The user is saved with the answers.
         let mut again = Model::default();

@@ -15,10 +15,11 @@ use super::{
     nodes,
 };
 use crate::{
-    cluster::{self, Cluster, Identity, Login, Member, file::DATA_DIR},
+    cluster,
+    cluster::{Cluster, Identity, Login, Member, file::DATA_DIR},
     screen::{
         Context, Dialog, Effect, Exit,
-        form::{Field, Form},
+        input::form::{Field, Form},
         pages::welcome::Chosen,
     },
 };

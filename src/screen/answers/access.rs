@@ -28,15 +28,16 @@ pub use self::{
     selection::At,
 };
 use super::{
-    PageId,
-    nodes::{self, Gate, Tried},
+    nodes,
+    nodes::{Gate, Tried},
 };
 use crate::{
     cluster::Address,
     screen::{
         Context, Effect, RunMode,
         dialog::Asked,
-        form::{Field, Form},
+        input::form::{Field, Form},
+        navigation::wizard::PageId,
     },
     ssh::prompt::Prompt,
 };
@@ -140,5 +141,4 @@ pub(crate) fn try_again(cx: &mut Context) -> Vec<Effect> {
 }
 
 #[cfg(test)]
-#[path = "access/tests.rs"]
 mod tests;

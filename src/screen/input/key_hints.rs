@@ -6,11 +6,10 @@ use std::borrow::Cow;
 use crossterm::event::KeyCode;
 
 use super::{
-    Context, Model, Overlay,
     form::LetterKeys,
     keymap::{Command, key_of},
-    replay,
 };
+use crate::screen::{Context, Model, Overlay, replay};
 
 /// Commands that do something now, and what they do.
 #[derive(Clone, Debug, PartialEq, Eq)]

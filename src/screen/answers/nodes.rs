@@ -20,7 +20,7 @@ pub use self::{
 };
 use crate::{
     cluster::{Address, MemberName},
-    screen::form::Form,
+    screen::input::form::Form,
 };
 
 /// The rows, and the results of trying to log in.

@@ -9,12 +9,14 @@ use crate::{
     pki::{Verdict, sort::Column},
     screen::{
         Context,
+        answers::{
+            certificates,
+            certificates::{
+                At, CHECKS, Choice, Folder, FolderContents, at, count, looked, places, spoken, told,
+            },
+        },
         widgets::{
             buttons::buttons, field, header::cells, row_writer::RowWriter, text, theme::Theme,
-        },
-        wizard::certificates::{
-            self, At, CHECKS, Choice, Folder, FolderContents, at, count, looked, places, spoken,
-            told,
         },
     },
 };

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
-    screen::{Context, Effect, form::Field},
+    screen::{Context, Effect, input::form::Field},
     ssh::connect::With,
     steps::Facts,
 };

@@ -6,8 +6,11 @@ use crate::{
     event::words::number,
     screen::{
         Context,
+        answers::{
+            nodes,
+            nodes::{COLUMNS, Gate, Tried, Wrong, count, member, members, rows},
+        },
         widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
-        wizard::nodes::{self, COLUMNS, Gate, Tried, Wrong, count, member, members, rows},
     },
 };
 

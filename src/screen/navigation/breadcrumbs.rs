@@ -2,8 +2,10 @@
 
 use std::cmp::Ordering;
 
-use super::Context;
-use crate::event::{Ended, Step, StepOutcome};
+use crate::{
+    event::{Ended, Step, StepOutcome},
+    screen::Context,
+};
 
 /// The status of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,14 +9,14 @@ use crate::{
     cluster::kubeadm,
     screen::{
         Context,
-        widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
-        wizard::{
+        answers::{
+            etcd,
             etcd::{
-                self, Machine, PURPOSE, Purpose, SOURCE, Standing, machines, notes, predicted,
-                purpose,
+                Machine, PURPOSE, Purpose, SOURCE, Standing, machines, notes, predicted, purpose,
             },
             nodes,
         },
+        widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
     },
 };
 

@@ -8,7 +8,7 @@ use crate::{
     pki::Verdict,
     screen::{
         Context,
-        wizard::{nodes, nodes::Tried},
+        answers::{nodes, nodes::Tried},
     },
     steps::{Facts, preflight::cross_node, survey::facts::Data},
 };

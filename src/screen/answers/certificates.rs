@@ -12,7 +12,7 @@ use crate::{
     },
     screen::{
         Context, Effect,
-        form::{Field, Form},
+        input::form::{Field, Form},
     },
 };
 

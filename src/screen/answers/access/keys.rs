@@ -7,7 +7,7 @@ use crate::{
     cluster::{Address, MemberName},
     screen::{
         Context, Effect,
-        wizard::nodes::{self, Tried},
+        answers::{nodes, nodes::Tried},
     },
     ssh::prompt::{PresentedHostKey, Reply, Standing},
 };

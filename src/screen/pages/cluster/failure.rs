@@ -1,13 +1,17 @@
 //! The page for a failed run: what is wrong, why, what was changed, and what you can do.
 
+pub(super) mod view;
+
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
     screen::{
         About, Context, Dialog, Effect, Exit, Keep, Open, Order, PageId, Watch,
         faults::{Fault, faults, final_state},
-        key_hints::{KeyHint, bookmark},
-        keymap::Command,
+        input::{
+            key_hints::{KeyHint, bookmark},
+            keymap::Command,
+        },
         live,
         pages::cluster::needs_repair,
     },

@@ -1,0 +1,7 @@
+//! The wizard's answers, which its pages share.
+
+pub mod access;
+pub mod certificates;
+pub mod draft;
+pub mod etcd;
+pub mod nodes;
