@@ -1,28 +1,8 @@
 //! The command line and its help texts.
 
-mod artifacts;
-mod building;
-mod certs;
-mod completions;
-mod explain;
-mod export;
-mod find;
-mod folder;
+mod commands;
 mod interactive;
-mod known_clusters;
-mod kubernetes;
-mod lock_file;
-mod man;
-mod plan;
-mod practice;
-mod recover;
-mod replace;
-mod replay;
-mod restart;
-mod run;
-mod shell;
-mod status;
-mod wizard;
+mod support;
 
 use std::{
     env,
@@ -138,13 +118,13 @@ pub(crate) enum What {
     /// Write what Kubernetes needs to use the cluster: certificates and settings
     Kubernetes(Kubernetes),
     /// Save a run as a recording, web page, picture or transcript
-    Export(export::Export),
+    Export(commands::export::Export),
     /// Replay a run; connects to no machine
-    Replay(replay::Replay),
+    Replay(commands::replay::Replay),
     /// Replay a recorded example; needs no machines, network or root
-    Demo(replay::Pace),
+    Demo(commands::replay::Pace),
     /// Write a report about a run, to hand in or to attach to a ticket
-    Report(export::Report),
+    Report(commands::export::Report),
     /// Explain a problem that quorate found
     Explain {
         /// The name shown with the problem; without it, lists all names
@@ -411,26 +391,26 @@ pub fn run(cli: Cli) -> Result<Exit> {
     let Cli { how, what } = cli;
     let Some(what) = what else { return bare(&how) };
     match what {
-        What::Up(args) => run::up(&how, &args, Request::default()),
-        What::Check(args) => run::check(&how, &args),
-        What::Status(target) => told(status::status(&how, &target)),
-        What::Members(target) => run::members(&how, &target),
-        What::Restart(target) => restart::restart(&how, target),
-        What::Replace(args) => replace::replace(&how, args),
-        What::Recover(args) => recover::recover(&how, args),
-        What::Reset(args) => run::reset(&how, &args),
-        What::Plan(args) => told(plan::plan(&how, &args)),
-        What::Practice(args) => practice::practice(&how, &args),
-        What::Certs(verb) => told(certs::certs(&how, &verb)),
-        What::Kubernetes(args) => told(kubernetes::kubernetes(&how, &args)),
-        What::Shell { node, target } => shell::shell(&how, &node, &target),
-        What::Replay(args) => told(replay::replay(&how, &args)),
-        What::Demo(pace) => told(replay::demo(&how, &pace)),
-        What::Export(args) => export::export(&how, &args),
-        What::Report(args) => told(export::report(&how, &args)),
-        What::Explain { finding } => told(explain::explain(finding.as_deref())),
-        What::Completions { shell } => told(completions::completions(shell)),
-        What::Man => told(man::man()),
+        What::Up(args) => commands::run::up(&how, &args, Request::default()),
+        What::Check(args) => commands::run::check(&how, &args),
+        What::Status(target) => told(commands::status::status(&how, &target)),
+        What::Members(target) => commands::run::members(&how, &target),
+        What::Restart(target) => commands::restart::restart(&how, target),
+        What::Replace(args) => commands::replace::replace(&how, args),
+        What::Recover(args) => commands::recover::recover(&how, args),
+        What::Reset(args) => commands::run::reset(&how, &args),
+        What::Plan(args) => told(commands::plan::plan(&how, &args)),
+        What::Practice(args) => commands::practice::practice(&how, &args),
+        What::Certs(verb) => told(commands::certs::certs(&how, &verb)),
+        What::Kubernetes(args) => told(commands::kubernetes::kubernetes(&how, &args)),
+        What::Shell { node, target } => commands::shell::shell(&how, &node, &target),
+        What::Replay(args) => told(commands::replay::replay(&how, &args)),
+        What::Demo(pace) => told(commands::replay::demo(&how, &pace)),
+        What::Export(args) => commands::export::export(&how, &args),
+        What::Report(args) => told(commands::export::report(&how, &args)),
+        What::Explain { finding } => told(commands::explain::explain(finding.as_deref())),
+        What::Completions { shell } => told(commands::completions::completions(shell)),
+        What::Man => told(commands::man::man()),
     }
 }
 
@@ -446,7 +426,7 @@ fn told(how: Result<Exit>) -> Result<Exit> {
 /// No word at all: the wizard, where there is somebody to be led.
 fn bare(how: &How) -> Result<Exit> {
     if interactive::wanted(how) {
-        return wizard::open(&Options::default(), false);
+        return interactive::wizard::open(&Options::default(), false);
     }
     let help = Cli::command().render_help();
     writeln!(io::stderr(), "{NO_WORD}\n\n{help}")?;

@@ -1,6 +1,8 @@
 //! Runs in the TUI, with the same engine, log and exit codes as plain output.
 
+pub(super) mod building;
 mod services;
+pub(super) mod wizard;
 
 use std::{
     io::{self, IsTerminal},
@@ -17,9 +19,11 @@ use openssl::x509::X509;
 use self::services::Archive;
 use super::{
     How,
-    find::Found,
-    practice::over_ssh,
-    run::{begin_log, begins, vault},
+    commands::{
+        practice::over_ssh,
+        run::{begin_log, begins, vault},
+    },
+    support::find::Found,
 };
 use crate::{
     engine,

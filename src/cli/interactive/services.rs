@@ -6,8 +6,11 @@ use std::{
     sync::Arc,
 };
 
-use super::super::{artifacts, certs, export, find::Found, kubernetes, replay};
 use crate::{
+    cli::{
+        commands::{certs, export, kubernetes, replay},
+        support::{artifacts, find::Found},
+    },
     cluster::Cluster,
     engine::{
         Connector, Vault,

@@ -5,10 +5,9 @@ use std::io;
 use clap::CommandFactory;
 use color_eyre::eyre::Result;
 
-use super::Cli;
-use crate::exit::Exit;
+use crate::{cli::Cli, exit::Exit};
 
-pub(super) fn man() -> Result<Exit> {
+pub(crate) fn man() -> Result<Exit> {
     clap_mangen::Man::new(Cli::command()).render(&mut io::stdout())?;
     Ok(Exit::Success)
 }

@@ -14,7 +14,7 @@ use rustix::io::Errno;
 use zeroize::Zeroizing;
 
 use crate::{
-    cli::artifacts::numbered,
+    cli::support::artifacts::numbered,
     cluster::Secret,
     pki::{parse::may_hold, sort::File},
     sanitize,

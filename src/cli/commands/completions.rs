@@ -5,10 +5,9 @@ use std::io::{self, Write};
 use clap::CommandFactory;
 use color_eyre::eyre::Result;
 
-use super::Cli;
-use crate::exit::Exit;
+use crate::{cli::Cli, exit::Exit};
 
-pub(super) fn completions(shell: clap_complete::Shell) -> Result<Exit> {
+pub(crate) fn completions(shell: clap_complete::Shell) -> Result<Exit> {
     // A reader that goes away is an error here, where clap would panic.
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), "quorate", &mut text);

@@ -11,14 +11,14 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-pub(super) use self::read::{Folder, for_requests, read, requested, unread};
-use super::{
-    How, Target,
-    certs::rows,
-    find::{Found, find},
-    refused, wrong,
-};
+pub(crate) use self::read::{Folder, for_requests, read, requested, unread};
+use super::rows;
 use crate::{
+    cli::{
+        How, Target, refused,
+        support::find::{Found, find},
+        wrong,
+    },
     cluster::{Cluster, Secret},
     exit::Exit,
     pki::{
@@ -33,7 +33,7 @@ use crate::{
 /// Passphrases asked for before a file is left locked.
 const TRIES: usize = 3;
 
-pub(super) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path>) -> Result<Exit> {
+pub(crate) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path>) -> Result<Exit> {
     let found = find(target)?;
     let read = read(folder).map_err(wrong)?;
     let mut sorted = opened(&read.files, folder, &OnTerminal, &mut Vec::new());
@@ -91,7 +91,7 @@ pub(super) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path
     Ok(Exit::Success)
 }
 
-pub(super) fn request(target: &Target, into: Option<&Path>) -> Result<Exit> {
+pub(crate) fn request(target: &Target, into: Option<&Path>) -> Result<Exit> {
     let found = find(target)?;
     let into = match into {
         Some(folder) => folder.to_owned(),
@@ -124,7 +124,7 @@ fn needs(cluster: &Cluster) -> Vec<Need> {
 }
 
 /// All that should not be so, the same of several files once.
-pub(super) fn troubles(sorted: &Sorted, left_out: Vec<(String, String)>) -> Vec<(String, String)> {
+pub(crate) fn troubles(sorted: &Sorted, left_out: Vec<(String, String)>) -> Vec<(String, String)> {
     let mut troubles = sorted.troubles.clone();
     let unread = "was skipped: it needs a passphrase";
     troubles.extend(sorted.locked.iter().map(|file| (file.clone(), unread.to_owned())));
@@ -135,7 +135,7 @@ pub(super) fn troubles(sorted: &Sorted, left_out: Vec<(String, String)>) -> Vec<
 /// Sorts the files; asks for the passphrase of what is locked, where somebody can be asked.
 ///
 /// `passphrases` are tried first, and get those that were right.
-pub(super) fn opened(
+pub(crate) fn opened(
     files: &[File],
     folder: &Path,
     prompter: &dyn Prompter,

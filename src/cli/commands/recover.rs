@@ -2,12 +2,13 @@
 
 use color_eyre::eyre::Result;
 
-use super::{How, Recover, Up, run::up};
+use super::run::up;
 use crate::{
+    cli::{How, Recover, Up},
     exit::Exit,
     steps::{Request, reconcile::operation::RECOVER},
 };
 
-pub(super) fn recover(how: &How, Recover { target, gone }: Recover) -> Result<Exit> {
+pub(crate) fn recover(how: &How, Recover { target, gone }: Recover) -> Result<Exit> {
     up(how, &Up { target, ..Up::default() }, Request { gone, ..(RECOVER.request)(None, 0) })
 }

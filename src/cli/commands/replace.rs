@@ -2,10 +2,14 @@
 
 use color_eyre::eyre::Result;
 
-use super::{How, Replace, Up, run::up};
-use crate::{exit::Exit, steps::reconcile::operation::REPLACE};
+use super::run::up;
+use crate::{
+    cli::{How, Replace, Up},
+    exit::Exit,
+    steps::reconcile::operation::REPLACE,
+};
 
-pub(super) fn replace(how: &How, args: Replace) -> Result<Exit> {
+pub(crate) fn replace(how: &How, args: Replace) -> Result<Exit> {
     let Replace { node, target, accept_new_host_keys } = args;
     let request = (REPLACE.request)(Some(&node), 0);
     up(how, &Up { target, accept_new_host_keys, ..Up::default() }, request)

@@ -10,8 +10,8 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
-use super::{How, interactive, wrong};
 use crate::{
+    cli::{How, interactive, wrong},
     event::Ended,
     exit::Exit,
     history::{
@@ -25,11 +25,11 @@ use crate::{
 };
 
 /// A real run on practice machines, as it was written.
-const DEMO: &[u8] = include_bytes!("../../assets/demo/run.ndjson");
+const DEMO: &[u8] = include_bytes!("../../../assets/demo/run.ndjson");
 /// What is said along.
-const NARRATION: &str = include_str!("../../assets/demo/narration.toml");
+const NARRATION: &str = include_str!("../../../assets/demo/narration.toml");
 /// The longest pause, unless another one is wanted.
-pub(super) const IDLE_MS: u64 = 2000;
+pub(crate) const IDLE_MS: u64 = 2000;
 /// How often a log that grows is looked at.
 const LOOK: Duration = Duration::from_millis(250);
 /// So many events are read before the screen is drawn, the rest of a longer log behind it.
@@ -70,7 +70,7 @@ fn seconds(text: &str) -> Result<f64, String> {
     seconds.ok_or_else(|| "must be a number of seconds, such as 2 or 0.5".to_owned())
 }
 
-pub(super) fn replay(how: &How, args: &Replay) -> Result<Exit> {
+pub(crate) fn replay(how: &How, args: &Replay) -> Result<Exit> {
     if args.log == "demo" {
         return demo(how, &args.pace);
     }
@@ -81,7 +81,7 @@ pub(super) fn replay(how: &How, args: &Replay) -> Result<Exit> {
 }
 
 /// The log that is meant by those words.
-pub(super) fn open_log(words: &str) -> Result<RunLogReader> {
+pub(crate) fn open_log(words: &str) -> Result<RunLogReader> {
     if words == "demo" {
         return RunLogReader::of(DEMO).wrap_err("failed to read the recording");
     }
@@ -100,24 +100,24 @@ fn refused(error: RunLogError, path: &Path) -> Report {
 }
 
 /// The run that came with the program, and what is said along.
-pub(super) fn recorded() -> Result<(RunLogReader, Narration)> {
+pub(crate) fn recorded() -> Result<(RunLogReader, Narration)> {
     let narration = Narration::read(NARRATION).wrap_err("failed to read the captions")?;
     Ok((open_log("demo")?, narration))
 }
 
 /// That run, and what is said along, if anything is.
-pub(super) fn again(log: &Path) -> Result<(RunLogReader, Narration)> {
+pub(crate) fn again(log: &Path) -> Result<(RunLogReader, Narration)> {
     Ok((open(log)?, beside(log)?))
 }
 
 /// The run that came with the program.
-pub(super) fn demo(how: &How, pace: &Pace) -> Result<Exit> {
+pub(crate) fn demo(how: &How, pace: &Pace) -> Result<Exit> {
     let (log, narration) = recorded()?;
     show(how, log, narration, pace, false)
 }
 
 /// The same from the wizard, which has the terminal already.
-pub(super) fn watch(terminal: &mut tui::Session) -> Result<Exit> {
+pub(crate) fn watch(terminal: &mut tui::Session) -> Result<Exit> {
     let (log, narration) = recorded()?;
     let pace = Pace { speed: 1.0, idle: 2.0, stops: false };
     on_screen(terminal, log, narration, &pace, false)

@@ -12,7 +12,13 @@ use std::{
 
 use super::complete;
 use crate::{
-    cli::{artifacts::move_aside, find::FILE, folder, folder::Folder, practice::releases},
+    cli::{
+        commands::{
+            certs::{import, import::Folder},
+            practice::releases,
+        },
+        support::{artifacts::move_aside, find::FILE},
+    },
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
     screen::{
@@ -55,7 +61,7 @@ impl OnDisk {
 impl Files for OnDisk {
     fn sort(&self, wanted: &Wanted) -> Option<Result<FolderContents, String>> {
         let asked = self.asked.fetch_add(1, SeqCst) + 1;
-        let read = folder::read(&in_home(&wanted.folder));
+        let read = import::read(&in_home(&wanted.folder));
         // It may have hung for minutes, and another folder was named meanwhile.
         let in_time = || self.asked.load(SeqCst) == asked;
         if !in_time() {
@@ -79,7 +85,7 @@ impl Files for OnDisk {
         troubles: &[String],
     ) -> Result<PathBuf, String> {
         let says = |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
-        let into = folder::for_requests(&in_home(beside)).map_err(|error| says(&error))?;
+        let into = import::for_requests(&in_home(beside)).map_err(|error| says(&error))?;
         let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
         let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
         let set = request_for(cluster.name.as_str(), &members, troubles);
@@ -104,11 +110,11 @@ impl OnDisk {
     fn sorted(&self, wanted: &Wanted, read: Folder) -> Result<(FolderContents, Set), String> {
         let at = in_home(&wanted.folder);
         let mut known = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut sorted = folder::opened(&read.files, &at, &self.prompter, &mut known);
+        let mut sorted = import::opened(&read.files, &at, &self.prompter, &mut known);
         drop(known);
         // The answer to a request: its key is where the request was made.
         let beside = in_home(&wanted.beside);
-        let taken = sorted.take_keys(&folder::requested(&beside));
+        let taken = sorted.take_keys(&import::requested(&beside));
         let beside = path::absolute(&beside).unwrap_or(beside);
         let shown = |file: &String| match Path::new(file).strip_prefix(&beside) {
             Ok(rest) => Path::new(&wanted.beside).join(rest),
@@ -128,7 +134,7 @@ impl OnDisk {
             counts: sorted.counts(),
             columns: sorted.judge(&serves, |member| now + ahead(member)),
             requested: taken.iter().map(shown).collect(),
-            troubles: folder::troubles(&sorted, read.left_out),
+            troubles: import::troubles(&sorted, read.left_out),
             in_place: sorted.in_place(&serves, &at),
             beside: serves.paths(),
         };

@@ -10,8 +10,9 @@ use std::{
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use super::{How, artifacts, replay::open_log, wrong};
+use super::replay::open_log;
 use crate::{
+    cli::{How, support::artifacts, wrong},
     event::Stamped,
     exit::Exit,
     export::{
@@ -138,7 +139,7 @@ impl Kind {
     }
 }
 
-pub(super) fn export(how: &How, args: &Export) -> Result<Exit> {
+pub(crate) fn export(how: &How, args: &Export) -> Result<Exit> {
     let kind = Kind::of(&args.out)?;
     if kind != Kind::Svg && (args.animate || args.at.is_some()) {
         return Err(wrong("--at and --animate work only with .svg"));
@@ -199,7 +200,7 @@ fn picture(run: &Run, args: &Export, options: &RenderOptions) -> Result<String> 
     Ok(svg::still(&still(&run.events, ms, options), &run.title))
 }
 
-pub(super) fn report(how: &How, args: &Report) -> Result<Exit> {
+pub(crate) fn report(how: &How, args: &Report) -> Result<Exit> {
     if let Some(file) = &args.verify {
         let text = fs::read_to_string(file)
             .map_err(|error| wrong(format!("failed to read {}: {error}", file.display())))?;
@@ -221,7 +222,7 @@ pub(super) fn report(how: &How, args: &Report) -> Result<Exit> {
 }
 
 /// Writes the report of that log where the person is, else at home, under a name that is free.
-pub(super) fn hand_in(log: &Path) -> Result<PathBuf> {
+pub(crate) fn hand_in(log: &Path) -> Result<PathBuf> {
     let run = Run::open(true, &log.display().to_string(), false)?;
     let text = report::markdown(&run.events);
     let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());

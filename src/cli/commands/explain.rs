@@ -4,10 +4,9 @@ use std::io::{self, Write};
 
 use color_eyre::eyre::Result;
 
-use super::wrong;
-use crate::{exit::Exit, findings};
+use crate::{cli::wrong, exit::Exit, findings};
 
-pub(super) fn explain(finding: Option<&str>) -> Result<Exit> {
+pub(crate) fn explain(finding: Option<&str>) -> Result<Exit> {
     let mut out = io::stdout();
     let Some(id) = finding else {
         for id in findings::ids() {

@@ -11,23 +11,23 @@ use super::find::{FILE, Found};
 use crate::{cluster::file, event::Stamped, export::report, history::run_log_reader};
 
 /// What the file of that plan is called.
-pub(super) fn file_name(number: &str) -> String {
+pub(crate) fn file_name(number: &str) -> String {
     format!("plan-{number}.txt")
 }
 
 /// What one thing after another is called: `path_of` gets nothing, then `-2`, `-3` and so on.
-pub(super) fn numbered(path_of: impl Fn(&str) -> PathBuf) -> impl Iterator<Item = PathBuf> {
+pub(crate) fn numbered(path_of: impl Fn(&str) -> PathBuf) -> impl Iterator<Item = PathBuf> {
     let ends = (1..100).map(|n| if n == 1 { String::new() } else { format!("-{n}") });
     ends.map(move |end| path_of(&end))
 }
 
 /// The first of these paths that nothing has yet.
-pub(super) fn free(path_of: impl Fn(&str) -> PathBuf) -> Option<PathBuf> {
+pub(crate) fn free(path_of: impl Fn(&str) -> PathBuf) -> Option<PathBuf> {
     numbered(path_of).find(|path| path.symlink_metadata().is_err())
 }
 
 /// Gives a file a dated name beside its old one.
-pub(super) fn move_aside(path: &Path) -> io::Result<PathBuf> {
+pub(crate) fn move_aside(path: &Path) -> io::Result<PathBuf> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let date = jiff::Zoned::now().strftime("%Y%m%d-%H%M%S");
     free(|end| path.with_file_name(format!("{name}.{date}{end}")))
@@ -37,7 +37,7 @@ pub(super) fn move_aside(path: &Path) -> io::Result<PathBuf> {
 
 /// Where things of that cluster are kept: the folder of its file if that is called as the cluster
 /// is, else one of that name beside it.
-pub(super) fn folder(found: &Found) -> io::Result<PathBuf> {
+pub(crate) fn folder(found: &Found) -> io::Result<PathBuf> {
     let file = std::path::absolute(&found.file)?;
     let name = found.cluster.name.as_str();
     let parent = file.parent().unwrap_or(Path::new("/"));
@@ -50,7 +50,7 @@ pub(super) fn folder(found: &Found) -> io::Result<PathBuf> {
 /// Writes the cluster file and the plan into the cluster's folder; gives the plan's file.
 ///
 /// Reads on from "not saved: ".
-pub(super) fn ticket(found: &Found, number: &str, text: &str) -> Result<PathBuf, String> {
+pub(crate) fn ticket(found: &Found, number: &str, text: &str) -> Result<PathBuf, String> {
     let folder = folder(found).map_err(|error| error.to_string())?;
     let told = |path: &Path, error: &io::Error| format!("{}: {error}", path.display());
     fs::create_dir_all(&folder).map_err(|error| told(&folder, &error))?;
@@ -78,7 +78,7 @@ pub(super) fn ticket(found: &Found, number: &str, text: &str) -> Result<PathBuf,
 /// it has a key or a password: the log never had one.
 ///
 /// Reads on from "no bundle: ".
-pub(super) fn bundle(found: &Found, log: &Path) -> Result<PathBuf, String> {
+pub(crate) fn bundle(found: &Found, log: &Path) -> Result<PathBuf, String> {
     let here = std::env::current_dir().map_err(|error| error.to_string())?;
     bundle_in(&here, found.cluster.name.as_str(), log)
 }
@@ -137,7 +137,7 @@ fn same_file(one: &Path, other: &Path) -> bool {
 }
 
 /// What was reviewed under that number, if it lies where it was saved, or beside the cluster file.
-pub(super) fn reviewed(found: &Found, number: &str) -> Option<String> {
+pub(crate) fn reviewed(found: &Found, number: &str) -> Option<String> {
     // The number comes from the command line, and is no path.
     if !number.chars().all(|c| c.is_ascii_hexdigit() || c == '-') {
         return None;
@@ -201,7 +201,7 @@ mod tests {
     fn a_bundle_has_the_log_its_report_and_the_versions() {
         let dir = tempfile::tempdir().unwrap();
         let log = dir.path().join("2026-11-28T06-00-00.ndjson");
-        let lines = include_str!("../../tests/screens/no-packages.ndjson");
+        let lines = include_str!("../../../tests/screens/no-packages.ndjson");
         fs::write(&log, format!("{lines}{{\"ms\":1,\"ev")).unwrap();
         let first = bundle_in(dir.path(), "icc-etcd", &log).unwrap();
         assert!(first.ends_with("quorate-help-icc-etcd-2026-11-28T06-00-00"), "{first:?}");

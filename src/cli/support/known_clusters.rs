@@ -9,12 +9,9 @@ use std::{
 
 use jiff::{Timestamp, Zoned, tz::TimeZone};
 
-use super::{
-    find::{FILE, Found, find},
-    practice::all_off,
-    run::vault,
-};
+use super::find::{FILE, Found, find};
 use crate::{
+    cli::commands::{practice::all_off, run::vault},
     cluster::ClusterName,
     engine::status::{Health, StatusReader},
     event::{Ended, Intent, RunState, Step},
@@ -25,14 +22,15 @@ use crate::{
 };
 
 /// Tells the news of each cluster, one after the other; then how they are now, as soon as they answer.
-pub(super) fn tell(options: &Options, told: &mut dyn FnMut(Known)) {
+pub(crate) fn tell(options: &Options, told: &mut dyn FnMut(Known)) {
     let mut asked = Vec::new();
     for (name, file) in all(options) {
         let run = last_run(&name);
         let was_up = run.as_ref().is_some_and(|run| !stopped(run) && !was_reset(run));
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| stopped(run) && !run.went);
-        let found = find(&super::Target { cluster: Some(file.to_string_lossy().into_owned()) });
+        let found =
+            find(&crate::cli::Target { cluster: Some(file.to_string_lossy().into_owned()) });
         let known = news(name, run.as_ref(), &file, found.as_ref().ok(), &Zoned::now());
         told(known.clone());
         let found = found.ok().filter(|_| was_up || may_be_up);
@@ -78,7 +76,7 @@ fn now(known: Known, found: &Found, was_up: bool) -> Option<Known> {
 }
 
 /// Tells their names at once, before anything about them was read.
-pub(super) fn names(options: &Options, told: &mut dyn FnMut(Known)) {
+pub(crate) fn names(options: &Options, told: &mut dyn FnMut(Known)) {
     for (name, file) in all(options) {
         told(Known {
             name,
@@ -193,7 +191,7 @@ fn went(run: &RunState) -> String {
 }
 
 /// The end of the certificates that are copied to the nodes, if it is near.
-pub(super) fn certificates(found: &Found, now: Timestamp) -> Option<(Verdict, String)> {
+pub(crate) fn certificates(found: &Found, now: Timestamp) -> Option<(Verdict, String)> {
     let member = found.cluster.members.first()?;
     let rows = inspect_files(&found.cluster.tls, member, now.as_second()).ok()?;
     let dates = rows.into_iter().find(|row| row.check == Check::Dates)?;

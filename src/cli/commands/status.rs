@@ -9,13 +9,14 @@ use color_eyre::eyre::Result;
 use serde_json::json;
 
 use super::{
-    How, Target,
-    find::Found,
-    known_clusters,
     practice::{all_off, over_ssh, start_again, switched_off},
     run::{opened, vault},
 };
 use crate::{
+    cli::{
+        How, Target,
+        support::{find::Found, known_clusters},
+    },
     cluster::Member,
     engine::{
         status::{Asked, Health, LogIn, Status, StatusReader, log_in},
@@ -29,7 +30,7 @@ use crate::{
     ssh::prompt::{Nobody, Prompter},
 };
 
-pub(super) fn status(how: &How, target: &Target) -> Result<Exit> {
+pub(crate) fn status(how: &How, target: &Target) -> Result<Exit> {
     let found = opened(how, target)?;
     let off = all_off(&found).is_some();
     let (status, notes) =

@@ -7,8 +7,9 @@ use std::{
 
 use color_eyre::eyre::Result;
 
-use super::{find::Found, wrong};
+use super::find::Found;
 use crate::{
+    cli::wrong,
     cluster::Digest,
     engine::config::LockFile,
     event::observation::KnownMember,
@@ -22,7 +23,7 @@ struct StoredLock {
 }
 
 /// `None` for a practice cluster.
-pub(super) fn open(found: &Found) -> Result<Option<Arc<dyn LockFile>>> {
+pub(crate) fn open(found: &Found) -> Result<Option<Arc<dyn LockFile>>> {
     if found.practice {
         return Ok(None);
     }

@@ -10,14 +10,14 @@ use std::{
 use color_eyre::eyre::Result;
 
 use super::{
-    Form, How, Plan, artifacts,
-    find::Found,
-    lock_file,
     practice::over_ssh,
-    refused,
     run::{opened, planned, vault},
 };
 use crate::{
+    cli::{
+        Form, How, Plan, refused,
+        support::{artifacts, find::Found, lock_file},
+    },
     cluster::{Cluster, Identity, MemberName},
     engine::{Vault, VaultError, coordinator::evaluate, observe},
     event::{Finding, Intent, Severity},
@@ -34,7 +34,7 @@ use crate::{
     },
 };
 
-pub(super) fn plan(how: &How, args: &Plan) -> Result<Exit> {
+pub(crate) fn plan(how: &How, args: &Plan) -> Result<Exit> {
     let found = opened(how, &args.target)?;
     let cluster = &found.cluster;
     let materials = materials(&found)?;

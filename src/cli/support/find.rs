@@ -8,19 +8,19 @@ use std::{
 
 use color_eyre::eyre::Result;
 
-use super::{Target, wrong};
 use crate::{
+    cli::{Target, wrong},
     cluster::{Cluster, Etcd, Member, MemberName, file},
     history::known,
     practice,
 };
 
 /// What a cluster's file is called in its folder.
-pub(super) const FILE: &str = "cluster.toml";
+pub(crate) const FILE: &str = "cluster.toml";
 
 /// A cluster that was found and read.
 #[derive(Clone)]
-pub(super) struct Found {
+pub(crate) struct Found {
     pub cluster: Arc<Cluster>,
     /// Which etcd it runs, and how.
     pub etcd: Arc<Etcd>,
@@ -33,7 +33,7 @@ pub(super) struct Found {
     pub note: Option<String>,
 }
 
-pub(super) fn find(target: &Target) -> Result<Found> {
+pub(crate) fn find(target: &Target) -> Result<Found> {
     let usual = practice::Options::default().dir.join(FILE);
     // Made with --dir, and worked on: they are as good where none are at the usual place.
     let there = |file: &PathBuf| file.exists();
@@ -65,14 +65,14 @@ pub(super) fn find(target: &Target) -> Result<Found> {
 
 impl Found {
     /// The folder of its practice machines, if that is not the usual one.
-    pub(super) fn elsewhere(&self) -> Option<PathBuf> {
+    pub(crate) fn elsewhere(&self) -> Option<PathBuf> {
         let dir = self.file.parent().filter(|_| self.practice)?;
         let usual = fs::canonicalize(practice::Options::default().dir);
         (usual.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
 
     /// The member of that name.
-    pub(super) fn member(&self, name: &MemberName) -> Result<&Member> {
+    pub(crate) fn member(&self, name: &MemberName) -> Result<&Member> {
         let members = &self.cluster.members;
         let names = || members.iter().map(|m| m.name.as_str()).collect::<Vec<_>>().join(", ");
         let member = self.cluster.member(name);
@@ -99,7 +99,7 @@ fn named(text: &str) -> Result<PathBuf> {
     })
 }
 
-pub(super) fn read(path: &Path) -> Result<Found> {
+pub(crate) fn read(path: &Path) -> Result<Found> {
     let shown = path.display();
     let text = fs::read_to_string(path).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => {

@@ -16,14 +16,17 @@ use signal_hook::{
     iterator::Signals,
 };
 
-use super::{
-    Check, How, Reset, Target, Up, artifacts,
-    find::{Found, find},
-    interactive, lock_file,
-    practice::{over_ssh, switched_on},
-    refused, wrong,
-};
+use super::practice::{over_ssh, switched_on};
 use crate::{
+    cli::{
+        Check, How, Reset, Target, Up, interactive, refused,
+        support::{
+            artifacts,
+            find::{Found, find},
+            lock_file,
+        },
+        wrong,
+    },
     engine::{self, Order, RunConfig, Vault, VaultError, config::Reviewed},
     event::{Ended, Intent, RunEvent, table::member_table},
     exit::Exit,
@@ -44,7 +47,7 @@ use crate::{
 };
 
 /// With what another command asks for.
-pub(super) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
+pub(crate) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
     let mut found = opened(how, &args.target)?;
     if more.gone.is_empty() {
         switched_on(how, &found)?;
@@ -77,14 +80,14 @@ pub(super) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
     follow(how, &found, config, args.accept_new_host_keys)
 }
 
-pub(super) fn check(how: &How, args: &Check) -> Result<Exit> {
+pub(crate) fn check(how: &How, args: &Check) -> Result<Exit> {
     let found = opened(how, &args.target)?;
     let mut config = planned(&found, Intent::Check)?;
     config.soon_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
     follow(how, &found, config, args.accept_new_host_keys)
 }
 
-pub(super) fn members(how: &How, target: &Target) -> Result<Exit> {
+pub(crate) fn members(how: &How, target: &Target) -> Result<Exit> {
     let found = opened(how, target)?;
     let config = planned(&found, Intent::Members)?;
     let manner = Manner { verbosity: Verbosity::Quiet, ..how.manner() };
@@ -111,7 +114,7 @@ pub(super) fn members(how: &How, target: &Target) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-pub(super) fn reset(how: &How, args: &Reset) -> Result<Exit> {
+pub(crate) fn reset(how: &How, args: &Reset) -> Result<Exit> {
     let found = opened(how, &args.target)?;
     let name = &found.cluster.name;
     let typed = match &args.confirm {
@@ -135,7 +138,7 @@ pub(super) fn reset(how: &How, args: &Reset) -> Result<Exit> {
 }
 
 /// Finds the cluster, and says what is to be known about it.
-pub(super) fn opened(how: &How, target: &Target) -> Result<Found> {
+pub(crate) fn opened(how: &How, target: &Target) -> Result<Found> {
     let found = find(target)?;
     if !how.quiet && !how.json {
         for line in found.note.iter().chain(&found.warnings) {
@@ -145,7 +148,7 @@ pub(super) fn opened(how: &How, target: &Target) -> Result<Found> {
     Ok(found)
 }
 
-pub(super) fn vault(found: &Found) -> Result<Arc<Vault>> {
+pub(crate) fn vault(found: &Found) -> Result<Arc<Vault>> {
     let vault = Vault::open(&found.cluster, &found.etcd);
     vault.map(Arc::new).map_err(|error| {
         let what = if matches!(error, VaultError::Archive(_)) { "release" } else { "certificates" };
@@ -153,7 +156,7 @@ pub(super) fn vault(found: &Found) -> Result<Arc<Vault>> {
     })
 }
 
-pub(super) fn planned(found: &Found, intent: Intent) -> Result<RunConfig> {
+pub(crate) fn planned(found: &Found, intent: Intent) -> Result<RunConfig> {
     let vault = vault(found)?;
     let mut config = RunConfig {
         cluster: Arc::clone(&found.cluster),
@@ -175,7 +178,7 @@ pub(super) fn planned(found: &Found, intent: Intent) -> Result<RunConfig> {
 }
 
 /// The run begins at that moment: its times, and a value that nobody has written before.
-pub(super) fn begins(config: &mut RunConfig, now: jiff::Timestamp) {
+pub(crate) fn begins(config: &mut RunConfig, now: jiff::Timestamp) {
     config.at = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
     config.at_unix = now.as_second();
     config.nonce = format!("{:x}", now.as_nanosecond());
@@ -241,7 +244,7 @@ fn engine<W: Write>(
 }
 
 /// Notes the cluster, takes it for this run alone, and begins its log.
-pub(super) fn begin_log(found: &Found, config: &RunConfig) -> Result<RunLog> {
+pub(crate) fn begin_log(found: &Found, config: &RunConfig) -> Result<RunLog> {
     let name = &found.cluster.name;
     let place = || state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
     known::remember(name, &found.file).wrap_err_with(|| {

@@ -10,15 +10,13 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-use super::{
-    How, Target,
-    find::{Found, find},
-    interactive,
-    practice::over_ssh,
-    run::vault,
-    wrong,
-};
+use super::{practice::over_ssh, run::vault};
 use crate::{
+    cli::{
+        How, Target, interactive,
+        support::find::{Found, find},
+        wrong,
+    },
     cluster::{Member, MemberName},
     engine::{observe, observe::ObservedStep},
     event::Step,
@@ -40,7 +38,7 @@ const WHOLE_FILE: &str = "(the whole file: quorate plan --as sh)";
 const WIDE: usize = 76;
 
 /// Becomes `ssh`: the terminal is all its own.
-pub(super) fn shell(how: &How, node: &MemberName, target: &Target) -> Result<Exit> {
+pub(crate) fn shell(how: &How, node: &MemberName, target: &Target) -> Result<Exit> {
     let found = find(target)?;
     let member = found.member(node)?;
     let person = io::stdin().is_terminal() && !interactive::wanted(how) && !how.quiet;

@@ -2,10 +2,14 @@
 
 use color_eyre::eyre::Result;
 
-use super::{How, Target, Up, run::up};
-use crate::{exit::Exit, steps::reconcile::operation::RESTART};
+use super::run::up;
+use crate::{
+    cli::{How, Target, Up},
+    exit::Exit,
+    steps::reconcile::operation::RESTART,
+};
 
-pub(super) fn restart(how: &How, target: Target) -> Result<Exit> {
+pub(crate) fn restart(how: &How, target: Target) -> Result<Exit> {
     let request = (RESTART.request)(None, jiff::Timestamp::now().as_second());
     up(how, &Up { target, ..Up::default() }, request)
 }

@@ -12,11 +12,12 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::{
-    How, Practice, PracticeOptions, PracticeVerb, Target, Up, building::Told, find::Found, refused,
-    run, wrong,
-};
+use super::run;
 use crate::{
+    cli::{
+        How, Practice, PracticeOptions, PracticeVerb, Target, Up, interactive::building::Told,
+        refused, support::find::Found, wrong,
+    },
     cluster::{MemberName, etcd::Source},
     engine::connector::ssh::SshConnector,
     exit::Exit,
@@ -28,7 +29,7 @@ use crate::{
     steps::Request,
 };
 
-pub(super) fn practice(how: &How, args: &Practice) -> Result<Exit> {
+pub(crate) fn practice(how: &How, args: &Practice) -> Result<Exit> {
     let options = options(&args.options)?;
     let Some(verb) = &args.verb else { return with_a_cluster(how, &options) };
     match verb {
@@ -63,8 +64,8 @@ pub(super) fn practice(how: &How, args: &Practice) -> Result<Exit> {
 
 /// Machines, and a cluster on them.
 fn with_a_cluster(how: &How, options: &Options) -> Result<Exit> {
-    if super::interactive::wanted(how) {
-        return super::wizard::open(options, true);
+    if crate::cli::interactive::wanted(how) {
+        return crate::cli::interactive::wizard::open(options, true);
     }
     // Root makes the machines; the cluster on them is the person's own work, log and all.
     if practice::needs_root() {
@@ -75,7 +76,8 @@ fn with_a_cluster(how: &How, options: &Options) -> Result<Exit> {
     } else {
         machines_up(how, options)?;
     }
-    let cluster = Some(options.dir.join(super::find::FILE).to_string_lossy().into_owned());
+    let cluster =
+        Some(options.dir.join(crate::cli::support::find::FILE).to_string_lossy().into_owned());
     run::up(how, &Up { target: Target { cluster }, ..Up::default() }, Request::default())
 }
 
@@ -120,13 +122,13 @@ fn told(how: &How, options: &Options, with_parent: bool) -> Result<Exit> {
         }
         Err(error) => {
             tell(&Told::Failed { why: format!("{error:#}") })?;
-            Ok(super::exit_of(&error))
+            Ok(crate::cli::exit_of(&error))
         }
     }
 }
 
 /// The options as they are written on a command line.
-pub(super) fn words(options: &Options) -> Vec<OsString> {
+pub(crate) fn words(options: &Options) -> Vec<OsString> {
     let mut words: Vec<OsString> = vec!["--dir".into(), options.dir.clone().into()];
     let mut add = |name: &str, value: Option<String>| {
         if let Some(value) = value {
@@ -168,7 +170,7 @@ fn options(args: &PracticeOptions) -> Result<Options> {
 }
 
 /// Where releases of etcd come from; a folder as it is found from anywhere.
-pub(super) fn releases(source: Source) -> Result<Source> {
+pub(crate) fn releases(source: Source) -> Result<Source> {
     let Source::Folder(typed) = source else { return Ok(source) };
     match in_home(&typed.to_string_lossy()).canonicalize() {
         Ok(folder) if folder.is_dir() => Ok(Source::Folder(folder)),
@@ -204,13 +206,13 @@ fn status(options: &Options) -> Result<Exit> {
 }
 
 /// The nodes of a cluster on practice machines that are switched off.
-pub(super) fn switched_off(found: &Found) -> Vec<MemberName> {
+pub(crate) fn switched_off(found: &Found) -> Vec<MemberName> {
     let dir = found.file.parent().filter(|_| found.practice);
     dir.map(practice::switched_off).unwrap_or_default()
 }
 
 /// Starts the machines of a practice cluster if all are switched off, and says so.
-pub(super) fn switched_on(how: &How, found: &Found) -> Result<()> {
+pub(crate) fn switched_on(how: &How, found: &Found) -> Result<()> {
     let Some(options) = all_off(found) else { return Ok(()) };
     say(how, "The practice machines are switched off. Starting them.")?;
     if !practice::needs_root() {
@@ -223,20 +225,20 @@ pub(super) fn switched_on(how: &How, found: &Found) -> Result<()> {
 }
 
 /// The machines of a practice cluster, if all of them are switched off.
-pub(super) fn all_off(found: &Found) -> Option<Options> {
+pub(crate) fn all_off(found: &Found) -> Option<Options> {
     let dir = found.file.parent()?.to_owned();
     let off = switched_off(found).len() == found.cluster.members.len();
     off.then(|| Options { dir, ..Options::default() })
 }
 
 /// The command that starts them again.
-pub(super) fn start_again(found: &Found) -> String {
+pub(crate) fn start_again(found: &Found) -> String {
     let dir = found.elsewhere().map(|dir| format!(" --dir {}", dir.display()));
     format!("`quorate practice up{}`", dir.unwrap_or_default())
 }
 
 /// Logs in to the nodes of that cluster. Of a practice machine that is switched off it says so.
-pub(super) fn over_ssh(
+pub(crate) fn over_ssh(
     found: &Found,
     prompter: Arc<dyn Prompter>,
     accept_new: bool,
@@ -324,7 +326,7 @@ fn sudo(how: &How, options: &Options) -> Result<Command> {
 
 /// This program through sudo, which asks on the plain terminal itself: no password passes through
 /// quorate. First it is said what root is needed for.
-pub(super) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
+pub(crate) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
     if !quiet {
         announce(options)?;
     }

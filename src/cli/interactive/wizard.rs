@@ -13,15 +13,17 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 
 use self::files::OnDisk;
-use super::{
-    Target, building,
-    find::{FILE, Found, find},
-    interactive::{self, After, Entrance},
-    known_clusters,
-    practice::all_off,
-    run::planned,
-};
+use super::{After, Entrance, building};
 use crate::{
+    cli::{
+        Target,
+        commands::{practice::all_off, run::planned},
+        interactive,
+        support::{
+            find::{FILE, Found, find},
+            known_clusters,
+        },
+    },
     cluster::{ClusterName, Login},
     engine::connector::ssh::SshConnector,
     event::Intent,
@@ -40,7 +42,7 @@ use crate::{
 };
 
 /// Opens the wizard; `practise` preselects the practice machines.
-pub(super) fn open(options: &Options, practise: bool) -> Result<Exit> {
+pub(crate) fn open(options: &Options, practise: bool) -> Result<Exit> {
     let mut model = first(options, practise);
     let mut terminal = tui::Session::default();
     // The wizard and the run share one login, so that each question is asked only once.
@@ -76,7 +78,7 @@ pub(super) fn open(options: &Options, practise: bool) -> Result<Exit> {
             }
             Some(Chosen::Made(path)) => made(&mut terminal, &path, &entrance)?,
             Some(Chosen::Watch) => {
-                super::replay::watch(&mut terminal)?;
+                crate::cli::commands::replay::watch(&mut terminal)?;
                 After::Back { is_up: false }
             }
             Some(Chosen::Own | Chosen::GoOn) => After::Back { is_up: false },

@@ -11,8 +11,8 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 use serde::{Deserialize, Serialize};
 
-use super::practice::{as_root, words};
 use crate::{
+    cli::commands::practice::{as_root, words},
     practice::{self, Options, State},
     sanitize,
     screen::{self, Context, Model},
@@ -22,14 +22,14 @@ use crate::{
 /// Progress of the process that builds the machines, as JSON lines.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Told {
+pub(crate) enum Told {
     At { percent: u8, doing: String },
     Up { machines: usize },
     Failed { why: String },
 }
 
 /// How the build ended.
-pub(super) enum Built {
+pub(crate) enum Built {
     /// The machines are up, and the user continues.
     Up,
     /// They are not; back to the choices.
@@ -39,7 +39,7 @@ pub(super) enum Built {
 }
 
 /// Builds the machines, unless they are already up.
-pub(super) fn build(
+pub(crate) fn build(
     terminal: &mut tui::Session,
     options: &Options,
     model: &Model,

@@ -9,12 +9,14 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-use super::{
-    How, Kubernetes, artifacts,
-    find::{Found, find},
-    refused,
-};
 use crate::{
+    cli::{
+        How, Kubernetes, refused,
+        support::{
+            artifacts,
+            find::{Found, find},
+        },
+    },
     cluster::{Cluster, Etcd, EtcdVersion, kubeadm::OLDEST},
     exit::Exit,
     history::last::last_run,
@@ -27,7 +29,7 @@ use crate::{
     steps::render::kubeadm::{CONFIGURATION, FLAGS, configuration, directions, flags, refusal},
 };
 
-pub(super) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
+pub(crate) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
     let found = find(&args.target)?;
     let (cluster, etcd) = (&*found.cluster, &*found.etcd);
     let version = version(cluster, etcd);
@@ -59,10 +61,10 @@ pub(super) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
 }
 
 /// How many days the API server's certificate is valid if nothing else is said.
-pub(super) const DAYS: u32 = 365;
+pub(crate) const DAYS: u32 = 365;
 
 /// The same from the screen, into a folder beside the cluster file. What it says is for a person.
-pub(super) fn connect(found: &Found) -> Result<String> {
+pub(crate) fn connect(found: &Found) -> Result<String> {
     let (cluster, etcd) = (&*found.cluster, &*found.etcd);
     let into = artifacts::folder(found)?.join("kubernetes");
     let note = hand_over(cluster, etcd, &into, DAYS)?.note();
@@ -79,7 +81,7 @@ pub(super) fn connect(found: &Found) -> Result<String> {
 }
 
 /// The oldest etcd in the cluster: by its file, else as the last run saw it.
-pub(super) fn version(cluster: &Cluster, etcd: &Etcd) -> Option<EtcdVersion> {
+pub(crate) fn version(cluster: &Cluster, etcd: &Etcd) -> Option<EtcdVersion> {
     let seen = || {
         let run = last_run(&cluster.name)?;
         run.nodes.iter().filter_map(|node| Some(node.member.as_ref()?.version)).min()

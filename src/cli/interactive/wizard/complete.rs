@@ -3,7 +3,8 @@
 use std::fs;
 
 use crate::{
-    cli::folder::unread, sanitize, screen::input::form::Completion, ssh::ssh_config::in_home,
+    cli::commands::certs::import::unread, sanitize, screen::input::form::Completion,
+    ssh::ssh_config::in_home,
 };
 
 /// What row 23 has room for, in characters.

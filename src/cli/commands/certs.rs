@@ -1,5 +1,7 @@
 //! Certificates: made, and looked at.
 
+pub(super) mod import;
+
 use std::{
     fmt::Display,
     fs,
@@ -9,13 +11,15 @@ use std::{
 
 use color_eyre::eyre::{Report, Result, WrapErr};
 
-use super::{
-    Certs, How, Target,
-    artifacts::move_aside,
-    find::{Found, find},
-    refused, wrong,
-};
 use crate::{
+    cli::{
+        Certs, How, Target, refused,
+        support::{
+            artifacts::move_aside,
+            find::{Found, find},
+        },
+        wrong,
+    },
     exit::Exit,
     pki::{
         Authority, BadAuthority, Requirement, Verdict, gitignore, inspect_files,
@@ -24,7 +28,7 @@ use crate::{
     plain::lines::Paint,
 };
 
-pub(super) fn certs(how: &How, verb: &Certs) -> Result<Exit> {
+pub(crate) fn certs(how: &How, verb: &Certs) -> Result<Exit> {
     match verb {
         Certs::Issue { target, into, days, new_ca } => issue(how, target, into, *days, *new_ca),
         Certs::Renew { target, days } => {
@@ -57,10 +61,8 @@ pub(super) fn certs(how: &How, verb: &Certs) -> Result<Exit> {
                 Verdict::Wrong => Exit::Incomplete,
             })
         }
-        Certs::Sort { folder, target, into } => {
-            super::folder::sort(how, folder, target, into.as_deref())
-        }
-        Certs::Request { target, into } => super::folder::request(target, into.as_deref()),
+        Certs::Sort { folder, target, into } => import::sort(how, folder, target, into.as_deref()),
+        Certs::Request { target, into } => import::request(target, into.as_deref()),
     }
 }
 
@@ -114,7 +116,7 @@ fn issue(how: &How, target: &Target, into: &Path, days: u32, new_ca: bool) -> Re
 }
 
 /// New certificates under the names of the old ones, which get dated names.
-pub(super) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
+pub(crate) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
     let (ca, client_ca) = (&found.cluster.tls.ca, found.etcd.client_ca.as_deref());
     let folder = ca.parent().unwrap_or(Path::new("."));
     let wanted = Wanted { cluster: &found.cluster, client_ca, folder, new_ca: false };
@@ -153,7 +155,7 @@ pub(super) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
 }
 
 /// Writes the rows of one member; what is not right in words.
-pub(super) fn rows(out: &mut dyn Write, paint: Paint, rows: &[Requirement]) -> io::Result<()> {
+pub(crate) fn rows(out: &mut dyn Write, paint: Paint, rows: &[Requirement]) -> io::Result<()> {
     for row in rows {
         let sign = match row.verdict {
             Verdict::Ok => paint.good("✓"),
