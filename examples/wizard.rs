@@ -13,9 +13,9 @@ use quorate::{
     event::Finding,
     screen::{
         Context, Model, Msg, PageId,
-        form::Completion,
+        input::form::Completion,
         pages::welcome::Chosen,
-        wizard::{
+        answers::{
             certificates::{FolderContents, Wanted},
             etcd::{Made, NotSaved},
         },

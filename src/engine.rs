@@ -11,6 +11,8 @@ pub mod diagnose;
 mod drill;
 pub mod etcd;
 #[warn(clippy::disallowed_methods)] // pure
+pub mod evaluate;
+#[warn(clippy::disallowed_methods)] // pure
 pub mod job;
 pub mod message;
 pub mod observe;

@@ -2,9 +2,7 @@
 
 mod commands;
 mod drill;
-#[warn(clippy::disallowed_methods)] // pure
-pub mod evaluate;
-pub mod output;
+pub(super) mod output;
 mod reconcile;
 mod remedy;
 
@@ -68,7 +66,7 @@ pub(super) struct Coordinator {
     /// Only while `up` changes an existing cluster.
     reconciler: Option<Reconciler>,
     /// The last survey of all nodes. `None` while a round is changing them.
-    overview: Option<evaluate::Overview>,
+    overview: Option<super::evaluate::Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
     surveyed_at: Option<Instant>,
     drill: Option<drill::Drill>,
@@ -302,8 +300,8 @@ impl Coordinator {
             return;
         }
         let Some(overview) = self.assess() else { return };
-        let (ends, mut findings) = evaluate::before(&self.config, &overview);
-        findings.extend(evaluate::differs_from_review(&self.config, &overview));
+        let (ends, mut findings) = super::evaluate::before(&self.config, &overview);
+        findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
         if self.run.is_kept_out() {
             // Another run is changing what was seen.
             findings.clear();
@@ -334,7 +332,7 @@ impl Coordinator {
                 self.review_changes(&overview);
             }
             if self.config.intent == Intent::Up {
-                self.tell(evaluate::numbered(&self.config, &overview));
+                self.tell(super::evaluate::numbered(&self.config, &overview));
             }
             self.tell(RunEvent::Ready);
             if self.config.go {
@@ -383,7 +381,7 @@ impl Coordinator {
     }
 
     fn evaluate(&mut self) -> Ended {
-        let (findings, ended) = evaluate::after(&self.config, &self.run, &self.state);
+        let (findings, ended) = super::evaluate::after(&self.config, &self.run, &self.state);
         let summary = self.summary().filter(|_| ended == Ended::Incomplete);
         for finding in findings.into_iter().chain(summary) {
             self.tell(RunEvent::Found { finding });

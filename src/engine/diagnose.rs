@@ -1,4 +1,4 @@
-//! Explains a failure from evidence collected on the nodes.
+//! Turns the failures of a run into findings.
 
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod failures;

@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// How long one connection or answer may take.
-const LIMIT: Duration = Duration::from_secs(5);
+pub(super) const LIMIT: Duration = Duration::from_secs(5);
 /// How long a member may take to know all the others after it said that it is ready.
 const SETTLE: Duration = Duration::from_secs(5);
 /// How long to wait before asking such a member again.
@@ -268,7 +268,7 @@ fn ran_for(unit: &str, time: Duration) -> bool {
 }
 
 /// Runs read-only texts as root, in one round trip.
-fn run(host: &mut dyn Host, texts: &[&str]) -> Result<Vec<Answer>, HostError> {
+pub(super) fn run(host: &mut dyn Host, texts: &[&str]) -> Result<Vec<Answer>, HostError> {
     let calls: Vec<_> = texts
         .iter()
         .map(|text| Call { text: text.as_bytes(), root: true, limit: 2 * LIMIT })
@@ -276,7 +276,7 @@ fn run(host: &mut dyn Host, texts: &[&str]) -> Result<Vec<Answer>, HostError> {
     host.run(&calls, &mut |_, _, _| {})
 }
 
-fn micros(since: Instant) -> u64 {
+pub(super) fn micros(since: Instant) -> u64 {
     u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX)
 }
 

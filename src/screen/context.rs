@@ -10,7 +10,7 @@ use std::{
 
 use jiff::tz::Offset;
 
-use super::{Dialog, Effect, Order, PageId, live, navigation::wizard, pages, replay};
+use super::{Dialog, Effect, Order, PageId, live, pages, replay};
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{Ended, Intent, RunState, Step, state::NodeState},

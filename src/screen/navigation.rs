@@ -1,7 +1,7 @@
 //! Navigation between pages.
 
 pub(super) mod breadcrumbs;
-pub mod wizard;
+pub(super) mod wizard;
 
 use super::{Effect, Model, PageId};
 use crate::{cluster::MemberName, event::Step};

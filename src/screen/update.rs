@@ -8,7 +8,6 @@ use tui_input::InputRequest;
 use super::{
     Dialog, Effect, Exit, Keep, Model, Msg, Order, Overlay, PageId, dialog,
     input::keymap::{Command, command_for},
-    navigation::wizard,
     pages, replay, run_events, status_line,
 };
 use crate::{

@@ -1,6 +1,6 @@
 //! Certificates: made, and looked at.
 
-pub(super) mod import;
+pub(crate) mod import;
 
 use std::{
     fmt::Display,

@@ -19,7 +19,7 @@ use crate::{
         support::{artifacts, find::Found, lock_file},
     },
     cluster::{Cluster, Identity, MemberName},
-    engine::{Vault, VaultError, coordinator::evaluate, observe},
+    engine::{Vault, VaultError, evaluate, observe},
     event::{Finding, Intent, Severity},
     exit::Exit,
     plain::{ask, lines},

@@ -19,7 +19,7 @@ const KEPT: usize = 500;
 
 /// The lines that wait, by node.
 #[derive(Debug, Default)]
-pub struct Outputs(BTreeMap<MemberName, Output>);
+pub(crate) struct Outputs(BTreeMap<MemberName, Output>);
 
 #[derive(Debug)]
 struct Output {
@@ -33,7 +33,7 @@ struct Output {
 
 impl Outputs {
     /// A node said a line.
-    pub fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
+    pub(crate) fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
         let output = self.0.entry(node.clone()).or_insert_with(|| Output {
             task: task.clone(),
             waiting: Vec::new(),
@@ -57,12 +57,12 @@ impl Outputs {
 
     /// When the next batch is due.
     #[must_use]
-    pub fn due(&self) -> Option<Instant> {
+    pub(crate) fn due(&self) -> Option<Instant> {
         self.0.values().filter_map(|o| o.since).min().map(|since| since + BATCH)
     }
 
     /// The batches that are due.
-    pub fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
+    pub(crate) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
         let due = |o: &&mut Output| o.since.is_some_and(|since| since + BATCH <= now);
         let mut events = Vec::new();
         for (node, output) in &mut self.0 {
@@ -76,7 +76,7 @@ impl Outputs {
     }
 
     /// All that a node said and was not told yet: its task ended.
-    pub fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
+    pub(crate) fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
         let Some(output) = self.0.remove(node) else { return Vec::new() };
         let event = |lines, left_out| RunEvent::Output {
             node: node.clone(),

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::{Coordinator, evaluate, evaluate::Overview};
+use super::Coordinator;
 use crate::{
-    engine::scheduler::round::Round,
+    engine::{evaluate, evaluate::Overview, scheduler::round::Round},
     event::{Ended, Finding, Intent, Observation, RunEvent},
     plan::{Decision, Reason, Reconciler},
     steps::{

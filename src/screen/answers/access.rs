@@ -34,10 +34,9 @@ use super::{
 use crate::{
     cluster::Address,
     screen::{
-        Context, Effect, RunMode,
+        Context, Effect, PageId, RunMode,
         dialog::Asked,
         input::form::{Field, Form},
-        navigation::wizard::PageId,
     },
     ssh::prompt::Prompt,
 };

@@ -105,8 +105,8 @@ impl Draft {
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         let mut effects = page
             .map(|page| {
-                if page == crate::screen::navigation::wizard::PageId::Access {
-                    crate::screen::navigation::wizard::PageId::Nodes
+                if page == crate::screen::PageId::Access {
+                    crate::screen::PageId::Nodes
                 } else {
                     page
                 }
@@ -114,7 +114,7 @@ impl Draft {
             .map(|page| go_to(cx, page))
             .unwrap_or_default();
         // On every other page, too: a certificate folder that is not read would count as none.
-        if cx.page != crate::screen::navigation::wizard::PageId::Certificates {
+        if cx.page != crate::screen::PageId::Certificates {
             effects.extend(certificates::opened(cx));
         }
         effects

@@ -6,7 +6,7 @@ use super::breadcrumbs::StepStatus;
 use crate::screen::{Context, Effect, OpenedFrom, PageId};
 
 /// The pages between Welcome and Review, in order, with their names in row 2 of the screen.
-pub const PAGES: &[(PageId, &str)] = &[
+pub(crate) const PAGES: &[(PageId, &str)] = &[
     (PageId::Nodes, "Nodes"),
     (PageId::Access, "Access"),
     (PageId::Certificates, "Certificates"),
@@ -25,7 +25,7 @@ fn asks(cx: &Context, page: PageId) -> bool {
 }
 
 /// The page's index in `PAGES`.
-fn place(page: PageId) -> Option<usize> {
+pub(crate) fn place(page: PageId) -> Option<usize> {
     PAGES.iter().position(|(p, _)| *p == page)
 }
 

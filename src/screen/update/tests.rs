@@ -373,7 +373,7 @@ fn every_hint_has_a_key_on_every_page() {
         PageId::Cluster,
     ] {
         model.page = page;
-        for offer in crate::screen::input::key_hints(&model) {
+        for offer in crate::screen::key_hints(&model) {
             for command in offer.commands {
                 assert!(
                     crate::screen::input::keymap::key_of(*command).is_some(),

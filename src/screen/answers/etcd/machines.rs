@@ -155,7 +155,7 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         let says = "Some machines have no apt package lists yet. Install fetches them first.";
         notes.push((Verdict::Look, says.to_owned()));
     }
-    for finding in across(&cluster, &known) {
+    for finding in cross_node::across(&cluster, &known) {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,

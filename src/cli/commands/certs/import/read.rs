@@ -32,7 +32,7 @@ const NAMED: usize = 3;
 
 /// What a folder holds.
 #[derive(Default)]
-pub(in crate::cli) struct Folder {
+pub(crate) struct Folder {
     /// What may be certificates or keys, named by their paths in the folder.
     pub files: Vec<File>,
     /// What could not be looked at: file and clause.
@@ -43,7 +43,7 @@ pub(in crate::cli) struct Folder {
 ///
 /// # Errors
 /// A sentence: why it cannot be read.
-pub(in crate::cli) fn read(folder: &Path) -> Result<Folder, String> {
+pub(crate) fn read(folder: &Path) -> Result<Folder, String> {
     read_some(folder, MOST)
 }
 
@@ -178,14 +178,14 @@ fn requests(beside: &Path) -> impl Iterator<Item = PathBuf> {
 ///
 /// # Errors
 /// A clause.
-pub(in crate::cli) fn for_requests(beside: &Path) -> Result<PathBuf, &'static str> {
+pub(crate) fn for_requests(beside: &Path) -> Result<PathBuf, &'static str> {
     let mut free = requests(beside).filter(|folder| folder.symlink_metadata().is_err());
     free.next().ok_or("there are already a hundred folders with requests; delete old ones")
 }
 
 /// The keys that were made with requests for the CA team, beside that cluster file; each is named by
 /// its whole path.
-pub(in crate::cli) fn requested(beside: &Path) -> Vec<File> {
+pub(crate) fn requested(beside: &Path) -> Vec<File> {
     let Ok(beside) = std::path::absolute(beside) else { return Vec::new() };
     let read = requests(&beside).filter_map(|folder| Some((read(&folder).ok()?.files, folder)));
     read.flat_map(|(files, folder)| {
@@ -198,7 +198,7 @@ pub(in crate::cli) fn requested(beside: &Path) -> Vec<File> {
 }
 
 /// Why a folder cannot be read, as a sentence.
-pub(in crate::cli) fn unread(folder: &Path, error: &io::Error) -> String {
+pub(crate) fn unread(folder: &Path, error: &io::Error) -> String {
     let folder = folder.display();
     match error.kind() {
         io::ErrorKind::NotFound => format!("No folder {folder}."),
@@ -215,7 +215,7 @@ pub(in crate::cli) fn unread(folder: &Path, error: &io::Error) -> String {
 }
 
 /// What is said of more than [`NAMED`] files is said of the first ones, with how many others there are.
-pub(in crate::cli) fn grouped(troubles: &[(String, String)]) -> Vec<(String, String)> {
+pub(crate) fn grouped(troubles: &[(String, String)]) -> Vec<(String, String)> {
     let mut alike: HashMap<&str, usize> = HashMap::new();
     for (_, says) in troubles {
         *alike.entry(says).or_default() += 1;

@@ -125,7 +125,7 @@ pub fn before(config: &RunConfig, overview: &Overview) -> (Option<Observation>, 
         config.vault.materials(),
         facts,
     ));
-    found.extend(steps::preflight::cross_node(&config.cluster, facts));
+    found.extend(steps::across(&config.cluster, facts));
     (ends, overview.left(config, &found).into_iter().chain(found).collect())
 }
 
