@@ -13,7 +13,7 @@ fn main() -> ExitCode {
     if let Err(error) = color_eyre::install() {
         eprintln!("quorate: {error}");
     }
-    match cli::commands::run(Cli::parse()) {
+    match cli::run(Cli::parse()) {
         Ok(exit) => exit.into(),
         Err(error) => {
             eprintln!("quorate: {error:#}");
