@@ -13,12 +13,12 @@ use quorate::{
     event::Finding,
     screen::{
         Context, Model, Msg, PageId,
-        input::form::Completion,
-        pages::welcome::Chosen,
         answers::{
             certificates::{FolderContents, Wanted},
             etcd::{Made, NotSaved},
         },
+        input::form::Completion,
+        pages::welcome::Chosen,
     },
     ssh::{Cancel, connect::With, scripted::ScriptedHost},
     tui,

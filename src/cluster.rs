@@ -61,13 +61,13 @@ impl Cluster {
     /// The number of members that must be up for the cluster to accept writes: more than half.
     #[must_use]
     pub fn quorum(&self) -> usize {
-        self.members.len() / 2 + 1
+        quorum(self.members.len())
     }
 
     /// The number of members that can fail without blocking writes.
     #[must_use]
     pub fn tolerates(&self) -> usize {
-        self.members.len() - self.quorum()
+        fault_tolerance(self.members.len())
     }
 
     /// The member that the others contact first at startup, to check whether the cluster already
@@ -85,4 +85,16 @@ impl Cluster {
             self.members.iter().map(|m| format!("{}={}", m.name, m.address.peer_url())).collect();
         parts.join(",")
     }
+}
+
+/// The number of voters that must be up for a cluster to accept writes: more than half.
+#[must_use]
+pub fn quorum(voters: usize) -> usize {
+    voters / 2 + 1
+}
+
+/// The number of voters that can fail without blocking writes.
+#[must_use]
+pub fn fault_tolerance(voters: usize) -> usize {
+    voters.saturating_sub(quorum(voters))
 }

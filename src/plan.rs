@@ -29,7 +29,7 @@ pub use self::{
     reason::Reason,
     reconciler::{Decision, Reconciler, Round},
     rules::{Rule, Rules},
-    situation::{Situation, quorum, unknown_member, voters},
+    situation::{Situation, unknown_member, voters},
     state::State,
 };
 

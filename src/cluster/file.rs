@@ -172,7 +172,6 @@ fn duplicate_error(
 /// cluster members?" and "What is maximum cluster size?").
 fn warnings(cluster: &Cluster) -> Vec<String> {
     let size = cluster.members.len();
-    let tolerated_failures = |size: usize| size - (size / 2 + 1);
     let mut warnings = Vec::new();
     match size {
         1 => warnings.push(
@@ -184,10 +183,10 @@ fn warnings(cluster: &Cluster) -> Vec<String> {
             .push("two members cannot lose any, just like one; three can lose one".to_owned()),
         _ if size.is_multiple_of(2) => warnings.push(format!(
             "{size} members can lose {}, the same as {}; {} can lose {}",
-            tolerated_failures(size),
+            super::fault_tolerance(size),
             size - 1,
             size + 1,
-            tolerated_failures(size + 1)
+            super::fault_tolerance(size + 1)
         )),
         _ => {}
     }

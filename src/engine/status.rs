@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 pub use self::poll::{LogIn, StatusReader, log_in};
 use super::verify::NoAnswer;
 use crate::{
-    cluster::{Address, MemberId},
+    cluster::{Address, MemberId, fault_tolerance, quorum},
     event::{
         observation::{KnownMember, MemberSeen},
         words::{all, capital, number},
@@ -101,7 +101,7 @@ fn needs_login(error: &NoAnswer) -> bool {
 #[must_use]
 pub fn all_up(voters: usize) -> String {
     let is = if voters == 1 { "is" } else { "are" };
-    let more = match voters.saturating_sub(voters / 2 + 1) {
+    let more = match fault_tolerance(voters) {
         0 => "None may fail.".to_owned(),
         spare => format!("You can lose {}.", number(spare)),
     };
@@ -155,7 +155,7 @@ impl Status {
     /// How many more members may fail before writes stop.
     #[must_use]
     pub fn spare(&self) -> usize {
-        self.count(Asked::is_up).saturating_sub(self.voters() / 2 + 1)
+        self.count(Asked::is_up).saturating_sub(quorum(self.voters()))
     }
 
     #[must_use]
@@ -164,7 +164,7 @@ impl Status {
             let down = |member: &Asked| {
                 matches!(member.said, Err(NoAnswer::NotListening(_))) || member.has_expired()
             };
-            let needed = self.members.len() / 2 + 1;
+            let needed = quorum(self.members.len());
             let too_many = self.members.iter().filter(|member| down(member)).count() >= needed;
             return if too_many { Health::NoWrites } else { Health::Unknown };
         }
@@ -238,7 +238,7 @@ impl Status {
             return "No client can connect: the members' certificates have expired.".to_owned();
         }
         let (voters, answer) = (self.voters(), self.count(|_| true));
-        let needed = voters / 2 + 1;
+        let needed = quorum(voters);
         if answer >= needed {
             return "No writes: the members have no leader. They may not reach each other."
                 .to_owned();

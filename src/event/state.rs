@@ -10,7 +10,7 @@ use super::{
     Step, StepOutcome, TaskId, TaskOutcome,
     drill::{DrillState, Drilled},
 };
-use crate::cluster::{MemberId, MemberName};
+use crate::cluster::{MemberId, MemberName, quorum};
 
 /// What `up` resolves by itself, so that it is over once it has ended well.
 const RESOLVED: [&str; 10] = [
@@ -84,7 +84,7 @@ impl RunState {
     /// How many members must live.
     #[must_use]
     pub fn quorum(&self) -> usize {
-        self.nodes.len() / 2 + 1
+        quorum(self.nodes.len())
     }
 
     /// The nodes on which something of that step was changed, by the program or by hand.

@@ -6,8 +6,9 @@ use super::{
     differences::{Next, leader_last},
     observed::{Answer, Certificate, Listed, Node, Program, Trust},
     rules::Rule,
-    situation::{Situation, quorum, voters},
+    situation::{Situation, voters},
 };
+use crate::cluster::quorum;
 
 /// What a node's certificate files become.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

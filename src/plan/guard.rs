@@ -6,10 +6,10 @@ use super::{
     observed::{Access, Listed, NodeIndex, Place, Space},
     reason::Reason,
     rules::Rule,
-    situation::{Situation, quorum, voters},
+    situation::{Situation, voters},
     version::with_release,
 };
-use crate::cluster::MemberId;
+use crate::cluster::{MemberId, quorum};
 
 pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
     if change.kind.joins() {

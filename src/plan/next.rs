@@ -10,10 +10,11 @@ use super::{
     reason::Reason,
     reconnect,
     rules::Rule,
-    situation::{Situation, quorum, voters},
+    situation::{Situation, voters},
     state::{self, State},
     version::with_release,
 };
+use crate::cluster::quorum;
 
 /// `None`: no changes.
 pub(super) fn next(s: Situation<'_>) -> Result<Option<Change>, Reason> {

@@ -7,8 +7,9 @@ use super::{
     observed::{Certificate, Data, Listed, Node, NodeIndex, OldAddress, Unit},
     reason::Reason,
     rules::Rule,
-    situation::{Situation, quorum, voters},
+    situation::{Situation, voters},
 };
+use crate::cluster::quorum;
 
 type Voter<'a> = (NodeIndex, &'a Node, Data);
 

@@ -18,12 +18,6 @@ pub struct Situation<'a> {
     pub rules: Rules,
 }
 
-/// More than half.
-#[must_use]
-pub fn quorum(voters: usize) -> usize {
-    voters / 2 + 1
-}
-
 #[must_use]
 pub fn voters(members: &[Listed]) -> usize {
     members.iter().filter(|member| !member.learner).count()

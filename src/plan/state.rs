@@ -3,9 +3,9 @@
 use super::{
     observed::{Initial, Listed, Lock, Node, NodeIndex},
     rules::Rule,
-    situation::{Situation, quorum, voters},
+    situation::{Situation, voters},
 };
-use crate::cluster::{ClusterId, MemberId};
+use crate::cluster::{ClusterId, MemberId, quorum};
 
 /// In the order in which they are tried: the first one that fits counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use ratatui::{
 
 use super::{layout::Parts, replay, row_writer::RowWriter, sidebar, text, theme::Theme};
 use crate::{
+    cluster::quorum,
     event::Intent,
     screen::{
         Model, Overlay, PageId, RunMode, StepStatus,
@@ -68,7 +69,7 @@ fn name(model: &Model) -> String {
     let Some(started) = &model.run.started else {
         if wizard::is_open(model) {
             let (name, all) = (etcd::name(model), nodes::rows(&model.nodes.form));
-            return format!(" quorate  {name} · {all} members · quorum {}", all / 2 + 1);
+            return format!(" quorate  {name} · {all} members · quorum {}", quorum(all));
         }
         return format!(" quorate  {}", env!("CARGO_PKG_VERSION"));
     };

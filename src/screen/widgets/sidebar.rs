@@ -8,6 +8,7 @@ use ratatui::{
 
 use super::{prose, row_writer::RowWriter, text, theme::Theme};
 use crate::{
+    cluster::quorum,
     event::Step,
     screen::{Context, Model, Overlay},
     steps::training::lesson::lesson as lesson_of,
@@ -92,7 +93,7 @@ pub(crate) fn why_five() -> Vec<String> {
         "  members   needed   can fail".to_owned(),
     ];
     for n in [1, 3, 4, 5, 7] {
-        let (needed, lab) = (n / 2 + 1, if n == 5 { "  ◂ lab" } else { "" });
+        let (needed, lab) = (quorum(n), if n == 5 { "  ◂ lab" } else { "" });
         lines.push(format!("  {n:^7}   {needed:^6}   {:^8}{lab}", n - needed));
     }
     lines.push(String::new());

@@ -9,9 +9,9 @@ use std::{
 };
 
 use crate::{
-    cluster::{Cluster, ClusterId, Identity, Member, MemberId, MemberName},
+    cluster::{Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
     event::{observation::KnownMember, table::predicted},
-    plan::{Kind, Plan, quorum},
+    plan::{Kind, Plan},
     steps::{
         Facts,
         survey::facts::{Data, Running},

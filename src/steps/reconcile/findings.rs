@@ -11,10 +11,10 @@ use super::{
     observe::{Observer, damage},
 };
 use crate::{
-    cluster::{Cluster, EtcdVersion, Member, MemberName},
+    cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
     event::{Finding, observation::KnownMember, words::capital},
     findings::found,
-    plan::{Kind, Listed, NodeIndex, Plan, Reason, quorum, voters, words::Names},
+    plan::{Kind, Listed, NodeIndex, Plan, Reason, voters, words::Names},
     steps::{Facts, task::script::quote},
 };
 

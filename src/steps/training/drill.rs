@@ -8,7 +8,7 @@ use openssl::base64::{decode_block, encode_block};
 use serde_json::Value;
 
 use crate::{
-    cluster::EtcdVersion,
+    cluster::{EtcdVersion, quorum},
     event::Step,
     steps::{Script, Task, verify::ApiRequest},
 };
@@ -70,7 +70,7 @@ pub enum May {
 /// Whether one more of `all` may be stopped, if `stopped` are.
 #[must_use]
 pub fn may_stop(all: usize, stopped: usize, practice: bool) -> May {
-    let (quorum, left) = (all / 2 + 1, all.saturating_sub(stopped + 1));
+    let (quorum, left) = (quorum(all), all.saturating_sub(stopped + 1));
     if left >= quorum {
         May::Safe
     } else if practice && left + 1 == quorum {

@@ -1,7 +1,7 @@
 //! Reads rows as members, or says what is wrong with them.
 
 use crate::{
-    cluster::{Address, MemberName, address::AddressError},
+    cluster::{Address, MemberName, address::AddressError, fault_tolerance, quorum},
     screen::input::form::{Field, Form},
 };
 
@@ -74,7 +74,7 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
 /// How many members can fail, and whether another number would be better.
 #[must_use]
 pub fn count(members: usize) -> String {
-    let (must, may) = (members / 2 + 1, members.saturating_sub(members / 2 + 1));
+    let (must, may) = (quorum(members), fault_tolerance(members));
     match members {
         0 => "no members yet".to_owned(),
         1 => "none can fail; three, five or seven are better".to_owned(),

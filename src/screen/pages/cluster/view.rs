@@ -8,6 +8,7 @@ use ratatui::{
 };
 
 use crate::{
+    cluster::fault_tolerance,
     engine::status::all_up,
     event::{Intent, observation::KnownMember, words::number},
     pki::inspect::SOON,
@@ -127,7 +128,7 @@ fn proved(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn can_lose(all: usize) -> String {
-    match (all, all.saturating_sub(all / 2 + 1)) {
+    match (all, fault_tolerance(all)) {
         (1, _) => "It has one member, which must not fail.".to_owned(),
         (2, _) => "Neither of its two members may fail.".to_owned(),
         (_, spare) => format!("You can lose {} of its {} members.", number(spare), number(all)),
