@@ -373,10 +373,12 @@ pub fn addresses_to_ask(
     addresses
 }
 
-/// The finding with etcd's own line, if etcd cannot read the node's data.
+/// The finding with etcd's own line, if etcd cannot use the node's data.
 pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
     let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
-    findings::journal(node, &lines).into_iter().find(|finding| finding.id == "damaged-data")
+    // etcd takes some damage in its log for a torn last write, and drops everything after it.
+    let ids = ["damaged-data", "member-forgot-its-log"];
+    findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id.as_str()))
 }
 
 /// Whether the quota in the file leaves a tenth free. A negative quota is none.

@@ -34,6 +34,22 @@ pub(crate) fn a_member_with_damaged_data_is_named_and_joins_again(lab: &Lab) {
     cluster.assert_healthy(client);
 }
 
+pub(crate) fn a_member_whose_log_is_truncated_is_named_and_joins_again(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    // The restart also makes it a follower, so the leader remembers how long its log was.
+    lab.on(
+        N3,
+        "set -e; systemctl stop etcd; cp -a /var/lib/etcd/member /srv; systemctl start etcd\n",
+    );
+    client.await_writes();
+    lab.on(N3, "set -e; systemctl stop etcd; cd /var/lib/etcd; rm -r member; mv /srv/member .\n");
+    let up = cluster.run_sparing(&[N1, N2], &["up"]);
+    up.exits(1).says("damaged").says(&format!("--move-aside {N3}"));
+    cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).exits(0);
+    cluster.assert_healthy(client);
+}
+
 pub(crate) fn a_disk_that_is_not_mounted_is_not_lost_data(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let client = cluster.client();

@@ -129,6 +129,14 @@ fn an_unmounted_disk_is_not_lost_data() {
 }
 
 #[test]
+fn a_log_that_lacks_committed_entries_is_damaged_data() {
+    let mut world = serving(|w| w.damage(2));
+    world.node(2).inspection.failures =
+        vec!["panic: tocommit(494) is out of range [lastIndex(427)].".to_owned()];
+    assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
+}
+
+#[test]
 fn damaged_data_is_replaced_only_once_its_node_is_named() {
     let mut world = serving(|w| w.damage(2));
     assert_eq!(refusal(&mut world), Some(Reason::Damaged(1)));
