@@ -43,7 +43,8 @@ pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &L
     let folder = dir.path().join("kubernetes");
     let into = folder.display().to_string();
     let hand_over = ["kubernetes", &lab.file(), "--into", &into];
-    // No Debian release has an etcd that kubeadm accepts, and that is said.
+    // No Debian release has an etcd that kubeadm accepts. The version comes from the last run's log.
+    lab.quorate(&["check", &lab.file(), "--plain"]).is_fine();
     let version = lab.release().etcd();
     lab.quorate(&hand_over).exits(4).says(&format!(
         "this version of kubeadm only supports external etcd version >= 3.5.24-0. Current version: \
