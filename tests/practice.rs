@@ -52,6 +52,7 @@ mod practice {
     }
 
     pub(crate) mod setup {
+        pub(crate) mod baseline;
         pub(crate) mod bootstrap;
         pub(crate) mod documents;
         pub(crate) mod ipv6;

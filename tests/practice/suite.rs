@@ -30,7 +30,7 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 
 /// Groups with long tests come first, so that all labs finish at about the same time.
 pub(crate) fn tests() -> Vec<Test> {
-    [reconcile(), campaign::rounds(), faults(), tui(), setup(), safety(), health()]
+    [reconcile(), campaign::rounds(), faults(), tui(), setup(), safety(), health(), baseline()]
         .into_iter()
         .flatten()
         .collect()
@@ -75,6 +75,7 @@ fn faults() -> Vec<Test> {
         recover::machines_that_are_declared_gone_are_not_needed => cluster(3),
         recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5),
         repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3),
+        repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3),
         repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3),
         repair::a_corrupt_alarm_is_never_cleared => bare(3),
         repair::with_authentication_a_member_change_needs_the_root_role => cluster(3),
@@ -193,5 +194,16 @@ fn health() -> Vec<Test> {
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(5),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
+    }
+}
+
+/// These need a second build to compare with.
+fn baseline() -> Vec<Test> {
+    if super::setup::baseline::program().is_none() {
+        return Vec::new();
+    }
+    tests! { setup:
+        baseline::up_takes_at_most_a_tenth_longer => installed(5).alone(),
+        baseline::its_cluster_needs_no_restart => bare(3),
     }
 }
