@@ -10,9 +10,10 @@ use crate::cluster::{EtcdVersion, MemberId};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     pub kind: Kind,
-    /// The nodes it is about, side by side. Changes to the member list run on a healthy member.
+    /// The affected nodes, changed in parallel. Membership requests run on a healthy member
+    /// instead.
     pub nodes: Vec<NodeIndex>,
-    /// The member it removes or moves. One that joins has no ID until then.
+    /// The member to remove or move. A joining member has no ID yet.
     pub about: Option<MemberId>,
     /// The release to install. `None`: the nodes keep their etcd, or get the package.
     pub version: Option<EtcdVersion>,
@@ -26,13 +27,13 @@ pub enum Kind {
     SetUp,
     /// Start exactly a quorum of a stopped cluster, or let its members reach each other again.
     StartQuorum,
-    /// The same for one member that has its data.
+    /// Start one member that has its data.
     Start,
     RenewCertificates,
     /// Write the settings of members that joined by other means, so that they never start without
     /// their data.
     ProtectVotes,
-    /// Too few members have their data: the one with the newest forgets the others, and is the cluster.
+    /// Force a new cluster from the member with the newest data, after most disks were lost.
     ContinueAlone,
     /// Start a member that was added and has never run.
     FinishJoin,
@@ -43,14 +44,14 @@ pub enum Kind {
     Remove,
     /// Write a member's new peer URL into the member list, and restart it there.
     MoveAddress,
-    /// Its settings have changed.
+    /// Restart a member to apply changed settings.
     Restart,
     Upgrade,
     /// Move a member that someone else set up to quorate's unit and files.
     TakeOver,
     /// Correct what needs no restart, and remove what a switch has made obsolete.
     Repair,
-    /// Clear the alarm NOSPACE.
+    /// Clear the NOSPACE alarm.
     Disarm,
     /// Give the first node its old address back, and restart the others, which find it there.
     BringBackAddress,
@@ -58,7 +59,8 @@ pub enum Kind {
     FreeAddress,
 }
 
-/// What runs on each node of a change, or for a membership change on one healthy member.
+/// One operation of a change. Runs on each of its nodes, or on one healthy member if it is a
+/// request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Put back the files of a switch that was interrupted, if etcd has failed since.
@@ -83,7 +85,7 @@ pub enum Action {
     MarkJoined,
     /// Start etcd, or restart one that does not serve, then [`Self::MarkJoined`].
     Start,
-    /// Let the member forget the others.
+    /// Start etcd with `--force-new-cluster`, which drops all other members.
     StartAlone,
     /// Check the others' quorum, restart with the staged files, and roll back unless the member serves.
     Switch,
@@ -101,7 +103,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// Whether it is a request to the cluster, sent from any healthy member.
+    /// Whether the action is a request to the cluster, sent from any healthy member.
     #[must_use]
     pub fn is_request(self) -> bool {
         matches!(
@@ -118,19 +120,19 @@ impl Action {
 }
 
 impl Kind {
-    /// Afterwards, its node is a member that runs.
+    /// Whether the change turns its node into a running member.
     #[must_use]
     pub fn joins(self) -> bool {
         matches!(self, Self::JoinAsLearner | Self::JoinAsVoter | Self::FinishJoin)
     }
 
-    /// Whether it starts members that have their data.
+    /// Whether the change starts members that have their data.
     #[must_use]
     pub fn starts(self) -> bool {
         matches!(self, Self::Start | Self::StartQuorum)
     }
 
-    /// Whether it restarts a member that may be serving.
+    /// Whether the change restarts a member that may be serving.
     #[must_use]
     pub fn switches(self) -> bool {
         self.actions().any(|action| action == Action::Switch)
@@ -181,7 +183,8 @@ impl Kind {
             Self::JoinAsVoter => &[PREPARE_JOIN, &[AddVoter], JOIN],
             Self::Promote => &[&[Promote]],
             Self::Remove => &[&[Remove]],
-            // Until it restarts, it may still be called at its old address, with the old certificate.
+            // Until the member restarts, peers may still dial its old address and need its old
+            // certificate.
             Self::MoveAddress => &[&[UpdateAddress], RESTART],
             Self::FreeAddress => &[&[UpdateToPlaceholder]],
             Self::Restart => &[RESTART],
@@ -206,8 +209,8 @@ impl Change {
         }
     }
 
-    /// Whether that node takes part in an action. The one that gets its old address back keeps its files,
-    /// which are for that address.
+    /// Whether a node takes part in an action. The node that gets its old address back keeps its
+    /// files, which are valid for that address.
     #[must_use]
     pub fn applies(&self, action: Action, node: NodeIndex) -> bool {
         let stays = self.kind == Kind::BringBackAddress && self.nodes.first() == Some(&node);

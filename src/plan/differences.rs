@@ -13,7 +13,7 @@ use super::{
 };
 use crate::cluster::EtcdVersion;
 
-/// Each offers the changes that would resolve one kind of difference.
+/// Each function proposes the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[Listed], &mut Next);
 
 const DIFFERENCES: [Difference; 13] = [
@@ -33,7 +33,7 @@ const DIFFERENCES: [Difference; 13] = [
     other_files,
 ];
 
-/// The next change, and what prevents the others.
+/// The first safe change, and the reasons that block the other candidates.
 #[derive(Default)]
 pub(super) struct Next {
     change: Option<Change>,
@@ -41,20 +41,20 @@ pub(super) struct Next {
 }
 
 impl Next {
-    pub(super) fn offer(&mut self, s: Situation<'_>, change: Change) {
+    pub(super) fn offer(&mut self, situation: Situation<'_>, change: Change) {
         if self.change.is_some() {
             return;
         }
-        match guard::check(s, &change) {
+        match guard::check(situation, &change) {
             Ok(()) => self.change = Some(change),
             Err(reason) => self.obstacle(reason),
         }
     }
 
     /// Offers a change whose node may need another etcd first.
-    fn offer_with_release(&mut self, s: Situation<'_>, change: Change) {
-        match with_release(s, change) {
-            Ok(change) => self.offer(s, change),
+    fn offer_with_release(&mut self, situation: Situation<'_>, change: Change) {
+        match with_release(situation, change) {
+            Ok(change) => self.offer(situation, change),
             Err(reason) => self.obstacle(reason),
         }
     }
@@ -66,269 +66,290 @@ impl Next {
     }
 }
 
-pub(super) fn next(s: Situation<'_>, members: &[Listed]) -> Result<Option<Change>, Reason> {
+pub(super) fn next(situation: Situation<'_>, members: &[Listed]) -> Result<Option<Change>, Reason> {
     let mut next = Next::default();
     for difference in DIFFERENCES {
-        difference(s, members, &mut next);
+        difference(situation, members, &mut next);
         if next.change.is_some() {
             return Ok(next.change);
         }
     }
-    unsettled(s, members, &mut next);
+    unsettled(situation, members, &mut next);
     next.obstacle.map_or(Ok(None), Err)
 }
 
-/// Including those whose certificate has expired: the others refuse them.
-fn stopped_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+/// Starts members that are down, including those that peers reject for an expired certificate.
+fn stopped_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
     for member in members {
         // If no node can report its new address, a stranded member restarts there, and does that itself.
-        let must_move = |at| {
-            s.node(at).is_some_and(|node| node.old_address.is_some() && !node.second_address)
-                && !s.can_send_requests(members)
+        let must_move = |index| {
+            situation
+                .node(index)
+                .is_some_and(|node| node.old_address.is_some() && !node.second_address)
+                && !situation.can_send_requests(members)
         };
-        if let Some((at, _)) = s.data_of(member).filter(|(at, _)| !s.runs(*at) || must_move(*at)) {
-            next.offer_with_release(s, Change::on(Kind::Start, vec![at]));
+        if let Some((index, _)) = situation
+            .data_of(member)
+            .filter(|(index, _)| !situation.runs(*index) || must_move(*index))
+        {
+            next.offer_with_release(situation, Change::on(Kind::Start, vec![index]));
         }
     }
 }
 
-fn foreign_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    for (at, _) in leader_last(s, members).filter(|(_, node)| node.program == Program::Foreign) {
-        next.offer_with_release(s, Change::on(Kind::TakeOver, vec![at]));
+fn foreign_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (index, _) in
+        leader_last(situation, members).filter(|(_, node)| node.program == Program::Foreign)
+    {
+        next.offer_with_release(situation, Change::on(Kind::TakeOver, vec![index]));
     }
 }
 
-fn unprotected_votes(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    if !s.rules.has(Rule::JoinedNamesOnlyItself) {
+fn unprotected_votes(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    if !situation.rules.has(Rule::JoinedNamesOnlyItself) {
         return;
     }
     let own = |id| members.iter().any(|member| member.id == id);
-    let nodes = s.nodes().filter(|(_, node)| {
+    let nodes = situation.nodes().filter(|(_, node)| {
         node.program != Program::Foreign
             && node.settings.initial != Initial::Joined
             && node.data.is_some_and(|data| own(data.member))
     });
-    let nodes: Vec<_> = nodes.map(|(at, _)| at).collect();
+    let nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     if !nodes.is_empty() {
-        next.offer(s, Change::on(Kind::ProtectVotes, nodes));
+        next.offer(situation, Change::on(Kind::ProtectVotes, nodes));
     }
 }
 
-fn unfinished_joins(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn unfinished_joins(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
     for member in members.iter().filter(|member| member.learner || !member.started) {
-        if let Some((at, _)) = s.data_of(member) {
-            // It has caught up once it answers a consistent read.
-            if member.learner && s.is_healthy(member.id) {
-                next.offer(s, Change::on(Kind::Promote, vec![at]));
+        if let Some((index, _)) = situation.data_of(member) {
+            // A learner has caught up once it answers a consistent read.
+            if member.learner && situation.is_healthy(member.id) {
+                next.offer(situation, Change::on(Kind::Promote, vec![index]));
             }
             continue;
         }
-        let own = |at: &NodeIndex| s.member_at(*at, members).is_some_and(|m| m.id == member.id);
-        let node = member.node.filter(|at| s.node(*at).is_some()).filter(own);
-        if let Some(at) = node.filter(|_| !member.started) {
-            let change = Change::on(Kind::FinishJoin, vec![at]).about(member.id);
-            next.offer_with_release(s, change);
+        let own = |index: &NodeIndex| {
+            situation.member_at(*index, members).is_some_and(|m| m.id == member.id)
+        };
+        let node = member.node.filter(|index| situation.node(*index).is_some()).filter(own);
+        if let Some(index) = node.filter(|_| !member.started) {
+            let change = Change::on(Kind::FinishJoin, vec![index]).about(member.id);
+            next.offer_with_release(situation, change);
         }
     }
 }
 
-fn other_addresses(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn other_addresses(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
     let moved = members.iter().filter_map(|member| {
-        let (at, _) = s.data_of(member)?;
-        (member.node != Some(at)).then_some((at, member.id))
+        let (index, _) = situation.data_of(member)?;
+        (member.node != Some(index)).then_some((index, member.id))
     });
     let mut moved: Vec<_> = moved.collect();
-    // Those that still have their old address connect the others until they are listed where they are. But if
-    // one is called at its new address already, it restarts there first.
-    moved.sort_by_key(|(at, id)| {
-        let is_called = s.answer(*id).is_some_and(|answer| answer.place == Place::Moved);
-        (s.node(*at).is_some_and(|node| node.second_address), !is_called)
+    // Members that still have their old address move last, as they connect the others meanwhile.
+    // The exception is a member that is already listed at its new address: it restarts there first.
+    moved.sort_by_key(|(index, id)| {
+        let is_called = situation.answer(*id).is_some_and(|answer| answer.place == Place::Moved);
+        (situation.node(*index).is_some_and(|node| node.second_address), !is_called)
     });
-    let taken = |at| members.iter().find(|member| member.node == Some(at));
-    for &(at, id) in moved.iter().filter(|(at, _)| taken(*at).is_none()) {
-        next.offer(s, Change::on(Kind::MoveAddress, vec![at]).about(id));
+    let taken = |index| members.iter().find(|member| member.node == Some(index));
+    for &(index, id) in moved.iter().filter(|(index, _)| taken(*index).is_none()) {
+        next.offer(situation, Change::on(Kind::MoveAddress, vec![index]).about(id));
     }
-    // Only members that have the URL of each other are left. A dead one is removed instead.
-    for other in moved.iter().filter_map(|(at, _)| taken(*at)) {
-        if s.data_of(other).is_some() {
-            next.offer(s, Change::of(Kind::FreeAddress, other));
+    // Only members that have each other's URLs are left. A dead member is removed instead.
+    for other in moved.iter().filter_map(|(index, _)| taken(*index)) {
+        if situation.data_of(other).is_some() {
+            next.offer(situation, Change::of(Kind::FreeAddress, other));
         }
     }
 }
 
-fn dead_and_missing_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    if s.rules.has(Rule::DeadLeaveFirst) {
-        dead_entries(s, members, next);
-        missing_members(s, members, next);
+fn dead_and_missing_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    if situation.rules.has(Rule::DeadLeaveFirst) {
+        dead_entries(situation, members, next);
+        missing_members(situation, members, next);
     } else {
-        missing_members(s, members, next);
-        dead_entries(s, members, next);
+        missing_members(situation, members, next);
+        dead_entries(situation, members, next);
     }
 }
 
 /// Members that lost their data, whose machine was replaced, or that are dead and not in the file.
-fn dead_entries(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn dead_entries(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
     for member in members {
-        if member.learner && !is_in_file(s, member, members) {
-            // It has no vote, but etcd accepts no other learner beside it.
-            remove_if_agreed(s, member, next);
+        if member.learner && !is_in_file(situation, member, members) {
+            // A learner has no vote, but blocks joins: etcd accepts only one learner.
+            remove_if_agreed(situation, member, next);
             continue;
         }
-        if is_refused(s, member, members) {
-            next.offer(s, removal(s, member));
+        if is_refused(situation, member, members) {
+            next.offer(situation, removal(situation, member));
             continue;
         }
-        if !s.is_gone(member) {
+        if !situation.is_gone(member) {
             continue;
         }
         let has_its_data = |node: &Node| node.data.is_some_and(|data| data.member == member.id);
-        let damaged = s.nodes().find(|(_, node)| has_its_data(node)).map(|(at, _)| at);
-        if let Some(at) = damaged.filter(|at| !s.request.move_aside.contains(at)) {
-            next.obstacle(Reason::Damaged(at));
+        let damaged =
+            situation.nodes().find(|(_, node)| has_its_data(node)).map(|(index, _)| index);
+        if let Some(index) = damaged.filter(|index| !situation.request.move_aside.contains(index)) {
+            next.obstacle(Reason::Damaged(index));
             continue;
         }
-        let reached = member.node.is_some_and(|at| s.node(at).is_some());
-        if reached || damaged.is_some() || s.request.replace.contains(&member.id) {
-            next.offer(s, removal(s, member));
+        let reached = member.node.is_some_and(|index| situation.node(index).is_some());
+        if reached || damaged.is_some() || situation.request.replace.contains(&member.id) {
+            next.offer(situation, removal(situation, member));
         } else if member.node.is_none() {
-            remove_if_agreed(s, member, next);
+            remove_if_agreed(situation, member, next);
         }
     }
 }
 
-fn missing_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    for (at, node) in s.observed.nodes.iter().enumerate() {
-        if s.member_at(at, members).is_some() {
+fn missing_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (index, node) in situation.observed.nodes.iter().enumerate() {
+        if situation.member_at(index, members).is_some() {
             continue;
         }
         if node.is_none() {
-            next.obstacle(Reason::NotReached(at));
+            next.obstacle(Reason::NotReached(index));
             continue;
         }
-        let learns = s.version().is_none_or(EtcdVersion::knows_learners);
+        let learns = situation.version().is_none_or(EtcdVersion::knows_learners);
         let kind = if learns { Kind::JoinAsLearner } else { Kind::JoinAsVoter };
-        next.offer_with_release(s, Change::on(kind, vec![at]));
+        next.offer_with_release(situation, Change::on(kind, vec![index]));
     }
 }
 
 /// Live members that the file lacks. They leave last, once the new ones carry the quorum.
-fn extra_members(s: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn extra_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
     for member in members {
-        if !is_in_file(s, member, members) {
-            remove_if_agreed(s, member, next);
+        if !is_in_file(situation, member, members) {
+            remove_if_agreed(situation, member, next);
         }
     }
 }
 
-fn is_in_file(s: Situation<'_>, member: &Listed, members: &[Listed]) -> bool {
-    let is_here = |at| s.member_at(at, members).is_some_and(|there| there.id == member.id);
-    s.data_of(member).is_some() || member.node.is_some_and(is_here)
+fn is_in_file(situation: Situation<'_>, member: &Listed, members: &[Listed]) -> bool {
+    let is_here =
+        |index| situation.member_at(index, members).is_some_and(|there| there.id == member.id);
+    situation.data_of(member).is_some() || member.node.is_some_and(is_here)
 }
 
-fn other_certificates(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    let differs = s.nodes().filter(|(_, node)| {
+fn other_certificates(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    let differs = situation.nodes().filter(|(_, node)| {
         node.data.is_some()
             && node.certificate == Certificate::Differs
             && node.program != Program::Foreign
     });
-    for (at, _) in differs.filter(|(at, _)| s.member_at(*at, members).is_some()) {
-        if accepts_newcomers(s, members) {
-            next.offer(s, Change::on(Kind::RenewCertificates, vec![at]));
+    for (index, _) in differs.filter(|(index, _)| situation.member_at(*index, members).is_some()) {
+        if accepts_newcomers(situation, members) {
+            next.offer(situation, Change::on(Kind::RenewCertificates, vec![index]));
         }
     }
 }
 
 /// An upgrade brings the new settings along: some may exist only in the new version.
-fn other_settings(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    for (at, node) in leader_last(s, members) {
-        if !node.settings.current && node.program != Program::Foreign && !needs_upgrade(s, node) {
-            next.offer(s, Change::on(Kind::Restart, vec![at]));
+fn other_settings(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (index, node) in leader_last(situation, members) {
+        if !node.settings.current
+            && node.program != Program::Foreign
+            && !needs_upgrade(situation, node)
+        {
+            next.offer(situation, Change::on(Kind::Restart, vec![index]));
         }
     }
 }
 
-fn other_versions(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    for (at, node) in leader_last(s, members) {
-        if node.program == Program::Foreign || !needs_upgrade(s, node) {
+fn other_versions(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    for (index, node) in leader_last(situation, members) {
+        if node.program == Program::Foreign || !needs_upgrade(situation, node) {
             continue;
         }
-        let upgrade = Change::on(Kind::Upgrade, vec![at]).in_version(s.observed.wanted);
-        match check_upgrade(s) {
-            Ok(()) => next.offer(s, upgrade),
+        let upgrade = Change::on(Kind::Upgrade, vec![index]).in_version(situation.observed.wanted);
+        match check_upgrade(situation) {
+            Ok(()) => next.offer(situation, upgrade),
             Err(reason) => next.obstacle(reason),
         }
     }
 }
 
 /// The alarm is cleared only once all members run with the larger quota.
-fn no_space(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    match s.observed.space {
+fn no_space(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    match situation.observed.space {
         Space::Enough => {}
-        Space::OnlyAlarm if leader_last(s, members).all(|(_, node)| node.settings.current) => {
-            next.offer(s, Change::on(Kind::Disarm, Vec::new()));
+        Space::OnlyAlarm
+            if leader_last(situation, members).all(|(_, node)| node.settings.current) =>
+        {
+            next.offer(situation, Change::on(Kind::Disarm, Vec::new()));
         }
         Space::Full | Space::OnlyAlarm => next.obstacle(Reason::NoSpace),
     }
 }
 
-/// Only on members that already run as the file says: what is written there has been proved.
-fn other_files(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    let nodes = leader_last(s, members).filter(|(_, node)| {
+/// Repairs only members that already run as the file says, because their settings are proven.
+fn other_files(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    let nodes = leader_last(situation, members).filter(|(_, node)| {
         node.needs_repair
             && node.old_address.is_none()
             && node.settings.current
             && node.program != Program::Foreign
             && (node.trust, node.certificate) == (Trust::New, Certificate::Current)
     });
-    let mut nodes: Vec<_> = nodes.map(|(at, _)| at).collect();
+    let mut nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     nodes.sort_unstable();
     if !nodes.is_empty() {
-        next.offer(s, Change::on(Kind::Repair, nodes));
+        next.offer(situation, Change::on(Kind::Repair, nodes));
     }
 }
 
 /// The running members on nodes. Restarted last, a leader hands over once, not again and again.
 pub(super) fn leader_last<'a>(
-    s: Situation<'a>,
+    situation: Situation<'a>,
     members: &'a [Listed],
 ) -> impl Iterator<Item = (NodeIndex, &'a Node)> {
     let on_nodes = move |leads: bool| {
         members.iter().filter_map(move |member| {
-            s.answer(member.id).filter(|answer| answer.leads == leads)?;
-            let (at, _) = s.data_of(member)?;
-            Some((at, s.node(at)?))
+            situation.answer(member.id).filter(|answer| answer.leads == leads)?;
+            let (index, _) = situation.data_of(member)?;
+            Some((index, situation.node(index)?))
         })
     };
     on_nodes(false).chain(on_nodes(true))
 }
 
 /// The node at the entry's address has no part in it if another member serves there.
-fn removal(s: Situation<'_>, member: &Listed) -> Change {
-    let data = member.node.and_then(|at| s.node(at)?.data);
-    let is_taken = data.is_some_and(|data| data.member != member.id && s.is_healthy(data.member));
+fn removal(situation: Situation<'_>, member: &Listed) -> Change {
+    let data = member.node.and_then(|index| situation.node(index)?.data);
+    let is_taken =
+        data.is_some_and(|data| data.member != member.id && situation.is_healthy(data.member));
     Change::of(Kind::Remove, &Listed { node: member.node.filter(|_| !is_taken), ..*member })
 }
 
-fn remove_if_agreed(s: Situation<'_>, member: &Listed, next: &mut Next) {
-    if s.request.remove.contains(&member.id) {
-        next.offer(s, removal(s, member));
+fn remove_if_agreed(situation: Situation<'_>, member: &Listed, next: &mut Next) {
+    if situation.request.remove.contains(&member.id) {
+        next.offer(situation, removal(situation, member));
     }
 }
 
-fn unsettled(s: Situation<'_>, members: &[Listed], next: &mut Next) {
-    if s.observed.corrupt {
+fn unsettled(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+    if situation.observed.corrupt {
         next.obstacle(Reason::Corrupt);
     }
-    if !s.rules.has(Rule::NoChangesIfSettled) {
+    if !situation.rules.has(Rule::NoChangesIfSettled) {
         return;
     }
-    let revision =
-        s.answers().filter(|answer| answer.consistent).filter_map(|answer| answer.revision).max();
+    let revision = situation
+        .answers()
+        .filter(|answer| answer.consistent)
+        .filter_map(|answer| answer.revision)
+        .max();
     for member in members {
-        let data = s.data_of(member);
-        match (member.node.and_then(|at| Some((at, s.node(at)?))), data) {
-            _ if !s.is_healthy(member.id) => {
-                let revisions = data.and_then(|(at, data)| Some((at, data.revision?, revision?)));
+        let data = situation.data_of(member);
+        match (member.node.and_then(|index| Some((index, situation.node(index)?))), data) {
+            _ if !situation.is_healthy(member.id) => {
+                let revisions =
+                    data.and_then(|(index, data)| Some((index, data.revision?, revision?)));
                 next.obstacle(match revisions {
                     Some((node, theirs, ours)) if theirs > ours => {
                         Reason::NewerData { node, theirs, ours }
@@ -342,7 +363,7 @@ fn unsettled(s: Situation<'_>, members: &[Listed], next: &mut Next) {
             _ => {}
         }
     }
-    if let Some(at) = s.observed.nodes.iter().position(Option::is_none) {
-        next.obstacle(Reason::NotReached(at));
+    if let Some(index) = situation.observed.nodes.iter().position(Option::is_none) {
+        next.obstacle(Reason::NotReached(index));
     }
 }

@@ -1,6 +1,6 @@
-//! All changes up to the end, each planned from what the one before is expected to leave behind.
+//! Builds the whole plan, by planning each change from the expected result of the previous one.
 //!
-//! So a refusal that can be foreseen comes before the first change.
+//! This way, a foreseeable refusal comes before the first change.
 
 use super::{
     authority::Authority,
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::cluster::{ClusterId, MemberId};
 
-/// More changes than any plan needs, so that a circle ends.
+/// Breaks cycles; no real plan has this many changes.
 const MAX_CHANGES: usize = 200;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,23 +39,23 @@ impl Plan {
         first.nodes.first().copied()
     }
 
-    /// Why nothing can be done, although something should be.
+    /// The reason, if the cluster differs from its file but no change is possible.
     #[must_use]
     pub fn refusal(&self) -> Option<Reason> {
         self.left.filter(|reason| self.changes.is_empty() && !reason.is_symptom())
     }
 }
 
-/// What has to change, one member at a time.
+/// Plans all changes, one member at a time.
 #[must_use]
-pub fn plan(s: Situation<'_>) -> Plan {
+pub fn plan(situation: Situation<'_>) -> Plan {
     let mut changes: Vec<Change> = Vec::new();
     let mut expected = None;
-    let after_recovery = Request { recover: false, ..s.request.clone() };
+    let after_recovery = Request { recover: false, ..situation.request.clone() };
     loop {
         let now = match &expected {
-            Some(observed) => Situation { observed, request: &after_recovery, ..s },
-            None => s,
+            Some(observed) => Situation { observed, request: &after_recovery, ..situation },
+            None => situation,
         };
         match next(now) {
             Ok(None) => return Plan { changes, left: None },
@@ -83,7 +83,7 @@ fn restores_service(change: &Change) -> bool {
     change.kind.starts() || kinds.contains(&change.kind)
 }
 
-/// What an observation will look like after a change that went well.
+/// The observation that is expected after a successful change.
 struct Forecast<'a> {
     change: &'a Change,
     observed: Observed,
@@ -92,21 +92,24 @@ struct Forecast<'a> {
 }
 
 impl Forecast<'_> {
-    fn after(s: Situation<'_>, change: &Change) -> Observed {
-        let members = s.members_or_last_known().into_owned();
-        let cluster = s.cluster().unwrap_or(s.observed.calculated);
-        let mut expected = Forecast { change, observed: s.observed.clone(), cluster, members };
-        let rounds = change.kind.rounds().iter().filter(|round| !is_needless(s, change, round));
+    fn after(situation: Situation<'_>, change: &Change) -> Observed {
+        let members = situation.members_or_last_known().into_owned();
+        let cluster = situation.cluster().unwrap_or(situation.observed.calculated);
+        let mut expected =
+            Forecast { change, observed: situation.observed.clone(), cluster, members };
+        let rounds =
+            change.kind.rounds().iter().filter(|round| !is_needless(situation, change, round));
         rounds.copied().flatten().for_each(|action| expected.apply(*action));
-        let changed: Vec<_> = change.nodes.iter().filter_map(|at| expected.member(*at)).collect();
+        let changed: Vec<_> =
+            change.nodes.iter().filter_map(|index| expected.member(*index)).collect();
         let revives = !matches!(change.kind, Kind::ProtectVotes | Kind::Repair | Kind::FreeAddress);
         let refused = refused_members(&expected.observed);
-        let was_refused = refused_members(s.observed);
+        let was_refused = refused_members(situation.observed);
         for answer in &mut expected.observed.answers {
             if Some(answer.id) == change.about && change.kind == Kind::MoveAddress {
                 answer.place = Place::Listed;
             }
-            let is_helped = s.members().is_none()
+            let is_helped = situation.members().is_none()
                 || revives && changed.contains(&answer.id)
                 || was_refused.contains(&answer.id);
             answer.consistent |= is_helped && !refused.contains(&answer.id);
@@ -115,8 +118,8 @@ impl Forecast<'_> {
         expected.observed
     }
 
-    fn member(&self, at: NodeIndex) -> Option<MemberId> {
-        Some(self.observed.nodes.get(at)?.as_ref()?.data?.member)
+    fn member(&self, index: NodeIndex) -> Option<MemberId> {
+        Some(self.observed.nodes.get(index)?.as_ref()?.data?.member)
     }
 
     fn entry(&mut self, id: Option<MemberId>) -> Option<&mut Listed> {
@@ -138,40 +141,44 @@ impl Forecast<'_> {
                 }
             }
             _ => {
-                for at in change.nodes.iter().filter(|at| change.applies(action, **at)) {
-                    if let Some(Some(node)) = self.observed.nodes.get_mut(*at) {
+                for index in change.nodes.iter().filter(|index| change.applies(action, **index)) {
+                    if let Some(Some(node)) = self.observed.nodes.get_mut(*index) {
                         change_node(node, action, change);
                     }
-                    self.change_membership(action, *at);
+                    self.change_membership(action, *index);
                 }
             }
         }
     }
 
-    fn change_membership(&mut self, action: Action, at: NodeIndex) {
-        let entry = |id, started, learner| Listed { id, node: Some(at), started, learner };
-        let own = self.member(at);
+    fn change_membership(&mut self, action: Action, index: NodeIndex) {
+        let entry = |id, started, learner| Listed { id, node: Some(index), started, learner };
+        let own = self.member(index);
         match action {
             Action::AddLearner | Action::AddVoter => {
-                self.members.push(entry(unknown_member(at), false, action == Action::AddLearner));
+                self.members.push(entry(
+                    unknown_member(index),
+                    false,
+                    action == Action::AddLearner,
+                ));
             }
             Action::Promote => self.entry(own).into_iter().for_each(|entry| entry.learner = false),
             Action::StartAlone => {
                 self.observed.answers.retain(|answer| Some(answer.id) == own);
                 self.members = own.map(|id| entry(id, true, false)).into_iter().collect();
             }
-            Action::Start | Action::Switch => self.start(at),
+            Action::Start | Action::Switch => self.start(index),
             _ => {}
         }
     }
 
-    fn start(&mut self, at: NodeIndex) {
+    fn start(&mut self, index: NodeIndex) {
         let revision = self.observed.answers.iter().filter_map(|answer| answer.revision).max();
-        let id = self.change.about.or(self.member(at)).unwrap_or(unknown_member(at));
+        let id = self.change.about.or(self.member(index)).unwrap_or(unknown_member(index));
         if let Some(member) = self.entry(Some(id)) {
             member.started = true;
         }
-        let Some(Some(node)) = self.observed.nodes.get_mut(at) else { return };
+        let Some(Some(node)) = self.observed.nodes.get_mut(index) else { return };
         let data = *node.data.get_or_insert(Data {
             cluster: self.cluster,
             member: id,

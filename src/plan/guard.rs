@@ -1,4 +1,4 @@
-//! When a change to the members is safe. Asked while planning, and again right before the change.
+//! Checks whether a change is safe: while planning, and again right before the change.
 
 use super::{
     authority::accepts_newcomers,
@@ -11,46 +11,55 @@ use super::{
 };
 use crate::cluster::{MemberId, quorum};
 
-pub(super) fn check(s: Situation<'_>, change: &Change) -> Result<(), Reason> {
+pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Reason> {
     if change.kind.joins() {
-        with_release(s, change.clone())?;
-        // While a join keeps the quorum away, a running member's own list has to do.
-        let members = s.members_or_last_known();
-        change.nodes.iter().try_for_each(|at| move_aside(s, *at, &members))?;
+        with_release(situation, change.clone())?;
+        // While an unfinished join blocks the quorum, a running member's own list is the best
+        // available.
+        let members = situation.members_or_last_known();
+        change.nodes.iter().try_for_each(|index| move_aside(situation, *index, &members))?;
     }
-    let Some(members) = s.members() else { return without_quorum(change) };
-    if s.observed.space != Space::Enough && !s.rules.has(Rule::ChangeWithoutSpace) {
+    let Some(members) = situation.members() else { return without_quorum(change) };
+    if situation.observed.space != Space::Enough && !situation.rules.has(Rule::ChangeWithoutSpace) {
         return Err(Reason::NoSpace);
     }
-    // Until the odd member is gone, the leader could pass its data on.
-    if s.observed.corrupt && !matches!(change.kind, Kind::Start | Kind::Remove) {
+    // Until the corrupt member is gone, its data could spread to others.
+    if situation.observed.corrupt && !matches!(change.kind, Kind::Start | Kind::Remove) {
         return Err(Reason::Corrupt);
     }
-    if s.observed.access == Some(Access::Denied) && change.kind.actions().any(Action::is_request) {
+    if situation.observed.access == Some(Access::Denied)
+        && change.kind.actions().any(Action::is_request)
+    {
         return Err(Reason::AccessDenied);
     }
-    if change.kind.actions().any(Action::is_request) && !s.can_send_requests(members) {
+    if change.kind.actions().any(Action::is_request) && !situation.can_send_requests(members) {
         return Err(Reason::NoMemberInFile);
     }
-    let has_to_move = |at: &NodeIndex| s.node(*at).is_some_and(|node| node.old_address.is_some());
+    let has_to_move =
+        |index: &NodeIndex| situation.node(*index).is_some_and(|node| node.old_address.is_some());
     match change.kind {
-        Kind::Remove => change.about.map_or(Ok(()), |id| remove(s, id, members)),
-        Kind::FinishJoin if !accepts_newcomers(s, members) => Err(Reason::OldCa),
-        Kind::JoinAsLearner => add(s, members),
-        Kind::JoinAsVoter => add(s, members).and_then(|()| one_more_voter(s, members)),
-        Kind::Promote => one_more_voter(s, members),
-        Kind::FreeAddress => keep_one_in_place(s, change.about, members)
-            .and_then(|()| can_spare(s, change.about, members)),
-        Kind::MoveAddress if change.nodes.iter().any(has_to_move) => {
-            keep_old_address(s, change, members).and_then(|()| can_spare(s, change.about, members))
+        Kind::Remove => change.about.map_or(Ok(()), |id| remove(situation, id, members)),
+        Kind::FinishJoin if !accepts_newcomers(situation, members) => Err(Reason::OldCa),
+        Kind::JoinAsLearner => add(situation, members),
+        Kind::JoinAsVoter => {
+            add(situation, members).and_then(|()| one_more_voter(situation, members))
         }
-        Kind::Restart | Kind::TakeOver => restart(s, change, members),
-        Kind::Upgrade => all_healthy(s, members).and_then(|()| restart(s, change, members)),
+        Kind::Promote => one_more_voter(situation, members),
+        Kind::FreeAddress => keep_one_in_place(situation, change.about, members)
+            .and_then(|()| can_spare(situation, change.about, members)),
+        Kind::MoveAddress if change.nodes.iter().any(has_to_move) => {
+            keep_old_address(situation, change, members)
+                .and_then(|()| can_spare(situation, change.about, members))
+        }
+        Kind::Restart | Kind::TakeOver => restart(situation, change, members),
+        Kind::Upgrade => {
+            all_healthy(situation, members).and_then(|()| restart(situation, change, members))
+        }
         _ => Ok(()),
     }
 }
 
-/// What brings the quorum back is allowed.
+/// Changes that restore the quorum are allowed.
 fn without_quorum(change: &Change) -> Result<(), Reason> {
     match change.kind {
         Kind::Remove
@@ -66,125 +75,151 @@ fn without_quorum(change: &Change) -> Result<(), Reason> {
 
 /// How many voters can carry the quorum without one of them. Members that are not at their listed
 /// addresses reach each other only through one that is.
-fn healthy(s: Situation<'_>, members: &[Listed], without: Option<MemberId>) -> usize {
+fn healthy(situation: Situation<'_>, members: &[Listed], without: Option<MemberId>) -> usize {
     let others = || members.iter().filter(|member| !member.learner && Some(member.id) != without);
-    let healthy = || others().filter(|member| s.is_healthy(member.id));
-    if healthy().any(|member| is_in_place(s, member)) {
+    let healthy = || others().filter(|member| situation.is_healthy(member.id));
+    if healthy().any(|member| is_in_place(situation, member)) {
         healthy().count()
     } else {
         healthy().count().min(1)
     }
 }
 
-fn is_in_place(s: Situation<'_>, member: &Listed) -> bool {
-    s.answer(member.id).is_some_and(|answer| answer.consistent && answer.place == Place::Listed)
+fn is_in_place(situation: Situation<'_>, member: &Listed) -> bool {
+    situation
+        .answer(member.id)
+        .is_some_and(|answer| answer.consistent && answer.place == Place::Listed)
 }
 
 /// Members that have moved, but are not listed there yet, find the cluster only at this one's old address.
-fn keep_old_address(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
-    if !change.nodes.iter().filter_map(|at| s.node(*at)).any(|node| node.second_address) {
+fn keep_old_address(
+    situation: Situation<'_>,
+    change: &Change,
+    members: &[Listed],
+) -> Result<(), Reason> {
+    if !change
+        .nodes
+        .iter()
+        .filter_map(|index| situation.node(*index))
+        .any(|node| node.second_address)
+    {
         return Ok(());
     }
-    let unread = s.observed.nodes.iter().position(Option::is_none);
-    let has_arrived = |at| s.node(at).is_some_and(|node| node.old_address.is_none());
-    let mut others = members.iter().filter(|m| Some(m.id) != change.about && s.is_healthy(m.id));
-    others.try_for_each(|member| match (s.data_of(member), unread) {
-        (Some((at, _)), _) if member.node != Some(at) && has_arrived(at) => {
+    let unread = situation.observed.nodes.iter().position(Option::is_none);
+    let has_arrived = |index| situation.node(index).is_some_and(|node| node.old_address.is_none());
+    let mut others =
+        members.iter().filter(|m| Some(m.id) != change.about && situation.is_healthy(m.id));
+    others.try_for_each(|member| match (situation.data_of(member), unread) {
+        (Some((index, _)), _) if member.node != Some(index) && has_arrived(index) => {
             Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) })
         }
-        (None, Some(at)) if member.node.is_none() => Err(Reason::NotReached(at)),
+        (None, Some(index)) if member.node.is_none() => Err(Reason::NotReached(index)),
         _ => Ok(()),
     })
 }
 
 /// Until its new address is listed, the others reach the member only if it finds one of them.
 fn keep_one_in_place(
-    s: Situation<'_>,
+    situation: Situation<'_>,
     freed: Option<MemberId>,
     members: &[Listed],
 ) -> Result<(), Reason> {
     let mut others = members.iter().filter(|member| Some(member.id) != freed && !member.learner);
     let alone = voters(members) == 1;
-    if alone || others.any(|member| is_in_place(s, member)) {
+    if alone || others.any(|member| is_in_place(situation, member)) {
         Ok(())
     } else {
         Err(Reason::TooFewHealthy { healthy: 1, needed: quorum(voters(members)) })
     }
 }
 
-/// The others must have a quorum of those that stay. That they answered a consistent read also proves
+/// The other voters must form a quorum of the smaller cluster. Their consistent reads also prove
 /// that they have caught up.
-fn remove(s: Situation<'_>, id: MemberId, members: &[Listed]) -> Result<(), Reason> {
+fn remove(situation: Situation<'_>, id: MemberId, members: &[Listed]) -> Result<(), Reason> {
     let votes = members.iter().any(|member| member.id == id && !member.learner);
     let left = voters(members) - usize::from(votes);
-    enough(healthy(s, members, Some(id)), quorum(left))
+    enough(healthy(situation, members, Some(id)), quorum(left))
 }
 
-fn restart(s: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
-    if !s.rules.has(Rule::RestartWithQuorum) {
+fn restart(situation: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
+    if !situation.rules.has(Rule::RestartWithQuorum) {
         return Ok(());
     }
-    if s.nodes().count() < quorum(s.observed.nodes.len()) {
+    if situation.nodes().count() < quorum(situation.observed.nodes.len()) {
         return Err(Reason::TooFewReached);
     }
-    let own = change.nodes.first().and_then(|at| s.member_at(*at, members));
-    can_spare(s, own.map(|member| member.id), members)
+    let own = change.nodes.first().and_then(|index| situation.member_at(*index, members));
+    can_spare(situation, own.map(|member| member.id), members)
 }
 
-/// The others must have a quorum meanwhile. One or two members never have.
-fn can_spare(s: Situation<'_>, own: Option<MemberId>, members: &[Listed]) -> Result<(), Reason> {
+/// The other voters must keep a quorum during the restart, which is impossible with one or two
+/// members.
+fn can_spare(
+    situation: Situation<'_>,
+    own: Option<MemberId>,
+    members: &[Listed],
+) -> Result<(), Reason> {
     let voters = voters(members);
-    if voters <= 2 && s.rules.has(Rule::InterruptSmallClusters) {
+    if voters <= 2 && situation.rules.has(Rule::InterruptSmallClusters) {
         return Ok(());
     }
-    enough(healthy(s, members, own), quorum(voters))
+    enough(healthy(situation, members, own), quorum(voters))
 }
 
 /// A member that is down would come back too many versions behind.
-fn all_healthy(s: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
-    let down = members.iter().find(|member| !s.is_healthy(member.id));
-    match down.filter(|_| s.rules.has(Rule::UpgradeAllMembers)) {
+fn all_healthy(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
+    let down = members.iter().find(|member| !situation.is_healthy(member.id));
+    match down.filter(|_| situation.rules.has(Rule::UpgradeAllMembers)) {
         Some(member) => Err(Reason::waits_for(member)),
         None => Ok(()),
     }
 }
 
-fn add(s: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
-    if !accepts_newcomers(s, members) {
+fn add(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
+    if !accepts_newcomers(situation, members) {
         return Err(Reason::OldCa);
     }
-    if !s.rules.has(Rule::DeadLeaveFirst) {
+    if !situation.rules.has(Rule::DeadLeaveFirst) {
         return Ok(());
     }
     // etcd accepts one learner at a time.
-    let dead = members.iter().find(|member| member.learner || !s.is_healthy(member.id));
+    let dead = members.iter().find(|member| member.learner || !situation.is_healthy(member.id));
     dead.map_or(Ok(()), |member| Err(Reason::waits_for(member)))
 }
 
-/// The newcomer may fail at once. Growing from one member has no such way.
-fn one_more_voter(s: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
+/// The quorum must survive a new voter that fails at once. A cluster of one is exempt, or it could
+/// never grow.
+fn one_more_voter(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
     let voters = voters(members);
-    let unguarded = voters == 1 || !s.rules.has(Rule::PromoteWithQuorum);
-    if unguarded { Ok(()) } else { enough(healthy(s, members, None), quorum(voters + 1)) }
+    let unguarded = voters == 1 || !situation.rules.has(Rule::PromoteWithQuorum);
+    if unguarded { Ok(()) } else { enough(healthy(situation, members, None), quorum(voters + 1)) }
 }
 
 fn enough(healthy: usize, needed: usize) -> Result<(), Reason> {
     if healthy >= needed { Ok(()) } else { Err(Reason::TooFewHealthy { healthy, needed }) }
 }
 
-fn move_aside(s: Situation<'_>, at: NodeIndex, members: &[Listed]) -> Result<(), Reason> {
-    let Some(data) = s.node(at).and_then(|node| node.data) else { return Ok(()) };
+fn move_aside(
+    situation: Situation<'_>,
+    index: NodeIndex,
+    members: &[Listed],
+) -> Result<(), Reason> {
+    let Some(data) = situation.node(index).and_then(|node| node.data) else { return Ok(()) };
     // Removed members can still be running, with data of their own.
-    let others = || s.answers().filter(|answer| answer.id != data.member);
+    let others = || situation.answers().filter(|answer| answer.id != data.member);
     let serving = others().filter(|answer| answer.consistent).filter_map(|a| a.revision).max();
     let revision = serving.or_else(|| others().filter_map(|answer| answer.revision).max());
     if members.iter().any(|member| member.id == data.member) {
-        return Err(Reason::DataInUse { node: at, member: data.member });
+        return Err(Reason::DataInUse { node: index, member: data.member });
     }
     match data.revision.zip(revision) {
-        _ if !s.rules.has(Rule::KeepNewerData) => Ok(()),
-        Some((theirs, ours)) if theirs > ours => Err(Reason::NewerData { node: at, theirs, ours }),
-        None if !s.request.move_aside.contains(&at) => Err(Reason::UnknownRevision(at)),
+        _ if !situation.rules.has(Rule::KeepNewerData) => Ok(()),
+        Some((theirs, ours)) if theirs > ours => {
+            Err(Reason::NewerData { node: index, theirs, ours })
+        }
+        None if !situation.request.move_aside.contains(&index) => {
+            Err(Reason::UnknownRevision(index))
+        }
         _ => Ok(()),
     }
 }

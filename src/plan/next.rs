@@ -16,66 +16,73 @@ use super::{
 };
 use crate::cluster::quorum;
 
-/// `None`: no changes.
-pub(super) fn next(s: Situation<'_>) -> Result<Option<Change>, Reason> {
-    // Whatever else is missing may be on that disk.
-    let or_unmounted = |reason| s.observed.unmounted.map_or(reason, Reason::NotMounted);
-    let Some(change) = change(s).map_err(or_unmounted)? else { return Ok(None) };
+/// Returns `None` if the cluster matches its file.
+pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
+    // An unmounted disk may explain any other refusal, so it is reported instead.
+    let or_unmounted = |reason| situation.observed.unmounted.map_or(reason, Reason::NotMounted);
+    let Some(change) = change(situation).map_err(or_unmounted)? else { return Ok(None) };
     if change.kind == Kind::SetUp {
         return Ok(Some(change));
     }
-    let change = renew_instead(s, change);
-    let members = s.members_or_last_known();
+    let change = renew_instead(situation, change);
+    let members = situation.members_or_last_known();
     let pauses_writes = change.kind.switches() && voters(&members) <= 2;
-    Ok(Some(Change { authority: authority::stage(s, &members), pauses_writes, ..change }))
+    Ok(Some(Change { authority: authority::stage(situation, &members), pauses_writes, ..change }))
 }
 
-fn change(s: Situation<'_>) -> Result<Option<Change>, Reason> {
-    if let Some(cluster) = s.cluster().filter(|_| s.observed.unconfirmed) {
+fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
+    if let Some(cluster) = situation.cluster().filter(|_| situation.observed.unconfirmed) {
         return Err(Reason::ConfirmCluster(cluster));
     }
-    if s.observed.older_file && s.rules.has(Rule::RefuseOlderFile) {
+    if situation.observed.older_file && situation.rules.has(Rule::RefuseOlderFile) {
         return Err(Reason::OlderFile);
     }
-    let members = s.members_or_last_known();
-    let change = match State::of(s) {
+    let members = situation.members_or_last_known();
+    let change = match State::of(situation) {
         State::SomeoneElses(node, cluster) => return Err(Reason::SomeoneElses { node, cluster }),
-        State::InConflict => return Err(conflict(s)),
+        State::InConflict => return Err(conflict(situation)),
         State::Unclear => {
-            return Err(Reason::Unclear(s.observed.nodes.iter().position(Option::is_none)));
+            return Err(Reason::Unclear(situation.observed.nodes.iter().position(Option::is_none)));
         }
-        State::New => Change::on(Kind::SetUp, (0..s.observed.nodes.len()).collect()),
-        State::Lost if s.request.recover => Change::on(Kind::ContinueAlone, vec![newest_left(s)?]),
+        State::New => Change::on(Kind::SetUp, (0..situation.observed.nodes.len()).collect()),
+        State::Lost if situation.request.recover => {
+            Change::on(Kind::ContinueAlone, vec![newest_left(situation)?])
+        }
         State::Lost => return Err(Reason::Lost),
-        _ if s.request.recover => return Err(Reason::QuorumHasData),
-        State::Running => return differences::next(s, &members),
-        State::Stopped => {
-            reconnect::change(s, &members)?.unwrap_or_else(|| start_quorum(s, &members))
+        _ if situation.request.recover => return Err(Reason::QuorumHasData),
+        State::Running => return differences::next(situation, &members),
+        State::Stopped => reconnect::change(situation, &members)?
+            .unwrap_or_else(|| start_quorum(situation, &members)),
+        State::Disconnected => {
+            reconnect::change(situation, &members)?.ok_or(Reason::Disconnected)?
         }
-        State::Disconnected => reconnect::change(s, &members)?.ok_or(Reason::Disconnected)?,
         State::Waiting => {
-            let waiting = |member: &Listed| Some((state::can_join(s, member)?, member.id));
+            let waiting = |member: &Listed| Some((state::can_join(situation, member)?, member.id));
             let mut voters = members.iter().filter(|member| !member.learner);
-            let (at, id) = voters.find_map(waiting).ok_or(Reason::Lost)?;
-            Change::on(Kind::FinishJoin, vec![at]).about(id)
+            let (index, id) = voters.find_map(waiting).ok_or(Reason::Lost)?;
+            Change::on(Kind::FinishJoin, vec![index]).about(id)
         }
     };
     if change.kind == Kind::SetUp {
-        return Ok(Some(change.in_version(s.observed.wanted)));
+        return Ok(Some(change.in_version(situation.observed.wanted)));
     }
-    guard::check(s, &change)?;
-    with_release(s, change).map(Some)
+    guard::check(situation, &change)?;
+    with_release(situation, change).map(Some)
 }
 
 /// A member whose certificate has expired may still serve over open connections, so it is not restarted.
-fn renew_instead(s: Situation<'_>, change: Change) -> Change {
+fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
     let only_expired = |node: &Node| {
         node.unit == Unit::Running
             && node.certificate == Certificate::Unusable
             && node.runs_with_new_ca
             && node.old_address.is_none()
     };
-    let nodes = change.nodes.iter().copied().filter(|at| s.node(*at).is_some_and(only_expired));
+    let nodes = change
+        .nodes
+        .iter()
+        .copied()
+        .filter(|index| situation.node(*index).is_some_and(only_expired));
     let nodes: Vec<_> = nodes.collect();
     if change.kind.starts() && !nodes.is_empty() {
         Change::on(Kind::RenewCertificates, nodes)
@@ -84,15 +91,16 @@ fn renew_instead(s: Situation<'_>, change: Change) -> Change {
     }
 }
 
-/// Exactly a quorum, counting those that are up, with the highest revision in it. Each node with data
-/// counts, since the last known members may be out of date. Who votes shows once they run.
-fn start_quorum(s: Situation<'_>, members: &[Listed]) -> Change {
+/// Starts exactly a quorum, counting members that are up and including the highest revision. Every
+/// node with data is a candidate, since the last known member list may be stale.
+fn start_quorum(situation: Situation<'_>, members: &[Listed]) -> Change {
     let voters_only = members.iter().filter(|member| !member.learner);
-    let up = voters_only.filter(|member| s.is_up(member.id)).count();
-    let with_data = s.nodes().filter_map(|(at, node)| Some((at, node.data?)));
-    let down = with_data.filter(|(at, data)| !s.runs(*at) && s.is_accepted(data));
+    let up = voters_only.filter(|member| situation.is_up(member.id)).count();
+    let with_data = situation.nodes().filter_map(|(index, node)| Some((index, node.data?)));
+    let down =
+        with_data.filter(|(index, data)| !situation.runs(*index) && situation.is_accepted(data));
     let mut down: Vec<_> = down.collect();
-    if s.rules.has(Rule::HighestRevisionFirst) {
+    if situation.rules.has(Rule::HighestRevisionFirst) {
         down.sort_by_key(|(_, data)| Reverse(data.revision));
         // An unknown revision may be the highest, so those come right after the highest known one.
         if let Some(rest) = down.get_mut(1..) {
@@ -100,35 +108,37 @@ fn start_quorum(s: Situation<'_>, members: &[Listed]) -> Change {
         }
         down.truncate(quorum(voters(members)).saturating_sub(up).max(1));
     }
-    let nodes: Vec<NodeIndex> = down.into_iter().map(|(at, _)| at).collect();
+    let nodes: Vec<NodeIndex> = down.into_iter().map(|(index, _)| index).collect();
     Change::on(Kind::StartQuorum, nodes)
 }
 
 /// The node with the newest data, of those that could continue alone. Learners and removed members have no
 /// vote, and a member without any write may only just have joined.
-fn newest_left(s: Situation<'_>) -> Result<NodeIndex, Reason> {
-    let members = s.last_known_members();
+fn newest_left(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
+    let members = situation.last_known_members();
     let listed = |data: &Data| members.iter().find(|member| member.id == data.member);
     let could = |data: &Data| {
-        s.is_accepted(data)
+        situation.is_accepted(data)
             && data.revision != Some(1)
             && !listed(data).is_some_and(|own| own.learner)
     };
-    let left = s.nodes().filter_map(|(at, node)| Some((at, node.data.filter(could)?)));
+    let left =
+        situation.nodes().filter_map(|(index, node)| Some((index, node.data.filter(could)?)));
     let left: Vec<_> = left.collect();
     let unknown = left.iter().find(|(_, data)| data.revision.is_none());
-    if let Some((at, _)) = unknown.filter(|_| left.len() > 1) {
-        return Err(Reason::UnknownRevision(*at));
+    if let Some((index, _)) = unknown.filter(|_| left.len() > 1) {
+        return Err(Reason::UnknownRevision(*index));
     }
-    let newest =
-        left.iter().max_by_key(|(at, data)| (listed(data).is_some(), data.revision, Reverse(*at)));
-    newest.map(|(at, _)| *at).ok_or(Reason::Lost)
+    let newest = left
+        .iter()
+        .max_by_key(|(index, data)| (listed(data).is_some(), data.revision, Reverse(*index)));
+    newest.map(|(index, _)| *index).ok_or(Reason::Lost)
 }
 
-fn conflict(s: Situation<'_>) -> Reason {
-    if let Some((node, other)) = state::same_member_twice(s) {
+fn conflict(situation: Situation<'_>) -> Reason {
+    if let Some((node, other)) = state::same_member_twice(situation) {
         return Reason::SameMember { node, other };
     }
-    state::copy_of_running(s)
+    state::copy_of_running(situation)
         .map_or(Reason::TwoLists, |(node, member)| Reason::CopyOfRunning { node, member })
 }

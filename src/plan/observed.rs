@@ -1,8 +1,8 @@
-//! What one read-only pass over the nodes and members saw.
+//! The planner's input: the result of one read-only pass over all nodes and members.
 
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 
-/// A node's place in the cluster file, from 0.
+/// A node's zero-based index in the cluster file.
 pub type NodeIndex = usize;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct Observed {
     pub older_file: bool,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
     pub wanted: Option<EtcdVersion>,
-    /// A member reports the alarm CORRUPT.
+    /// A member reports the CORRUPT alarm.
     pub corrupt: bool,
     /// `None`: no member answered a consistent read.
     pub access: Option<Access>,
@@ -36,7 +36,7 @@ pub struct Observed {
     pub unmounted: Option<NodeIndex>,
 }
 
-/// What etcd's own authentication means for quorate's certificate.
+/// The rights of quorate's certificate under etcd's authentication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Access {
     /// Authentication is off.
@@ -45,12 +45,12 @@ pub enum Access {
     Denied,
 }
 
-/// Whether etcd accepts writes, as far as space goes.
+/// The state of the NOSPACE alarm and the quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Space {
-    /// No member reports the alarm NOSPACE.
+    /// No member reports the NOSPACE alarm.
     Enough,
-    /// The alarm NOSPACE is set, and the database is larger than the quota in the file.
+    /// The NOSPACE alarm is set, and the database is larger than the quota in the file.
     Full,
     /// The alarm is set, but the quota in the file is large enough.
     OnlyAlarm,
@@ -58,7 +58,7 @@ pub enum Space {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lock {
-    /// The last entry of the log at that time. Older locks do not have it.
+    /// The Raft index when the members were listed. Older locks lack it.
     pub index: Option<u64>,
     pub members: Vec<Listed>,
 }
@@ -67,7 +67,7 @@ pub struct Lock {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Listed {
     pub id: MemberId,
-    /// The node whose peer URL it has. `None`: a URL that is not in the file.
+    /// The node at the entry's peer URL; `None` if the URL is not in the file.
     pub node: Option<NodeIndex>,
     pub started: bool,
     pub learner: bool,
@@ -75,21 +75,21 @@ pub struct Listed {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Node {
-    /// Its etcd runs with, or is set up for, another address than the one in the file.
+    /// Set if the node's etcd is configured for an address other than the one in the file.
     pub old_address: Option<OldAddress>,
-    /// The machine has that old address, too.
+    /// The machine still has the old address as well.
     pub second_address: bool,
     pub unit: Unit,
     pub data: Option<Data>,
     pub settings: Settings,
     pub certificate: Certificate,
     pub trust: Trust,
-    /// Its running etcd accepts the CA on this computer. It reads the CA file only when it starts.
+    /// The running etcd accepts the local CA. etcd reads its CA file only at startup.
     pub runs_with_new_ca: bool,
     pub program: Program,
-    /// The version that starts there. `None`: no etcd is installed, or its version is unknown.
+    /// The installed etcd version; `None` if etcd is missing or its version is unknown.
     pub installed: Option<EtcdVersion>,
-    /// The version that it gets if it has none. `None`: apt has no package lists yet.
+    /// The version that would be installed; `None` if apt has no package lists yet.
     pub offered: Option<EtcdVersion>,
     /// Something differs that needs no restart, such as a file's mode.
     pub needs_repair: bool,
@@ -97,7 +97,7 @@ pub struct Node {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OldAddress {
-    /// No node in the file has it.
+    /// No node in the file uses the old address.
     Free,
     TakenBy(NodeIndex),
 }
@@ -117,7 +117,7 @@ pub enum Unit {
     /// etcd runs, but has found no quorum since it started.
     Starting,
     Running,
-    /// It was started and ended by itself.
+    /// etcd exited on its own.
     Failed,
 }
 
@@ -132,15 +132,15 @@ impl Unit {
 pub struct Data {
     pub cluster: ClusterId,
     pub member: MemberId,
-    /// `None`: it could not be read in time.
+    /// `None` if reading the database timed out.
     pub revision: Option<u64>,
-    /// The cluster version stored in it. Read only while etcd is stopped.
+    /// The cluster version stored in the database. Read only while etcd is stopped.
     pub version: Option<EtcdVersion>,
-    /// Its log shows that no client has ever written.
+    /// The WAL shows that no client has ever written.
     pub unused: bool,
-    /// It has keys of the v2 API. Checked only before an upgrade to 3.6.
+    /// Whether the data has v2 API keys. Checked only before an upgrade to 3.6.
     pub has_v2_keys: Option<bool>,
-    /// etcd has refused to start with it.
+    /// etcd has refused to start with this data.
     pub damaged: bool,
 }
 
@@ -156,11 +156,11 @@ pub struct Settings {
 pub enum Initial {
     /// quorate has not written any settings yet.
     Unwritten,
-    /// It starts a new cluster: `new`.
+    /// etcd bootstraps a new cluster: `new`.
     New,
-    /// It joins: `existing`, with all members in `INITIAL_CLUSTER`.
+    /// etcd joins the cluster: `existing`, with all members in `INITIAL_CLUSTER`.
     Join,
-    /// It refuses to start: `existing`, with only itself in `INITIAL_CLUSTER`.
+    /// etcd refuses to start: `existing`, with only itself in `INITIAL_CLUSTER`.
     Joined,
 }
 
@@ -175,13 +175,13 @@ pub enum Certificate {
     Unusable,
 }
 
-/// Whose certificates a node's CA file accepts.
+/// The CAs in a node's CA file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trust {
-    /// Only another CA's.
+    /// Only a CA other than the local one.
     Old,
     Both,
-    /// Only those of the CA on this computer.
+    /// Only the local CA.
     New,
 }
 
@@ -192,15 +192,15 @@ pub struct Answer {
     pub cluster: ClusterId,
     pub version: Option<EtcdVersion>,
     pub revision: Option<u64>,
-    /// The last entry of its log; 0 if it has just joined.
+    /// The member's Raft index; 0 if it has just joined.
     pub index: Option<u64>,
     pub leads: bool,
     pub place: Place,
-    /// It accepts the CA on this computer, and has a valid certificate of it.
+    /// The member trusts the local CA, and has a valid certificate from it.
     pub has_new_ca: bool,
-    /// It answered a consistent read, which proves a quorum.
+    /// The member answered a consistent read, which proves a quorum.
     pub consistent: bool,
-    /// Its member list. Without a consistent read, it may be out of date.
+    /// The member's own member list. Without a consistent read, it may be stale.
     pub members: Option<Vec<Listed>>,
 }
 
@@ -218,12 +218,12 @@ pub enum Place {
 pub struct Request {
     /// Members whose machine was replaced: `quorate replace NODE`.
     pub replace: Vec<MemberId>,
-    /// Members that may be removed although the file does not decide it: their names were typed.
+    /// Members whose removal the user has confirmed by name.
     pub remove: Vec<MemberId>,
     /// Nodes whose data may be moved aside, even if it is damaged or its revision is unknown.
     pub move_aside: Vec<NodeIndex>,
     /// Members whose machines are off for good.
     pub gone: Vec<MemberId>,
-    /// If too few members have their data, the cluster continues with the newest that is left.
+    /// If too few members have their data, continue from the newest surviving copy.
     pub recover: bool,
 }

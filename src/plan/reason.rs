@@ -1,4 +1,4 @@
-//! Why a plan stops where it does.
+//! The reasons why a plan cannot continue.
 
 use super::observed::{Listed, NodeIndex};
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
@@ -11,7 +11,7 @@ pub enum Reason {
     NotMounted(NodeIndex),
     /// etcd refuses the node's data, and the user has not agreed to move it aside.
     Damaged(NodeIndex),
-    /// The alarm CORRUPT is set.
+    /// The CORRUPT alarm is set.
     Corrupt,
     /// etcd's authentication denies changes to the member list.
     AccessDenied,
@@ -38,7 +38,7 @@ pub enum Reason {
     },
     TwoLists,
     Disconnected,
-    /// It may have the data that the others lack.
+    /// A node could not be read, and may have the data that the others lack.
     Unclear(Option<NodeIndex>),
     Lost,
     NoQuorum,
@@ -88,7 +88,7 @@ pub enum Reason {
     },
     /// The next change is not in the plan that the user saw.
     NotReviewed,
-    /// Each change would lead to the next one, without end.
+    /// The planned changes form a cycle.
     Circle,
 }
 
@@ -110,7 +110,7 @@ impl Reason {
         )
     }
 
-    /// Whether the file asks for something impossible. Then no part of it is begun.
+    /// Whether the file asks for something impossible, in which case none of it is applied.
     pub(super) fn rejects_file(self) -> bool {
         matches!(
             self,

@@ -17,7 +17,7 @@ use crate::cluster::MemberId;
 /// Carries out a reviewed plan, and nothing beyond it.
 #[derive(Clone, Debug)]
 pub struct Reconciler {
-    /// Each is used once, so the loop always ends.
+    /// Each permit is used once, so the loop always ends.
     permits: Vec<Permit>,
     foreseen: Option<Reason>,
     /// The change in progress, and the index of its next round.
@@ -78,7 +78,8 @@ impl Reconciler {
         // Members that were just restarted at unlisted addresses may need another start.
         let moves = plan.changes.iter().filter(|change| change.kind == Kind::BringBackAddress);
         let nodes = moves.flat_map(|change| change.nodes.iter().skip(1));
-        let starts = nodes.flat_map(|at| Permit::all_for(&Change::on(Kind::Start, vec![*at])));
+        let starts =
+            nodes.flat_map(|index| Permit::all_for(&Change::on(Kind::Start, vec![*index])));
         let permits = plan.changes.iter().flat_map(|change| {
             [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
         });
@@ -91,8 +92,8 @@ impl Reconciler {
     }
 
     /// Call this at the start, and after each round that succeeded.
-    pub fn decide(&mut self, s: Situation<'_>) -> Decision {
-        self.next_round(s)
+    pub fn decide(&mut self, situation: Situation<'_>) -> Decision {
+        self.next_round(situation)
             .map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
     }
 
@@ -113,19 +114,24 @@ impl Reconciler {
         self.foreseen == Some(reason)
     }
 
-    fn next_round(&mut self, s: Situation<'_>) -> Result<Option<Round>, Reason> {
+    fn next_round(&mut self, situation: Situation<'_>) -> Result<Option<Round>, Reason> {
         if let Some((change, index)) = self.current.clone() {
             let actions = change.kind.rounds().get(index);
-            if let Some(actions) = actions.filter(|actions| !is_needless(s, &change, actions)) {
-                if let Some(at) = change.nodes.iter().find(|at| s.node(**at).is_none()) {
-                    return Err(Reason::NotReached(*at));
+            if let Some(actions) =
+                actions.filter(|actions| !is_needless(situation, &change, actions))
+            {
+                if let Some(node) =
+                    change.nodes.iter().find(|node| situation.node(**node).is_none())
+                {
+                    return Err(Reason::NotReached(*node));
                 }
                 // A member that was added has to start, whatever has happened since.
-                if s.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
-                    guard::check(s, &change)?;
+                if situation.rules.has(Rule::AskAgain) && !actions.contains(&Action::Start) {
+                    guard::check(situation, &change)?;
                 }
-                // Without the list, its settings would start a new cluster.
-                if actions.contains(&Action::SettingsToJoin) && !s.observed.has_member_list {
+                // Without the member list, the joining node's settings would start a new cluster.
+                if actions.contains(&Action::SettingsToJoin) && !situation.observed.has_member_list
+                {
                     return Err(Reason::NoQuorum);
                 }
                 return Ok(self.begin(change, index));
@@ -134,8 +140,8 @@ impl Reconciler {
             self.finished.push(change);
         }
         let recover = self.permits.iter().any(|permit| permit.kind == Kind::ContinueAlone);
-        let request = &Request { recover, ..s.request.clone() };
-        let Some(change) = next(Situation { request, ..s })? else { return Ok(None) };
+        let request = &Request { recover, ..situation.request.clone() };
+        let Some(change) = next(Situation { request, ..situation })? else { return Ok(None) };
         let mut unused = self.permits.clone();
         for needed in Permit::all_for(&change) {
             let index = unused.iter().position(|permit| *permit == needed);
@@ -160,8 +166,9 @@ impl Reconciler {
 }
 
 /// A member that already runs at its new address needs no restart there.
-pub(super) fn is_needless(s: Situation<'_>, change: &Change, actions: &[Action]) -> bool {
-    let has_arrived = |at: &NodeIndex| s.node(*at).is_some_and(|node| node.old_address.is_none());
+pub(super) fn is_needless(situation: Situation<'_>, change: &Change, actions: &[Action]) -> bool {
+    let has_arrived =
+        |index: &NodeIndex| situation.node(*index).is_some_and(|node| node.old_address.is_none());
     change.kind == Kind::MoveAddress
         && actions.contains(&Action::Switch)
         && change.nodes.iter().all(has_arrived)

@@ -1,4 +1,4 @@
-//! An observation, with the questions that the planner asks of it.
+//! The planner's queries on an observation.
 
 use std::borrow::Cow;
 
@@ -27,11 +27,11 @@ impl<'a> Situation<'a> {
     /// The nodes that were reached.
     pub(super) fn nodes(self) -> impl Iterator<Item = (NodeIndex, &'a Node)> {
         let nodes = self.observed.nodes.iter().enumerate();
-        nodes.filter_map(|(at, node)| Some((at, node.as_ref()?)))
+        nodes.filter_map(|(index, node)| Some((index, node.as_ref()?)))
     }
 
-    pub(super) fn node(self, at: NodeIndex) -> Option<&'a Node> {
-        self.observed.nodes.get(at)?.as_ref()
+    pub(super) fn node(self, index: NodeIndex) -> Option<&'a Node> {
+        self.observed.nodes.get(index)?.as_ref()
     }
 
     /// The file's cluster, if there is one already.
@@ -61,17 +61,18 @@ impl<'a> Situation<'a> {
         answers.find_map(|answer| answer.members.as_deref())
     }
 
-    /// The newest list there is without a quorum.
+    /// The newest member list available without a quorum.
     #[must_use]
     pub fn last_known_members(self) -> Vec<Listed> {
         if !self.rules.has(Rule::CountKnownMembers) {
             return self.presumed_members();
         }
-        // Without any entry, a member only repeats what it was told.
+        // A member with an empty log only repeats its initial settings.
         let answers = self.answers().filter(|answer| answer.index != Some(0));
         let lists = answers.filter_map(|answer| {
             let list = answer.members.as_ref()?;
-            // An etcd that never found a quorum tells no index, but an addition shows that its list is newer.
+            // An etcd that never found a quorum reports no index, but an added member shows that
+            // its list is newer.
             let older = self.observed.lock.as_ref().filter(|lock| only_adds(list, &lock.members));
             Some((answer.index.or(older.and_then(|lock| lock.index)), list))
         });
@@ -80,28 +81,28 @@ impl<'a> Situation<'a> {
         newest.map_or_else(|| self.presumed_members(), |(_, members)| members.clone())
     }
 
-    /// The members as far as the nodes tell. A node that was never set up counts only if the cluster's ID
-    /// shows that it began with the members in the file.
+    /// Infers the members from the nodes. A node that was never set up counts only if the cluster
+    /// ID shows that the cluster began with the members in the file.
     fn presumed_members(self) -> Vec<Listed> {
         let cluster = self.cluster();
         let is_original = cluster == Some(self.observed.calculated);
         let voter = |id, node| Listed { id, node, started: true, learner: false };
-        let listed = |(at, node): (NodeIndex, &Option<Node>)| {
+        let listed = |(index, node): (NodeIndex, &Option<Node>)| {
             let data = node.and_then(|node| node.data).filter(|data| Some(data.cluster) == cluster);
             let is_bare = node.is_some_and(|node| node.settings.initial == Initial::Unwritten);
             let place = match node.and_then(|node| node.old_address) {
-                None => Some(at),
+                None => Some(index),
                 Some(OldAddress::TakenBy(other)) => Some(other),
                 Some(OldAddress::Free) => None,
             };
-            let id = data.map_or(unknown_member(at), |data| data.member);
+            let id = data.map_or(unknown_member(index), |data| data.member);
             (data.is_some() || !is_bare || is_original).then(|| voter(id, place))
         };
         let gone = self.request.gone.iter().map(|id| voter(*id, None));
         self.observed.nodes.iter().enumerate().filter_map(listed).chain(gone).collect()
     }
 
-    /// From a consistent read, or else the newest list there is.
+    /// The member list from a consistent read, or else the newest one available.
     pub(super) fn members_or_last_known(self) -> Cow<'a, [Listed]> {
         self.members().map_or_else(|| self.last_known_members().into(), Cow::Borrowed)
     }
@@ -111,7 +112,7 @@ impl<'a> Situation<'a> {
         members.iter().any(|m| !m.learner && self.is_healthy(m.id) && self.data_of(m).is_some())
     }
 
-    /// etcd starts with it.
+    /// Whether etcd would start with this data.
     pub(super) fn is_accepted(self, data: &Data) -> bool {
         !data.damaged || !self.rules.has(Rule::DamagedIsLost)
     }
@@ -121,19 +122,19 @@ impl<'a> Situation<'a> {
         let own = |node: &Option<Node>| {
             node.as_ref().and_then(|node| node.data).filter(|data| data.member == member.id)
         };
-        let at = self.observed.nodes.iter().position(|node| own(node).is_some())?;
-        let data = own(self.observed.nodes.get(at)?)?;
-        let expected = member.node == Some(at) || self.rules.has(Rule::MatchByMemberId);
+        let index = self.observed.nodes.iter().position(|node| own(node).is_some())?;
+        let data = own(self.observed.nodes.get(index)?)?;
+        let expected = member.node == Some(index) || self.rules.has(Rule::MatchByMemberId);
         let ours = Some(data.cluster) == self.cluster();
-        (expected && ours && self.is_accepted(&data)).then_some((at, data))
+        (expected && ours && self.is_accepted(&data)).then_some((index, data))
     }
 
-    /// Its etcd is running, and the others accept its certificate. One that has never become ready, and
-    /// has outdated settings, is as good as stopped.
-    pub(super) fn runs(self, at: NodeIndex) -> bool {
+    /// Whether the node's etcd is running with a certificate that its peers accept. An etcd that
+    /// has outdated settings and never became ready counts as stopped.
+    pub(super) fn runs(self, index: NodeIndex) -> bool {
         let accepted = |node: &Node| match node.certificate {
             Certificate::Unusable => !self.rules.has(Rule::RenewFirst),
-            // Without a quorum, it does no harm to let all of them accept the new CA at once.
+            // Without a quorum, all members can safely switch to the new CA at once.
             Certificate::OldCa => node.runs_with_new_ca || self.members().is_some(),
             Certificate::Current | Certificate::Differs => node.runs_with_new_ca,
         };
@@ -142,47 +143,47 @@ impl<'a> Situation<'a> {
             Unit::Starting => node.settings.current,
             Unit::Stopped | Unit::Failed => false,
         };
-        self.node(at).is_some_and(|node| runs(node) && accepted(node))
+        self.node(index).is_some_and(|node| runs(node) && accepted(node))
     }
 
-    /// It answers, and the others accept its certificate.
+    /// Whether the member answers and its peers accept its certificate.
     pub(super) fn is_up(self, id: MemberId) -> bool {
         let own = |node: &Node| node.data.is_some_and(|data| data.member == id);
         let node = self.nodes().find(|(_, node)| own(node));
-        self.answer(id).is_some() && node.is_none_or(|(at, _)| self.runs(at))
+        self.answer(id).is_some() && node.is_none_or(|(index, _)| self.runs(index))
     }
 
     /// The node on which a member has its data, but is not up.
     pub(super) fn stopped(self, member: &Listed) -> Option<(NodeIndex, Data)> {
-        self.data_of(member).filter(|(at, _)| !self.runs(*at))
+        self.data_of(member).filter(|(index, _)| !self.runs(*index))
     }
 
-    /// It neither answers nor has its data on a node.
+    /// Whether the member neither answers nor has its data on any node.
     pub(super) fn is_gone(self, member: &Listed) -> bool {
         let answers = self.rules.has(Rule::MatchByMemberId) && self.answer(member.id).is_some();
         !answers && self.data_of(member).is_none()
     }
 
-    /// The member that a node is, or whose place it has.
-    pub(super) fn member_at(self, at: NodeIndex, members: &[Listed]) -> Option<Listed> {
-        let by_url = |member: &&Listed| member.node == Some(at);
+    /// The member list entry for a node, matched by data or else by address.
+    pub(super) fn member_at(self, index: NodeIndex, members: &[Listed]) -> Option<Listed> {
+        let by_url = |member: &&Listed| member.node == Some(index);
         if !self.rules.has(Rule::MatchByMemberId) {
             return members.iter().find(by_url).copied();
         }
-        let own = self.node(at).and_then(|node| node.data);
+        let own = self.node(index).and_then(|node| node.data);
         let by_data = members.iter().find(|member| own.is_some_and(|own| own.member == member.id));
-        let free = |member: &&Listed| self.data_of(member).is_none_or(|(node, _)| node == at);
+        let free = |member: &&Listed| self.data_of(member).is_none_or(|(node, _)| node == index);
         by_data.or_else(|| members.iter().filter(free).find(by_url)).copied()
     }
 
-    /// The cluster's version, in which members join and start: the lowest one that runs, or would.
+    /// The version in which members join and start: the lowest one that is running or would start.
     #[must_use]
     pub fn version(self) -> Option<EtcdVersion> {
-        // One that hangs, or was removed, can still be running.
+        // A hung or removed member can still have a process.
         let version = |member: &Listed| {
             let stored = || {
-                let (at, data) = self.data_of(member)?;
-                self.node(at)?.installed.max(data.version)
+                let (index, data) = self.data_of(member)?;
+                self.node(index)?.installed.max(data.version)
             };
             self.answer(member.id).and_then(|answer| answer.version).or_else(stored)
         };
@@ -201,7 +202,7 @@ impl<'a> Situation<'a> {
     }
 }
 
-/// Whether `list` is `old` and members that have never started.
+/// Whether `list` is `old` plus members that have never started.
 fn only_adds(list: &[Listed], old: &[Listed]) -> bool {
     list.len() > old.len()
         && old.iter().all(|member| list.contains(member))
@@ -210,6 +211,6 @@ fn only_adds(list: &[Listed], old: &[Listed]) -> bool {
 
 /// A placeholder for a member ID that is not known yet. Real ones are hashes.
 #[must_use]
-pub fn unknown_member(at: NodeIndex) -> MemberId {
-    MemberId(u64::MAX - at as u64)
+pub fn unknown_member(index: NodeIndex) -> MemberId {
+    MemberId(u64::MAX - index as u64)
 }

@@ -1,4 +1,4 @@
-//! What state the cluster is in.
+//! Classifies a cluster as new, running, stopped, lost, and so on.
 
 use super::{
     observed::{Initial, Listed, Lock, Node, NodeIndex},
@@ -7,7 +7,7 @@ use super::{
 };
 use crate::cluster::{ClusterId, MemberId, quorum};
 
-/// In the order in which they are tried: the first one that fits counts.
+/// The state of a cluster. Variants are tested in this order, and the first match wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     /// A node has data of another cluster.
@@ -18,7 +18,7 @@ pub enum State {
     Running,
     /// A quorum has its data, but some of them are stopped.
     Stopped,
-    /// They all run, but do not reach each other, or hang.
+    /// Enough members are running, but they hang or cannot reach each other.
     Disconnected,
     /// Only members that have never run are missing for a quorum.
     Waiting,
@@ -31,28 +31,34 @@ pub enum State {
 }
 
 impl State {
-    pub(super) fn of(s: Situation<'_>) -> Self {
-        if let Some((node, cluster)) = someone_elses(s) {
+    pub(super) fn of(situation: Situation<'_>) -> Self {
+        if let Some((node, cluster)) = someone_elses(situation) {
             return Self::SomeoneElses(node, cluster);
         }
-        if same_member_twice(s).is_some() || copy_of_running(s).is_some() || has_two_lists(s) {
+        if same_member_twice(situation).is_some()
+            || copy_of_running(situation).is_some()
+            || has_two_lists(situation)
+        {
             return Self::InConflict;
         }
-        if s.members().is_some() {
+        if situation.members().is_some() {
             return Self::Running;
         }
-        let all_read = s.observed.nodes.iter().all(Option::is_some);
-        if all_read && is_new(s) {
+        let all_read = situation.observed.nodes.iter().all(Option::is_some);
+        if all_read && is_new(situation) {
             return Self::New;
         }
-        if s.cluster().is_some() && (all_read || s.rules.has(Rule::StartWithoutTheRest)) {
-            let members = s.last_known_members();
-            if let Some(state) = without_quorum(s, &members) {
+        if situation.cluster().is_some()
+            && (all_read || situation.rules.has(Rule::StartWithoutTheRest))
+        {
+            let members = situation.last_known_members();
+            if let Some(state) = without_quorum(situation, &members) {
                 return state;
             }
             let outside = |member: &Listed| {
-                let is_gone = s.request.gone.contains(&member.id) && s.answer(member.id).is_none();
-                member.node.is_none() && s.data_of(member).is_none() && !is_gone
+                let is_gone = situation.request.gone.contains(&member.id)
+                    && situation.answer(member.id).is_none();
+                member.node.is_none() && situation.data_of(member).is_none() && !is_gone
             };
             if members.iter().any(|member| !member.learner && outside(member)) {
                 return Self::Unclear;
@@ -62,91 +68,101 @@ impl State {
     }
 }
 
-/// How a quorum can come back, if there is enough for one. A member that has never run counts too: it
-/// has no memory to lose.
-fn without_quorum(s: Situation<'_>, members: &[Listed]) -> Option<State> {
+/// The state of a cluster that can regain its quorum. A member that has never started counts too,
+/// since it has no votes or writes to forget.
+fn without_quorum(situation: Situation<'_>, members: &[Listed]) -> Option<State> {
     let needed = quorum(voters(members));
     let count = |fits: &dyn Fn(&Listed) -> bool| {
         members.iter().filter(|member| !member.learner && fits(member)).count()
     };
-    let with_data = count(&|member| has_data(s, member));
-    let fresh = count(&|member| can_join(s, member).is_some());
+    let with_data = count(&|member| has_data(situation, member));
+    let fresh = count(&|member| can_join(situation, member).is_some());
     if with_data == 0 || with_data + fresh < needed {
         return None;
     }
-    // Without any entry of the log, members cannot elect each other.
-    let can_lead = s.answers().any(|answer| answer.index != Some(0) && s.is_up(answer.id));
-    // Each goes by its own list, which may have changed since the lock was written.
+    // Members with an empty log cannot elect a leader.
+    let can_lead =
+        situation.answers().any(|answer| answer.index != Some(0) && situation.is_up(answer.id));
+    // Each member uses its own list, which may have changed since the lock was written.
     let has_quorum = |list: &[Listed]| {
-        list.iter().filter(|member| !member.learner && s.is_up(member.id)).count()
+        list.iter().filter(|member| !member.learner && situation.is_up(member.id)).count()
             >= quorum(voters(list))
     };
-    let mut lists = s.answers().filter_map(|answer| answer.members.as_deref());
+    let mut lists = situation.answers().filter_map(|answer| answer.members.as_deref());
     if can_lead && has_quorum(members) && lists.all(has_quorum) {
         return Some(State::Disconnected);
     }
     // A learner may have been promoted since.
-    if members.iter().any(|member| s.stopped(member).is_some() && (!member.learner || fresh == 0)) {
+    if members
+        .iter()
+        .any(|member| situation.stopped(member).is_some() && (!member.learner || fresh == 0))
+    {
         return Some(State::Stopped);
     }
     Some(if fresh > 0 { State::Waiting } else { State::Disconnected })
 }
 
-fn has_data(s: Situation<'_>, member: &Listed) -> bool {
-    s.answer(member.id).is_some() || s.data_of(member).is_some()
+fn has_data(situation: Situation<'_>, member: &Listed) -> bool {
+    situation.answer(member.id).is_some() || situation.data_of(member).is_some()
 }
 
 /// The node on which a member that has never run can start.
-pub(super) fn can_join(s: Situation<'_>, member: &Listed) -> Option<NodeIndex> {
-    let at = member.node?;
-    let node = s.node(at)?;
-    let ran = member.started || has_data(s, member) || has_lost_data(s, member, node);
+pub(super) fn can_join(situation: Situation<'_>, member: &Listed) -> Option<NodeIndex> {
+    let index = member.node?;
+    let node = situation.node(index)?;
+    let ran =
+        member.started || has_data(situation, member) || has_lost_data(situation, member, node);
     let fresh = !ran && !node.unit.has_process();
-    (fresh && s.rules.has(Rule::FinishWaitingJoin)).then_some(at)
+    (fresh && situation.rules.has(Rule::FinishWaitingJoin)).then_some(index)
 }
 
-/// It has run before, whatever the list says: that one may come from a member that lost its data too.
-fn has_lost_data(s: Situation<'_>, member: &Listed, node: &Node) -> bool {
+/// Whether the member has run before. The list cannot tell: its source may have lost its data too.
+fn has_lost_data(situation: Situation<'_>, member: &Listed, node: &Node) -> bool {
     let known = |lock: &Lock| lock.members.iter().any(|listed| listed.id == member.id);
     if node.data.is_some_and(|data| data.member == member.id) {
         return true;
     }
     node.data.is_none()
         && node.settings.initial == Initial::Joined
-        && s.observed.lock.as_ref().is_none_or(known)
+        && situation.observed.lock.as_ref().is_none_or(known)
 }
 
 /// The node with data of another cluster.
-fn someone_elses(s: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
-    if !s.rules.has(Rule::KeepOthersData) {
+fn someone_elses(situation: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
+    if !situation.rules.has(Rule::KeepOthersData) {
         return None;
     }
-    let mut clusters = s.nodes().filter_map(|(at, node)| Some((at, node.data?.cluster)));
-    clusters.find(|(_, cluster)| Some(*cluster) != s.cluster())
+    let mut clusters =
+        situation.nodes().filter_map(|(index, node)| Some((index, node.data?.cluster)));
+    clusters.find(|(_, cluster)| Some(*cluster) != situation.cluster())
 }
 
-/// A node that is stopped has the data of a member that runs elsewhere.
-pub(super) fn copy_of_running(s: Situation<'_>) -> Option<(NodeIndex, MemberId)> {
-    let stopped = s.nodes().filter(|(_, node)| !node.unit.has_process());
-    let mut data = stopped.filter_map(|(at, node)| Some((at, node.data?.member)));
-    data.find(|(_, member)| s.rules.has(Rule::OneNodePerMember) && s.answer(*member).is_some())
-}
-
-pub(super) fn same_member_twice(s: Situation<'_>) -> Option<(NodeIndex, NodeIndex)> {
-    if !s.rules.has(Rule::OneNodePerMember) {
-        return None;
-    }
-    let mut all = s.nodes().filter_map(|(at, node)| Some((at, node.data?.member)));
-    all.find_map(|(at, id)| {
-        let mut others = s.nodes().filter(|(other, _)| *other > at);
-        let twin = others.find(|(_, node)| node.data.is_some_and(|data| data.member == id))?;
-        Some((at, twin.0))
+/// Finds a stopped node with the data of a member that is running elsewhere.
+pub(super) fn copy_of_running(situation: Situation<'_>) -> Option<(NodeIndex, MemberId)> {
+    let stopped = situation.nodes().filter(|(_, node)| !node.unit.has_process());
+    let mut data = stopped.filter_map(|(index, node)| Some((index, node.data?.member)));
+    data.find(|(_, member)| {
+        situation.rules.has(Rule::OneNodePerMember) && situation.answer(*member).is_some()
     })
 }
 
-fn has_two_lists(s: Situation<'_>) -> bool {
-    let mut lists =
-        s.answers().filter(|answer| answer.consistent).filter_map(|answer| answer.members.as_ref());
+pub(super) fn same_member_twice(situation: Situation<'_>) -> Option<(NodeIndex, NodeIndex)> {
+    if !situation.rules.has(Rule::OneNodePerMember) {
+        return None;
+    }
+    let mut all = situation.nodes().filter_map(|(index, node)| Some((index, node.data?.member)));
+    all.find_map(|(index, id)| {
+        let mut others = situation.nodes().filter(|(other, _)| *other > index);
+        let twin = others.find(|(_, node)| node.data.is_some_and(|data| data.member == id))?;
+        Some((index, twin.0))
+    })
+}
+
+fn has_two_lists(situation: Situation<'_>) -> bool {
+    let mut lists = situation
+        .answers()
+        .filter(|answer| answer.consistent)
+        .filter_map(|answer| answer.members.as_ref());
     let first = lists.next();
     let same = |list: &Vec<Listed>| {
         first.is_some_and(|first| {
@@ -157,9 +173,9 @@ fn has_two_lists(s: Situation<'_>) -> bool {
     !lists.all(same)
 }
 
-fn is_new(s: Situation<'_>) -> bool {
-    let known = s.observed.lock.is_some() || s.is_data_missing();
-    let mut data = s.nodes().filter_map(|(_, node)| node.data);
-    let unused = data.all(|data| data.unused && data.cluster == s.observed.calculated);
-    unused && !(known && s.rules.has(Rule::KnownClusterIsNotNew))
+fn is_new(situation: Situation<'_>) -> bool {
+    let known = situation.observed.lock.is_some() || situation.is_data_missing();
+    let mut data = situation.nodes().filter_map(|(_, node)| node.data);
+    let unused = data.all(|data| data.unused && data.cluster == situation.observed.calculated);
+    unused && !(known && situation.rules.has(Rule::KnownClusterIsNotNew))
 }

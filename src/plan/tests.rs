@@ -1,4 +1,4 @@
-//! Plans as people read them. `tests/simulation.rs` tests whether they are safe.
+//! Tests the wording and order of plans. `tests/simulation.rs` tests their safety.
 
 use super::*;
 use crate::cluster::{EtcdVersion, Identity, MemberId, file::tests::lab};
@@ -26,7 +26,7 @@ fn fresh() -> Node {
 fn healthy() -> Observed {
     let cluster = Identity::predict(&lab()).cluster;
     let ids = || (1..=5).map(MemberId);
-    let listed = |(at, id)| Listed { id, node: Some(at), started: true, learner: false };
+    let listed = |(index, id)| Listed { id, node: Some(index), started: true, learner: false };
     let members: Vec<_> = ids().enumerate().map(listed).collect();
     let node = |member| {
         let data = Data {

@@ -14,20 +14,24 @@ const MIN_PATCH_RELEASES: [EtcdVersion; 2] =
     [EtcdVersion::new(3, 5, 32), EtcdVersion::new(3, 6, 11)];
 
 /// Adds the release that the nodes need in order to start, join or be taken over.
-pub(super) fn with_release(s: Situation<'_>, change: Change) -> Result<Change, Reason> {
+pub(super) fn with_release(situation: Situation<'_>, change: Change) -> Result<Change, Reason> {
     let mut version = None;
-    for at in &change.nodes {
-        version = version.or(release(s, change.kind, *at)?);
+    for index in &change.nodes {
+        version = version.or(release(situation, change.kind, *index)?);
     }
     Ok(change.in_version(version))
 }
 
-fn release(s: Situation<'_>, kind: Kind, at: NodeIndex) -> Result<Option<EtcdVersion>, Reason> {
-    let wanted = s.observed.wanted;
-    let cluster = s.version().filter(|_| s.rules.has(Rule::JoinInClusterVersion));
-    let (Some(cluster), Some(node)) = (cluster, s.node(at)) else { return Ok(wanted) };
+fn release(
+    situation: Situation<'_>,
+    kind: Kind,
+    index: NodeIndex,
+) -> Result<Option<EtcdVersion>, Reason> {
+    let wanted = situation.observed.wanted;
+    let cluster = situation.version().filter(|_| situation.rules.has(Rule::JoinInClusterVersion));
+    let (Some(cluster), Some(node)) = (cluster, situation.node(index)) else { return Ok(wanted) };
     let fits = |version: EtcdVersion| version.minor == cluster.minor;
-    let refusal = Err(Reason::NeedsVersion { node: at, cluster });
+    let refusal = Err(Reason::NeedsVersion { node: index, cluster });
     if node.program == Program::Foreign && !kind.joins() {
         // Installing the package would restart the running etcd.
         let keeps = |version: EtcdVersion| fits(version) && version >= cluster;
@@ -35,8 +39,9 @@ fn release(s: Situation<'_>, kind: Kind, at: NodeIndex) -> Result<Option<EtcdVer
     }
     if let Some(installed) = node.installed.filter(|_| !kind.joins()) {
         // The cluster's version may have gone up while this member was rolled back.
-        let others_have_it = s.members().is_some() && s.answers().all(|a| a.version == wanted);
-        if node.unit == Unit::Failed && others_have_it && needs_upgrade(s, node) {
+        let others_have_it =
+            situation.members().is_some() && situation.answers().all(|a| a.version == wanted);
+        if node.unit == Unit::Failed && others_have_it && needs_upgrade(situation, node) {
             return Ok(wanted);
         }
         let is_ahead = installed.minor == cluster.minor + 1 && !wanted.is_some_and(fits);
@@ -51,15 +56,17 @@ fn release(s: Situation<'_>, kind: Kind, at: NodeIndex) -> Result<Option<EtcdVer
     if node.installed.or(node.offered).is_none_or(fits) { Ok(None) } else { refusal }
 }
 
-pub(super) fn needs_upgrade(s: Situation<'_>, node: &Node) -> bool {
-    let runs = node.data.and_then(|data| s.answer(data.member)?.version);
+pub(super) fn needs_upgrade(situation: Situation<'_>, node: &Node) -> bool {
+    let runs = node.data.and_then(|data| situation.answer(data.member)?.version);
     let has = |wanted| node.installed == Some(wanted) && runs.is_none_or(|runs| runs == wanted);
-    s.observed.wanted.is_some_and(|wanted| node.program != Program::Release || !has(wanted))
+    situation.observed.wanted.is_some_and(|wanted| node.program != Program::Release || !has(wanted))
 }
 
 /// Members can go back to the cluster's minor version as long as one of them still has it.
-pub(super) fn check_upgrade(s: Situation<'_>) -> Result<(), Reason> {
-    let (Some(cluster), Some(wanted)) = (s.version(), s.observed.wanted) else { return Ok(()) };
+pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
+    let (Some(cluster), Some(wanted)) = (situation.version(), situation.observed.wanted) else {
+        return Ok(());
+    };
     if wanted.major != cluster.major || !(cluster.minor..=cluster.minor + 1).contains(&wanted.minor)
     {
         return Err(Reason::OtherVersion(cluster));
@@ -71,10 +78,13 @@ pub(super) fn check_upgrade(s: Situation<'_>) -> Result<(), Reason> {
     if let Some(patch) = MIN_PATCH_RELEASES.into_iter().find(lacks) {
         return Err(Reason::PatchFirst(patch));
     }
-    if cluster.minor == 4 && s.observed.access > Some(Access::Open) {
+    if cluster.minor == 4 && situation.observed.access > Some(Access::Open) {
         return Err(Reason::UpgradeWithUsers);
     }
-    // If that could not be checked, the first member finds out, and is rolled back.
+    // If the check for v2 keys failed, the first upgraded member finds them and is rolled back.
     let has_v2_keys = |node: &Node| node.data.is_some_and(|data| data.has_v2_keys == Some(true));
-    s.nodes().find(|(_, node)| has_v2_keys(node)).map_or(Ok(()), |(at, _)| Err(Reason::V2Keys(at)))
+    situation
+        .nodes()
+        .find(|(_, node)| has_v2_keys(node))
+        .map_or(Ok(()), |(index, _)| Err(Reason::V2Keys(index)))
 }

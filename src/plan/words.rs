@@ -1,4 +1,4 @@
-//! Changes and reasons as sentences.
+//! Describes changes and refusals to the user.
 
 use super::{
     authority::Authority,
@@ -20,18 +20,18 @@ impl<'a> Names<'a> {
     }
 
     #[must_use]
-    pub fn node(&self, at: NodeIndex) -> Option<&'a MemberName> {
-        self.cluster.members.get(at).map(|member| &member.name)
+    pub fn node(&self, index: NodeIndex) -> Option<&'a MemberName> {
+        self.cluster.members.get(index).map(|member| &member.name)
     }
 
-    fn name(&self, at: NodeIndex) -> &'a str {
-        self.node(at).map_or("a node", MemberName::as_str)
+    fn name(&self, index: NodeIndex) -> &'a str {
+        self.node(index).map_or("a node", MemberName::as_str)
     }
 
     /// A line of the plan.
     #[must_use]
     pub fn change(&self, change: &Change) -> String {
-        let nodes: Vec<_> = change.nodes.iter().map(|at| self.name(*at)).collect();
+        let nodes: Vec<_> = change.nodes.iter().map(|index| self.name(*index)).collect();
         let nodes = nodes.join(", ");
         let member = change.about.map_or_else(String::new, |id| id.to_string());
         let accepts = change.authority == Authority::AcceptBoth;
@@ -60,7 +60,7 @@ impl<'a> Names<'a> {
             Kind::Repair => format!("Update {nodes} without a restart"),
             Kind::Disarm => "Let clients write again, as there is space".to_owned(),
             Kind::BringBackAddress => {
-                let first = change.nodes.first().map_or("a node", |at| self.name(*at));
+                let first = change.nodes.first().map_or("a node", |index| self.name(*index));
                 format!(
                     "Give {first} its old address back, and restart the others to find it there"
                 )
@@ -71,7 +71,7 @@ impl<'a> Names<'a> {
         }
     }
 
-    /// What is wrong, and what would be right.
+    /// Returns the problem and its remedy.
     #[expect(clippy::too_many_lines, reason = "one arm for each reason")]
     #[must_use]
     pub fn reason(&self, reason: Reason) -> (String, String) {
@@ -224,7 +224,7 @@ impl<'a> Names<'a> {
                 "keep the current version in the cluster file until `etcdutl check v2store` finds nothing",
             ),
             Reason::NeedsVersion { node, cluster } => {
-                // Stored data tells only the minor version.
+                // The database stores only the minor version.
                 let newest = kubeadm::RELEASES.into_iter().find(|r| r.minor == cluster.minor);
                 let release = newest.filter(|_| cluster.patch == 0).unwrap_or(cluster);
                 return (
