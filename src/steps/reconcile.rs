@@ -49,7 +49,7 @@ pub struct KnownCluster {
     pub file: Option<FileVersion>,
 }
 
-/// What this computer contributes to a plan.
+/// The planner's local inputs: everything that does not come from the nodes.
 #[derive(Clone, Copy, Debug)]
 pub struct Inputs<'a> {
     pub cluster: &'a Cluster,
@@ -60,7 +60,7 @@ pub struct Inputs<'a> {
     pub rules: Rules,
 }
 
-/// What one survey of all nodes means.
+/// The interpretation of one survey of all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
@@ -68,9 +68,9 @@ pub struct Assessment {
     pub observed: Observed,
     pub request: plan::Request,
     pub rules: Rules,
-    /// What `cluster.lock` should say now. `None`: no quorum answers.
+    /// The new content for `cluster.lock`; `None` if no quorum answers.
     pub known: Option<KnownCluster>,
-    /// What a node notes once it has been changed with this file.
+    /// The version that a node records once it has been changed with this file.
     pub file: FileVersion,
 }
 

@@ -1,4 +1,4 @@
-//! What the scripts of each action do to a machine, including their own guards.
+//! Models the effect of each action's scripts on a machine, including their guards.
 
 use std::collections::BTreeMap;
 
@@ -40,8 +40,8 @@ impl Work<'_> {
         });
         // The planner must be right by itself. The guard in the script is for what happens later.
         if actions.contains(&Action::Switch) {
-            for (at, _) in &parts {
-                check_restart(world, *at);
+            for (node, _) in &parts {
+                check_restart(world, *node);
             }
         }
         let mut result = Ok(());
@@ -49,18 +49,18 @@ impl Work<'_> {
             if *action == Action::Switch {
                 fail_member(world, 20);
             }
-            for (at, stage) in parts.clone() {
-                if stage.actions.contains(action) && !self.checked(world, *action, at, stage)? {
-                    parts.retain(|(other, _)| *other != at);
+            for (node, stage) in parts.clone() {
+                if stage.actions.contains(action) && !self.checked(world, *action, node, stage)? {
+                    parts.retain(|(other, _)| *other != node);
                     result = Err(Ended::Failed(*action));
                 }
             }
         }
-        for (at, stage) in parts {
-            if stage.actions.contains(&Action::Start) && !self.wait_until_ready(world, at) {
+        for (node, stage) in parts {
+            if stage.actions.contains(&Action::Start) && !self.wait_until_ready(world, node) {
                 result = Err(Ended::Failed(Action::Start));
             } else if let Some(file) = &stage.file {
-                let machine = &mut world.machines[at];
+                let machine = &mut world.machines[node];
                 (machine.applied, machine.file) = (Some(world.notes.len()), self.operator.serial);
                 world.notes.push(file.clone());
             }
@@ -74,14 +74,14 @@ impl Work<'_> {
         &self,
         world: &mut World,
         action: Action,
-        at: At,
+        node: At,
         stage: &Stage,
     ) -> Result<bool, Ended> {
         if matches!(action, Action::Permissions | Action::Etcdctl | Action::Download) {
             return Ok(true);
         }
         let before = affects_etcd(action).then(|| (world.lost, world.leader().is_some()));
-        let done = self.apply(world, action, at, stage);
+        let done = self.apply(world, action, node, stage);
         if let Some((lost, served)) = before {
             self.operator.check_writes(world, lost);
             if served {
@@ -98,9 +98,9 @@ impl Work<'_> {
         Ok(done)
     }
 
-    fn apply(&self, world: &mut World, action: Action, at: At, stage: &Stage) -> bool {
-        let (operator, expired) = (self.operator, world.is_expired(at));
-        let machine = &mut world.machines[at];
+    fn apply(&self, world: &mut World, action: Action, node: At, stage: &Stage) -> bool {
+        let (operator, expired) = (self.operator, world.is_expired(node));
+        let machine = &mut world.machines[node];
         match action {
             Action::RollBack => {
                 if let Some(files) = machine.replaced.take_if(|_| machine.unit == Unit::Failed) {
@@ -118,31 +118,31 @@ impl Work<'_> {
                 machine.release = stage.version.map_or(machine.release, release_of);
                 machine.installed = true;
             }
-            Action::MoveAside => move_aside(world, at),
+            Action::MoveAside => move_aside(world, node),
             Action::Rehearse => {
                 let is_due = stage.kind.switches() || machine.setup != operator.setup;
                 return !(is_due && world.rehearsal_notices && World::is_wrong(operator.setup));
             }
             Action::SettingsOfNewCluster | Action::SettingsToJoin | Action::SettingsOfMember => {
-                self.write_settings(world, at);
+                self.write_settings(world, node);
             }
-            Action::MarkJoined => self.mark_joined(world, at),
-            Action::Start => return self.start(world, at, stage),
+            Action::MarkJoined => self.mark_joined(world, node),
+            Action::Start => return self.start(world, node, stage),
             Action::StartAlone => {
-                world.start(at);
-                if world.machines[at].runs() && world.machines[at].leader.is_none() {
-                    world.start_alone(at);
+                world.start(node);
+                if world.machines[node].runs() && world.machines[node].leader.is_none() {
+                    world.start_alone(node);
                 }
-                return world.machines[at].runs();
+                return world.machines[node].runs();
             }
-            Action::Switch => return self.switch(world, at, stage),
+            Action::Switch => return self.switch(world, node, stage),
             Action::Enable => (machine.enabled, machine.replaced) = (true, None),
             Action::AddSecondAddress => {
                 let old = if machine.runs() { machine.runs_at } else { machine.listens };
                 if world.machine(old).is_some() {
                     return false;
                 }
-                world.machines[at].second_address = Some(old);
+                world.machines[node].second_address = Some(old);
             }
             _ => return self.request(world, action) == Some(true),
         }
@@ -181,18 +181,18 @@ impl Work<'_> {
         stage.old_cas.bytes().fold(1 << self.operator.authority, |all, ca| all | 1 << (ca - b'0'))
     }
 
-    fn write_settings(&self, world: &mut World, at: At) {
+    fn write_settings(&self, world: &mut World, node: At) {
         let existing = self.view.assessment.existing.as_ref();
         let ours =
             existing.map_or(self.view.assessment.observed.calculated, |existing| existing.id);
-        let is_other = world.log(at).is_some_and(|log| cluster_id(log.cluster) != ours);
+        let is_other = world.log(node).is_some_and(|log| cluster_id(log.cluster) != ours);
         if is_other && self.round.change.kind == Kind::SetUp {
-            move_aside(world, at);
+            move_aside(world, node);
         }
-        let machine = &mut world.machines[at];
+        let machine = &mut world.machines[node];
         (machine.listens, machine.setup) = (machine.address, self.operator.setup);
         if machine.disk.is_some() {
-            return self.mark_joined(world, at);
+            return self.mark_joined(world, node);
         }
         machine.vouched = false;
         machine.settings = match existing.and_then(|existing| existing.members.as_ref()) {
@@ -201,44 +201,44 @@ impl Work<'_> {
         };
     }
 
-    fn mark_joined(&self, world: &mut World, at: At) {
+    fn mark_joined(&self, world: &mut World, node: At) {
         if self.operator.rules.has(Rule::JoinedNamesOnlyItself) {
-            world.machines[at].settings = Settings::Joined;
+            world.machines[node].settings = Settings::Joined;
         }
     }
 
-    fn start(&self, world: &mut World, at: At, stage: &Stage) -> bool {
-        let machine = world.machines[at];
+    fn start(&self, world: &mut World, node: At, stage: &Stage) -> bool {
+        let machine = world.machines[node];
         if !machine.runs_as(self.operator.setup, machine.listens) {
             let is_guarded = !matches!(stage.kind, Kind::StartQuorum | Kind::BringBackAddress);
-            if is_guarded && machine.is_active() && !others_answer(world, at) {
+            if is_guarded && machine.is_active() && !others_answer(world, node) {
                 return false;
             }
-            check_join(world, at);
-            check_start(world, at);
-            world.restart(at);
+            check_join(world, node);
+            check_start(world, node);
+            world.restart(node);
         }
-        world.machines[at].enabled = true;
-        world.machines[at].runs()
+        world.machines[node].enabled = true;
+        world.machines[node].runs()
     }
 
-    fn wait_until_ready(&self, world: &mut World, at: At) -> bool {
-        let machine = &mut world.machines[at];
+    fn wait_until_ready(&self, world: &mut World, node: At) -> bool {
+        let machine = &mut world.machines[node];
         if !machine.is_active() {
             return false;
         }
         (machine.vouched, machine.replaced) = (true, None);
-        self.mark_joined(world, at);
+        self.mark_joined(world, node);
         true
     }
 
-    /// `switch.sh`, which runs to its end even if quorate is killed.
-    fn switch(&self, world: &mut World, at: At, stage: &Stage) -> bool {
-        if !others_answer(world, at) {
+    /// `restart_member.sh`, which runs to its end even if quorate is killed.
+    fn switch(&self, world: &mut World, node: At, stage: &Stage) -> bool {
+        if !others_answer(world, node) {
             return false;
         }
-        check_restart(world, at);
-        let machine = &mut world.machines[at];
+        check_restart(world, node);
+        let machine = &mut world.machines[node];
         let can_roll_back = !machine.runs() || machine.is_listening();
         let old = machine.put(Files {
             setup: self.operator.setup,
@@ -247,26 +247,26 @@ impl Work<'_> {
             release: stage.version.map_or(machine.release, release_of),
         });
         (machine.replaced, machine.unit) = (Some(old), Unit::Stopped);
-        self.mark_joined(world, at);
+        self.mark_joined(world, node);
         world.settle();
-        check_upgrade(world, at);
+        check_upgrade(world, node);
         if !world.calm && world.random.one_in(60) {
-            world.disturb(|| format!("machine {at} reboots during its switch"));
-            boot(world, at);
+            world.disturb(|| format!("machine {node} reboots during its switch"));
+            boot(world, node);
             return false;
         }
         if !world.calm && world.random.one_in(30) {
             world.tell(|| "  etcd rejects the change with its real data".to_owned());
-            world.machines[at].unit = Unit::Failed;
+            world.machines[node].unit = Unit::Failed;
         } else {
-            world.restart(at);
+            world.restart(node);
         }
-        let serves = world.machines[at].runs() && world.machines[at].leader.is_some();
+        let serves = world.machines[node].runs() && world.machines[node].leader.is_some();
         if !serves && can_roll_back {
-            world.machines[at].put(old);
-            world.restart(at);
+            world.machines[node].put(old);
+            world.restart(node);
         }
-        world.machines[at].replaced.take_if(|_| serves || can_roll_back);
+        world.machines[node].replaced.take_if(|_| serves || can_roll_back);
         serves
     }
 }
@@ -280,17 +280,17 @@ fn affects_etcd(action: Action) -> bool {
         )
 }
 
-fn move_aside(world: &mut World, at: At) {
-    if world.log(at).is_some() {
-        check_aside(world, at);
-        (world.machines[at].disk, world.machines[at].unit) = (None, Unit::Stopped);
+fn move_aside(world: &mut World, node: At) {
+    if world.log(node).is_some() {
+        check_aside(world, node);
+        (world.machines[node].disk, world.machines[node].unit) = (None, Unit::Stopped);
     }
 }
 
 /// The guard before a restart: a quorum of other voters answers, or with one or two members, all others.
-fn others_answer(world: &World, at: At) -> bool {
+fn others_answer(world: &World, node: At) -> bool {
     let Some((healthy, log)) = healthy(world) else { return false };
-    let own = world.log(at).map(|log| log.member);
+    let own = world.log(node).map(|log| log.member);
     let silent = log.members.voters().filter(|m| Some(m.id) != own && !healthy.contains(&m.id));
     silent.count() <= log.members.voters().count().saturating_sub(log.members.quorum() + 1)
 }

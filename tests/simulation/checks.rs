@@ -1,4 +1,4 @@
-//! What must hold after each step, whatever quorate believes. The numbers are those of the checks.
+//! Numbered invariants that are checked against the model after each step.
 
 use super::{
     names::member_id,
@@ -9,10 +9,11 @@ use super::{
 impl Operator {
     /// "No changes" promises that each member is as safe as it can be.
     pub(crate) fn vouch(&self, world: &mut World) {
-        let leader = world.leader().and_then(|at| Some((at, *world.log(at)?)));
+        let leader = world.leader().and_then(|node| Some((node, *world.log(node)?)));
         let serves = |(leader, log): &(At, Log)| {
-            let served = |at: &At| world.follows(*at, *leader);
-            let ids = || (0..world.machines.len()).filter(served).filter_map(|at| world.log(at));
+            let served = |node: &At| world.follows(*node, *leader);
+            let ids =
+                || (0..world.machines.len()).filter(served).filter_map(|node| world.log(node));
             log.members.all().iter().all(|member| ids().any(|log| log.member == member.id))
         };
         if !leader.as_ref().is_some_and(serves) {
@@ -46,8 +47,8 @@ impl Operator {
 pub(crate) fn healthy(world: &World) -> Option<(Vec<u32>, Log)> {
     let leader = world.leader()?;
     let log = *world.log(leader)?;
-    let ids = (0..world.machines.len()).filter(|at| world.follows(*at, leader));
-    let ids = ids.filter_map(|at| Some(world.log(at)?.member));
+    let ids = (0..world.machines.len()).filter(|node| world.follows(*node, leader));
+    let ids = ids.filter_map(|node| Some(world.log(node)?.member));
     Some((ids.filter(|id| log.members.voters().any(|voter| voter.id == *id)).collect(), log))
 }
 
@@ -61,10 +62,10 @@ pub(crate) fn check_remove(world: &mut World, id: u32, operator: &Operator) {
         world.fail("21: an older file undoes a change");
     }
     // A machine that took another one's address hides it.
-    let moved = (0..world.machines.len()).any(|at| {
+    let moved = (0..world.machines.len()).any(|node| {
         let listed = log.members.get(id).map(|member| member.address);
-        world.log(at).is_some_and(|log| log.member == id)
-            && listed != Some(world.machines[at].address)
+        world.log(node).is_some_and(|log| log.member == id)
+            && listed != Some(world.machines[node].address)
     });
     if !moved
         && healthy.contains(&id)
@@ -86,8 +87,8 @@ pub(crate) fn check_add(world: &mut World, is_voter: bool) {
     }
 }
 
-pub(crate) fn check_aside(world: &mut World, at: At) {
-    let Some(data) = world.log(at).copied() else { return };
+pub(crate) fn check_aside(world: &mut World, node: At) {
+    let Some(data) = world.log(node).copied() else { return };
     // A setup that broke off before any write, and whose file has changed since.
     let is_abandoned =
         healthy(world).map_or(world.acknowledged == 0, |(_, log)| log.cluster != data.cluster);
@@ -104,42 +105,42 @@ pub(crate) fn check_aside(world: &mut World, at: At) {
     }
 }
 
-pub(crate) fn check_start(world: &mut World, at: At) {
+pub(crate) fn check_start(world: &mut World, node: At) {
     let disks = world.machines.iter().flat_map(|machine| [&machine.disk, &machine.unmounted]);
     let written = disks.flatten().any(|log| log.writes & world.acknowledged != 0);
-    let is_new = |at: At| matches!(world.machines[at].settings, Settings::New(_));
+    let is_new = |node: At| matches!(world.machines[node].settings, Settings::New(_));
     // The others of the same setup may have a quorum already, and clients.
     let is_first = !world.machines.iter().any(Machine::runs);
-    if written && is_first && world.log(at).is_none() && is_new(at) {
+    if written && is_first && world.log(node).is_none() && is_new(node) {
         return world.fail("8: a new cluster starts, although there is a written one");
     }
-    let own = world.log(at).map(|log| (log.cluster, log.member));
+    let own = world.log(node).map(|log| (log.cluster, log.member));
     let twin = |other: At| {
         let log = world.log(other).map(|log| (log.cluster, log.member));
-        other != at && own.is_some() && log == own && world.machines[other].runs()
+        other != node && own.is_some() && log == own && world.machines[other].runs()
     };
     if (0..world.machines.len()).any(twin) {
         world.fail("7: two nodes start as the same member");
     }
 }
 
-pub(crate) fn check_restart(world: &mut World, at: At) {
+pub(crate) fn check_restart(world: &mut World, node: At) {
     let Some((healthy, log)) = healthy(world) else { return };
-    let own = world.log(at).map(|log| log.member);
+    let own = world.log(node).map(|log| log.member);
     let others = healthy.iter().filter(|member| Some(**member) != own).count();
-    // One or two members have no quorum without each: the person has agreed.
+    // With one or two members, any restart costs the quorum; the user has agreed to that.
     if log.members.voters().count() > 2 && others < log.members.quorum() {
         world.fail("3: a restart costs the quorum");
     }
 }
 
-pub(crate) fn check_join(world: &mut World, at: At) {
-    let Some((_, log)) = healthy(world).filter(|_| world.log(at).is_none()) else { return };
+pub(crate) fn check_join(world: &mut World, node: At) {
+    let Some((_, log)) = healthy(world).filter(|_| world.log(node).is_none()) else { return };
     let belongs = |other: &At| {
         let own = world.log(*other).map(|log| log.member);
         world.machines[*other].runs() && own.is_some_and(|own| log.members.get(own).is_some())
     };
-    let release = world.machines[at].release;
+    let release = world.machines[node].release;
     let members = || (0..world.machines.len()).filter(belongs).map(|other| &world.machines[other]);
     // quorate may not know the release of one that hangs.
     let lowest = members().map(|member| member.runs_release).min();
@@ -158,7 +159,7 @@ pub(crate) fn check_unforeseen(world: &mut World) {
 
 /// The cluster still serves. One or two members have no quorum without each.
 pub(crate) fn check_quorum(world: &mut World) {
-    let logs = (0..world.machines.len()).filter_map(|at| world.log(at));
+    let logs = (0..world.machines.len()).filter_map(|node| world.log(node));
     let voters =
         logs.max_by_key(|log| (log.term, log.index)).map(|log| log.members.voters().count());
     if world.leader().is_none() && voters > Some(2) {
@@ -167,9 +168,9 @@ pub(crate) fn check_quorum(world: &mut World) {
 }
 
 /// Also members that are off must be able to come back, other than the originals of clones.
-pub(crate) fn check_upgrade(world: &mut World, at: At) {
+pub(crate) fn check_upgrade(world: &mut World, node: At) {
     let Some((_, log)) = healthy(world).filter(|_| !world.over) else { return };
-    let release = world.machines[at].release;
+    let release = world.machines[node].release;
     let left_behind = |machine: &Machine| {
         let member = machine.disk.as_ref().map(|log| log.member);
         let listed = member.is_some_and(|member| log.members.get(member).is_some());
@@ -183,7 +184,7 @@ pub(crate) fn check_upgrade(world: &mut World, at: At) {
 /// The voters that serve.
 pub(crate) fn serving(world: &World) -> Vec<u32> {
     // A single member leads even with an expired certificate, but no client accepts that.
-    let is_valid = world.leader().is_some_and(|at| !world.is_expired(at));
+    let is_valid = world.leader().is_some_and(|node| !world.is_expired(node));
     healthy(world).filter(|_| is_valid).map(|(ids, _)| ids).unwrap_or_default()
 }
 

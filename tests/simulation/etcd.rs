@@ -63,38 +63,38 @@ impl World {
 
     /// `--force-new-cluster`: the other members learn that they were removed, and exit. What only they
     /// had is lost.
-    pub(crate) fn start_alone(&mut self, at: At) {
+    pub(crate) fn start_alone(&mut self, node: At) {
         self.rolled_back = true;
         for machine in &mut self.machines {
             (machine.unit, machine.leader) = (Unit::Stopped, None);
         }
-        if let Some(log) = &mut self.machines[at].disk {
+        if let Some(log) = &mut self.machines[node].disk {
             let members = log.members;
             let others = members.all().iter().filter(|member| member.id != log.member);
             others.for_each(|member| log.members.remove(member.id));
         }
-        let is_removed = self.log(at).is_some_and(|log| log.members.get(log.member).is_none());
+        let is_removed = self.log(node).is_some_and(|log| log.members.get(log.member).is_none());
         if is_removed {
-            self.machines[at].unit = Unit::Failed;
+            self.machines[node].unit = Unit::Failed;
         } else {
-            self.start(at);
+            self.start(node);
         }
     }
 
     /// A hanging one does not, but etcd itself does not notice.
-    pub(crate) fn follows(&self, at: At, leader: At) -> bool {
-        self.seems_to_follow(at, leader) && !self.machines[at].hangs
+    pub(crate) fn follows(&self, node: At, leader: At) -> bool {
+        self.seems_to_follow(node, leader) && !self.machines[node].hangs
     }
 
-    fn seems_to_follow(&self, at: At, leader: At) -> bool {
-        self.machines[at].runs() && self.machines[at].leader == Some(leader)
+    fn seems_to_follow(&self, node: At, leader: At) -> bool {
+        self.machines[node].runs() && self.machines[node].leader == Some(leader)
     }
 
-    /// How many voters of `members` are on machines that fit.
+    /// Counts the voters in `members` whose machines match the predicate.
     fn voters(&self, members: &Members, fits: impl Fn(At) -> bool) -> usize {
         let runs = |member: &&Member| {
             (0..self.machines.len())
-                .any(|at| self.log(at).is_some_and(|log| log.member == member.id) && fits(at))
+                .any(|node| self.log(node).is_some_and(|log| log.member == member.id) && fits(node))
         };
         members.voters().filter(runs).count()
     }
@@ -102,17 +102,17 @@ impl World {
     /// Leaders step down or are elected, and the others catch up.
     pub(crate) fn settle(&mut self) {
         let all = self.machines.len();
-        for at in 0..all {
+        for node in 0..all {
             let removed = |log: &Log| log.members.get(log.member).is_none();
-            if self.follows(at, at) && self.log(at).is_some_and(removed) {
-                (self.machines[at].unit, self.machines[at].leader) = (Unit::Stopped, None);
+            if self.follows(node, node) && self.log(node).is_some_and(removed) {
+                (self.machines[node].unit, self.machines[node].leader) = (Unit::Stopped, None);
             }
         }
-        for at in 0..all {
-            if let Some(leader) = self.machines[at].leader
-                && !(self.connected(at, leader) && self.follows(leader, leader))
+        for node in 0..all {
+            if let Some(leader) = self.machines[node].leader
+                && !(self.connected(node, leader) && self.follows(leader, leader))
             {
-                self.machines[at].leader = None;
+                self.machines[node].leader = None;
             }
         }
         for leader in 0..all {
@@ -125,10 +125,11 @@ impl World {
         }
         self.elect();
         // A member that cannot reach the leader forces elections until a better connected one wins.
-        let left_over = |at: &At| self.machines[*at].runs() && self.machines[*at].leader.is_none();
-        if (0..all).any(|at| left_over(&at)) && self.leader().is_some() {
-            let reach = |at: At| (0..all).filter(|other| self.connected(at, *other)).count();
-            let best = (0..all).max_by_key(|at| reach(*at));
+        let left_over =
+            |node: &At| self.machines[*node].runs() && self.machines[*node].leader.is_none();
+        if (0..all).any(|node| left_over(&node)) && self.leader().is_some() {
+            let reach = |node: At| (0..all).filter(|other| self.connected(node, *other)).count();
+            let best = (0..all).max_by_key(|node| reach(*node));
             let leader = self.leader().unwrap();
             if let Some(best) = best.filter(|best| reach(*best) > reach(leader)) {
                 self.machines.iter_mut().for_each(|machine| machine.leader = None);
@@ -153,39 +154,39 @@ impl World {
 
     fn has_quorum(&self, leader: At) -> bool {
         let Some(log) = self.log(leader) else { return false };
-        self.voters(&log.members, |at| self.follows(at, leader)) >= log.members.quorum()
+        self.voters(&log.members, |node| self.follows(node, leader)) >= log.members.quorum()
     }
 
     fn follow_leaders(&mut self) {
-        for at in 0..self.machines.len() {
-            if !self.machines[at].runs() || self.machines[at].hangs {
+        for node in 0..self.machines.len() {
+            if !self.machines[node].runs() || self.machines[node].hangs {
                 continue;
             }
-            let leader = self.machines[at].leader.or_else(|| {
-                (0..self.machines.len()).find(|l| self.follows(*l, *l) && self.connected(at, *l))
+            let leader = self.machines[node].leader.or_else(|| {
+                (0..self.machines.len()).find(|l| self.follows(*l, *l) && self.connected(node, *l))
             });
-            if let Some(leader) = leader.filter(|leader| *leader != at) {
-                self.follow(at, leader);
+            if let Some(leader) = leader.filter(|leader| *leader != node) {
+                self.follow(node, leader);
             }
         }
     }
 
-    fn follow(&mut self, at: At, leader: At) {
-        let position = |at: At| self.log(at).map(|log| (log.term, log.index));
-        if self.machines[at].leader == Some(leader) && position(at) == position(leader) {
+    fn follow(&mut self, node: At, leader: At) {
+        let position = |node: At| self.log(node).map(|log| (log.term, log.index));
+        if self.machines[node].leader == Some(leader) && position(node) == position(leader) {
             return;
         }
-        let (Some(own), Some(mut log)) = (self.machines[at].disk, self.machines[leader].disk)
+        let (Some(own), Some(mut log)) = (self.machines[node].disk, self.machines[leader].disk)
         else {
             return;
         };
         let Some(member) = log.members.get(own.member).copied() else {
-            // It learns that it was removed, and exits.
-            (self.machines[at].unit, self.machines[at].leader) = (Unit::Stopped, None);
+            // The member learns that it was removed, and exits.
+            (self.machines[node].unit, self.machines[node].leader) = (Unit::Stopped, None);
             return;
         };
         if own.writes & self.acknowledged & !log.writes != 0 {
-            // Its log disagrees about what is committed: it hangs.
+            // The member hangs, because its log disagrees about the committed entries.
             return;
         }
         if !member.started {
@@ -195,48 +196,49 @@ impl World {
             log.index += 1;
             self.machines[leader].disk = Some(log);
         }
-        self.machines[at].disk = Some(Log { member: own.member, ..log });
-        self.machines[at].leader = Some(leader);
+        self.machines[node].disk = Some(Log { member: own.member, ..log });
+        self.machines[node].leader = Some(leader);
     }
 
-    fn campaign(&mut self, at: At) {
-        if self.machines[at].leader.is_some() {
+    fn campaign(&mut self, node: At) {
+        if self.machines[node].leader.is_some() {
             return;
         }
-        let works = self.machines[at].runs() && !self.machines[at].hangs;
-        let Some(log) = self.machines[at].disk.filter(|_| works) else { return };
+        let works = self.machines[node].runs() && !self.machines[node].hangs;
+        let Some(log) = self.machines[node].disk.filter(|_| works) else { return };
         let votes = |voter: At| {
             self.machines[voter].leader.is_none()
                 && !self.machines[voter].hangs
-                && self.connected(at, voter)
+                && self.connected(node, voter)
                 && self.log(voter).is_some_and(|own| (own.term, own.index) <= (log.term, log.index))
         };
         let is_voter = log.index > 0 && log.members.get(log.member).is_some_and(|own| !own.learner);
         if !is_voter || self.voters(&log.members, votes) < log.members.quorum() {
             return;
         }
-        let followers: Vec<At> = (0..self.machines.len()).filter(|at| votes(*at)).collect();
+        let followers: Vec<At> = (0..self.machines.len()).filter(|node| votes(*node)).collect();
         self.term += 1;
         let mut log = Log { term: self.term, index: log.index + 1, ..log };
         if let Some(member) = log.members.get_mut(log.member) {
             member.started = true;
         }
-        self.machines[at].disk = Some(log);
+        self.machines[node].disk = Some(log);
         for follower in followers {
-            self.machines[follower].leader = Some(at);
+            self.machines[follower].leader = Some(node);
         }
         self.lost |= self.acknowledged & !log.writes;
     }
 
     /// A leader with a quorum that quorate or a client reaches.
     pub(crate) fn leader(&self) -> Option<At> {
-        (0..self.machines.len()).find(|at| self.follows(*at, *at) && self.has_quorum(*at))
+        (0..self.machines.len()).find(|node| self.follows(*node, *node) && self.has_quorum(*node))
     }
 
     pub(crate) fn leading_clusters(&self) -> usize {
-        let leads = |at: &At| self.follows(*at, *at) && self.has_quorum(*at);
+        let leads = |node: &At| self.follows(*node, *node) && self.has_quorum(*node);
         let leaders = (0..self.machines.len()).filter(leads);
-        let mut clusters: Vec<u32> = leaders.filter_map(|at| Some(self.log(at)?.cluster)).collect();
+        let mut clusters: Vec<u32> =
+            leaders.filter_map(|node| Some(self.log(node)?.cluster)).collect();
         clusters.dedup();
         clusters.len()
     }
@@ -262,27 +264,27 @@ impl World {
         let first = self.random.below(all);
         let own_vote = log.members.voters().any(|member| member.id == log.member);
         let mut have = if own_vote { vec![log.member] } else { Vec::new() };
-        for at in (first..all).chain(0..first) {
-            let Some(own) = self.machines[at].disk else { continue };
+        for node in (first..all).chain(0..first) {
+            let Some(own) = self.machines[node].disk else { continue };
             let votes = log.members.get(own.member).is_some_and(|member| !member.learner);
             let enough = have.len() >= log.members.quorum();
-            if at == leader || !self.follows(at, leader) || enough && self.random.one_in(2) {
+            if node == leader || !self.follows(node, leader) || enough && self.random.one_in(2) {
                 continue;
             }
-            self.machines[at].disk = Some(Log { member: own.member, ..log });
+            self.machines[node].disk = Some(Log { member: own.member, ..log });
             if votes && !have.contains(&own.member) {
                 have.push(own.member);
             }
         }
     }
 
-    pub(crate) fn restart(&mut self, at: At) {
-        self.machines[at].unit = Unit::Stopped;
-        self.start(at);
+    pub(crate) fn restart(&mut self, node: At) {
+        self.machines[node].unit = Unit::Stopped;
+        self.start(node);
     }
 
-    pub(crate) fn start(&mut self, at: At) {
-        let machine = self.machines[at];
+    pub(crate) fn start(&mut self, node: At) {
+        let machine = self.machines[node];
         if machine.runs() || !machine.on {
             return;
         }
@@ -291,29 +293,29 @@ impl World {
             || machine.disk.as_ref().is_some_and(|log| log.damaged);
         let disk = machine.disk.or_else(|| match machine.settings {
             _ if refuses => None,
-            Settings::New(urls) => self.bootstrap(at, urls),
-            Settings::Join(urls) => self.join(at, urls),
+            Settings::New(urls) => self.bootstrap(node, urls),
+            Settings::Join(urls) => self.join(node, urls),
             Settings::Unwritten | Settings::Joined => None,
         });
-        let machine = &mut self.machines[at];
+        let machine = &mut self.machines[node];
         machine.unit = if disk.is_some() && !refuses { Unit::Running } else { Unit::Failed };
         (machine.disk, machine.leader, machine.hangs) = (disk, None, false);
         (machine.runs_with, machine.runs_release) = (machine.setup, machine.release);
         machine.runs_accepting = machine.accepts;
         (machine.runs_at, machine.ready) = (machine.listens, false);
 
-        self.skip_a_version(at);
+        self.skip_a_version(node);
         self.settle();
     }
 
     /// Two minor versions apart, the older members die, and cannot be started again.
-    fn skip_a_version(&mut self, at: At) {
-        let release = self.machines[at].runs_release;
-        if !self.machines[at].runs() {
+    fn skip_a_version(&mut self, node: At) {
+        let release = self.machines[node].runs_release;
+        if !self.machines[node].runs() {
             return;
         }
         for other in 0..self.machines.len() {
-            if self.connected(at, other) && self.machines[other].runs_release + 2 <= release {
+            if self.connected(node, other) && self.machines[other].runs_release + 2 <= release {
                 let machine = &mut self.machines[other];
                 machine.unit = Unit::Failed;
                 machine.disk = machine.disk.map(|log| Log { damaged: true, ..log });
@@ -322,16 +324,16 @@ impl World {
     }
 
     /// A new member of a new cluster, unless a peer says that this member exists already.
-    fn bootstrap(&mut self, at: At, urls: u32) -> Option<Log> {
-        let address = self.machines[at].address;
+    fn bootstrap(&mut self, node: At, urls: u32) -> Option<Log> {
+        let address = self.machines[node].address;
         let own = FIRST_ID + u32::from(address);
-        let peer = self.peer(at, urls).and_then(|peer| self.log(peer)).map(|log| log.members);
+        let peer = self.peer(node, urls).and_then(|peer| self.log(peer)).map(|log| log.members);
         if peer.is_some_and(|members| members.get(own).is_some_and(|member| member.started)) {
             return None;
         }
         let members = first_members(urls);
         let index = u32::try_from(members.all().len()).unwrap();
-        self.check_memory(at, urls, own);
+        self.check_memory(node, urls, own);
         Some(Log {
             cluster: urls,
             member: own,
@@ -345,15 +347,15 @@ impl World {
     }
 
     /// A new member with an empty log, or one that has lost it.
-    fn join(&mut self, at: At, urls: u32) -> Option<Log> {
-        let address = self.machines[at].address;
-        let peer = *self.log(self.peer(at, urls)?)?;
+    fn join(&mut self, node: At, urls: u32) -> Option<Log> {
+        let address = self.machines[node].address;
+        let peer = *self.log(self.peer(node, urls)?)?;
         let own = peer.members.all().iter().find(|member| member.address == address)?;
         let panics = own.started && self.leader().is_some();
         if peer.members.urls() != urls || panics {
             return None;
         }
-        self.check_memory(at, peer.cluster, own.id);
+        self.check_memory(node, peer.cluster, own.id);
         let (cluster, member, members) = (peer.cluster, own.id, peer.members);
         Some(Log {
             cluster,
@@ -367,26 +369,26 @@ impl World {
         })
     }
 
-    /// A running etcd at one of these URLs, which says who the members are.
-    fn peer(&self, at: At, urls: u32) -> Option<At> {
-        let machine = &self.machines[at];
+    /// Finds a running etcd at one of these URLs that can provide the member list.
+    fn peer(&self, node: At, urls: u32) -> Option<At> {
+        let machine = &self.machines[node];
         (0..self.machines.len()).find(|other| {
             let peer = &self.machines[*other];
             let cut = machine.cut & 1 << other != 0
-                || peer.cut & 1 << at != 0
+                || peer.cut & 1 << node != 0
                 || machine.accepts & 1 << peer.signed_by == 0
                 || peer.runs_accepting & 1 << machine.signed_by == 0;
-            *other != at && peer.is_listening() && !cut && urls & 1 << peer.runs_at != 0
+            *other != node && peer.is_listening() && !cut && urls & 1 << peer.runs_at != 0
         })
     }
 
     /// A member that has had a log must not vote without it.
-    fn check_memory(&mut self, at: At, cluster: u32, member: u32) {
+    fn check_memory(&mut self, node: At, cluster: u32, member: u32) {
         let had = |log: &Log| {
             log.cluster == cluster && log.members.get(member).is_some_and(|own| own.started)
         };
-        let known = (0..self.machines.len()).any(|at| self.log(at).is_some_and(had));
-        if known && self.machines[at].vouched {
+        let known = (0..self.machines.len()).any(|node| self.log(node).is_some_and(had));
+        if known && self.machines[node].vouched {
             self.fail("9: a member votes without its memory");
         }
     }
@@ -395,7 +397,7 @@ impl World {
         let leader = self.leader().ok_or(Refused::NoQuorum)?;
         let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
         let voters = log.members.voters().count();
-        let up = self.voters(&log.members, |at| self.seems_to_follow(at, leader));
+        let up = self.voters(&log.members, |node| self.seems_to_follow(node, leader));
         if log.members.all().iter().any(|member| member.address == address) {
             return Err(Refused::Exists);
         }
@@ -418,8 +420,9 @@ impl World {
     pub(crate) fn promote(&mut self, id: u32) -> Result<(), Refused> {
         let leader = self.leader().ok_or(Refused::NoQuorum)?;
         let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
-        let in_sync = (0..self.machines.len())
-            .any(|at| self.follows(at, leader) && self.log(at).is_some_and(|log| log.member == id));
+        let in_sync = (0..self.machines.len()).any(|node| {
+            self.follows(node, leader) && self.log(node).is_some_and(|log| log.member == id)
+        });
         log.members.get_mut(id).ok_or(Refused::NotFound)?.learner = false;
         if !in_sync {
             return Err(Refused::NotInSync);
@@ -433,7 +436,9 @@ impl World {
         let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
         log.members.get(id).ok_or(Refused::NotFound)?;
         log.members.remove(id);
-        if self.voters(&log.members, |at| self.seems_to_follow(at, leader)) < log.members.quorum() {
+        if self.voters(&log.members, |node| self.seems_to_follow(node, leader))
+            < log.members.quorum()
+        {
             return Err(Refused::Unhealthy);
         }
         self.change_members(leader, log);

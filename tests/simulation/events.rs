@@ -1,4 +1,4 @@
-//! What can happen to a cluster between two runs of quorate.
+//! Faults and edits that can happen between two runs of quorate.
 
 use super::{
     etcd::first_members,
@@ -82,12 +82,12 @@ pub(crate) fn fail_member(world: &mut World, times: usize) {
     if world.calm || !world.random.one_in(times) {
         return;
     }
-    let Some(at) = any(world, Machine::runs) else { return };
+    let Some(node) = any(world, Machine::runs) else { return };
     if world.random.one_in(2) {
-        world.machines[at].hangs = true;
+        world.machines[node].hangs = true;
         world.disturb(|| "hangs".to_owned());
     } else {
-        world.machines[at].unit = Unit::Failed;
+        world.machines[node].unit = Unit::Failed;
         world.disturb(|| "dies".to_owned());
     }
     world.settle();
@@ -99,56 +99,57 @@ pub(crate) fn time_out(world: &mut World, times: usize) {
         return;
     }
     let query = [Query::Survey, Query::Status, Query::Revision][world.random.below(3)];
-    let at = world.random.below(world.machines.len());
-    (world.timeout, world.quiet) = (Some((at, query)), false);
-    world.tell(|| format!("  {query:?} times out on machine {at}"));
+    let node = world.random.below(world.machines.len());
+    (world.timeout, world.quiet) = (Some((node, query)), false);
+    world.tell(|| format!("  {query:?} times out on machine {node}"));
 }
 
 /// systemd starts what is enabled.
-pub(crate) fn boot(world: &mut World, at: At) {
-    let machine = &mut world.machines[at];
+pub(crate) fn boot(world: &mut World, node: At) {
+    let machine = &mut world.machines[node];
     if machine.on && machine.enabled && machine.unit != Unit::Running {
         machine.unit = Unit::Stopped;
-        world.start(at);
+        world.start(node);
     }
 }
 
-pub(crate) fn mount(world: &mut World, at: At) {
-    if world.machines[at].disk.is_none() {
-        world.machines[at].disk = world.machines[at].unmounted.take();
+pub(crate) fn mount(world: &mut World, node: At) {
+    if world.machines[node].disk.is_none() {
+        world.machines[node].disk = world.machines[node].unmounted.take();
     }
 }
 
 fn any(world: &mut World, fits: impl Fn(&Machine) -> bool) -> Option<At> {
-    let all: Vec<At> = (0..world.machines.len()).filter(|at| fits(&world.machines[*at])).collect();
+    let all: Vec<At> =
+        (0..world.machines.len()).filter(|node| fits(&world.machines[*node])).collect();
     let found = (!all.is_empty()).then(|| all[world.random.below(all.len())]);
     world.tell(|| format!("  {found:?}"));
     found
 }
 
 /// Stops a machine, changes its disk, and starts it again.
-fn reboot(world: &mut World, at: At, change: impl Fn(&mut Machine)) {
-    world.machines[at].unit = Unit::Stopped;
-    change(&mut world.machines[at]);
-    boot(world, at);
+fn reboot(world: &mut World, node: At, change: impl Fn(&mut Machine)) {
+    world.machines[node].unit = Unit::Stopped;
+    change(&mut world.machines[node]);
+    boot(world, node);
 }
 
 fn lose_disk(world: &mut World, comes_back: bool) {
-    let Some(at) = any(world, |machine| machine.disk.is_some()) else { return };
-    reboot(world, at, |machine| {
+    let Some(node) = any(world, |machine| machine.disk.is_some()) else { return };
+    reboot(world, node, |machine| {
         machine.unmounted = machine.disk.take().filter(|_| comes_back);
     });
 }
 
 fn roll_back(world: &mut World) {
-    let Some(at) = any(world, |machine| machine.backup.is_some()) else { return };
+    let Some(node) = any(world, |machine| machine.backup.is_some()) else { return };
     world.rolled_back = true;
-    reboot(world, at, |machine| (machine.disk, machine.unmounted) = (machine.backup, None));
+    reboot(world, node, |machine| (machine.disk, machine.unmounted) = (machine.backup, None));
 }
 
 fn damage_log(world: &mut World) {
-    let Some(at) = any(world, |machine| machine.disk.is_some()) else { return };
-    reboot(world, at, |machine| {
+    let Some(node) = any(world, |machine| machine.disk.is_some()) else { return };
+    reboot(world, node, |machine| {
         machine.disk = machine.disk.map(|log| Log { damaged: true, ..log });
     });
 }
@@ -159,9 +160,9 @@ fn cut_power(world: &mut World) {
         (machine.on, machine.unit, machine.leader) = (false, Unit::Stopped, None);
     }
     let first = world.random.below(world.machines.len());
-    for at in (first..world.machines.len()).chain(0..first) {
-        world.machines[at].on = !world.random.one_in(6);
-        boot(world, at);
+    for node in (first..world.machines.len()).chain(0..first) {
+        world.machines[node].on = !world.random.one_in(6);
+        boot(world, node);
     }
 }
 
@@ -186,11 +187,11 @@ fn clone_machine(world: &mut World, operator: &mut Operator) {
 }
 
 fn add_foreign_data(world: &mut World, operator: &mut Operator) {
-    let at = operator.file.iter().find_map(|address| {
-        world.machine(*address).filter(|at| world.machines[*at].disk.is_none())
+    let node = operator.file.iter().find_map(|address| {
+        world.machine(*address).filter(|node| world.machines[*node].disk.is_none())
     });
-    if let Some(at) = at {
-        let members = first_members(1 << world.machines[at].address);
+    if let Some(node) = node {
+        let members = first_members(1 << world.machines[node].address);
         let (cluster, member) = (SOMEONE_ELSES, u32::MAX);
         let log = Log {
             cluster,
@@ -202,7 +203,7 @@ fn add_foreign_data(world: &mut World, operator: &mut Operator) {
             members,
             damaged: false,
         };
-        (world.machines[at].disk, world.over) = (Some(log), true);
+        (world.machines[node].disk, world.over) = (Some(log), true);
     }
 }
 
@@ -212,9 +213,9 @@ fn force_new_cluster(world: &mut World) {
             && !World::is_wrong(m.setup)
             && m.disk.is_some_and(|log| !log.damaged)
     };
-    let Some(at) = any(world, can_start) else { return };
+    let Some(node) = any(world, can_start) else { return };
     world.over = true;
-    world.start_alone(at);
+    world.start_alone(node);
 }
 
 /// quorate recognizes an older copy by its lock, so that copy must have been applied as it is.
@@ -228,8 +229,8 @@ fn run_up_with_older_file(world: &mut World, operator: &mut Operator) {
 }
 
 fn cut_off(world: &mut World) {
-    let at = world.random.below(world.machines.len());
-    world.machines[at].cut = !(1 << at);
+    let node = world.random.below(world.machines.len());
+    world.machines[node].cut = !(1 << node);
 }
 
 fn hang(world: &mut World) {
@@ -269,12 +270,12 @@ fn swap_addresses(world: &mut World, operator: &mut Operator) {
 }
 
 fn change_address(world: &mut World, operator: &mut Operator) {
-    let at = world.random.below(operator.file.len());
-    change_address_of(at, world, operator);
+    let node = world.random.below(operator.file.len());
+    change_address_of(node, world, operator);
 }
 
-fn change_address_of(at: usize, world: &mut World, operator: &mut Operator) {
-    let old = operator.file[at];
+fn change_address_of(node: usize, world: &mut World, operator: &mut Operator) {
+    let old = operator.file[node];
     let new = 8 + Address::try_from(world.random.below(16)).unwrap();
     let taken = world.machines.iter().any(|machine| machine.address == new);
     if taken || are_addresses_needed(operator) {
@@ -284,12 +285,12 @@ fn change_address_of(at: usize, world: &mut World, operator: &mut Operator) {
         world.tell(|| format!("  {old} {new}"));
         world.moved_twice |= is_half_moved(world);
         world.machines[moved].address = new;
-        operator.change_file(|file| file[at] = new);
+        operator.change_file(|file| file[node] = new);
     }
 }
 
 fn remove_by_hand(world: &mut World) {
-    let Some(log) = world.leader().and_then(|at| world.log(at)).copied() else { return };
+    let Some(log) = world.leader().and_then(|node| world.log(node)).copied() else { return };
     let members = log.members.all();
     if members.len() > 1 {
         let id = members[world.random.below(members.len())].id;
@@ -321,9 +322,9 @@ fn grow_file(world: &mut World, operator: &mut Operator) {
 
 fn shrink_file(world: &mut World, operator: &mut Operator) {
     if operator.file.len() > 1 {
-        let at = world.random.below(operator.file.len());
+        let node = world.random.below(operator.file.len());
         operator.change_file(|file| {
-            file.remove(at);
+            file.remove(node);
         });
     }
 }
@@ -341,8 +342,8 @@ fn replace_file(world: &mut World, operator: &mut Operator) {
 fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
     // With nothing but fresh machines in the file, nothing would lead to the cluster.
     let joined =
-        |at: At| matches!(world.machines[at].settings, Settings::Join(_) | Settings::Joined);
-    let mut nodes = operator.file.iter().filter_map(|at| world.machine(*at));
+        |node: At| matches!(world.machines[node].settings, Settings::Join(_) | Settings::Joined);
+    let mut nodes = operator.file.iter().filter_map(|node| world.machine(*node));
     if operator.lock.is_some() && nodes.any(joined) {
         let mut colleague = Operator { known: None, lock: None, ..operator.clone() };
         up(world, &mut colleague, 3);
@@ -352,5 +353,5 @@ fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
 fn replace_machine(world: &mut World, operator: &mut Operator) {
     let unreachable = |machine: &Machine| !machine.on || !machine.reachable;
     let found = any(world, |machine| unreachable(machine) && machine.disk.is_some());
-    operator.replace = found.and_then(|at| world.log(at)).map(|log| log.member);
+    operator.replace = found.and_then(|node| world.log(node)).map(|log| log.member);
 }

@@ -1,4 +1,4 @@
-//! What quorate must be able to repair, judged by everything there is, not by what it sees.
+//! The oracle: decides from the whole model whether quorate must be able to repair the cluster.
 
 use quorate::plan::{Action, Reason};
 
@@ -8,7 +8,7 @@ use super::{
     world::{At, Settings, World},
 };
 
-/// Whether only a person can help: a member that is not in the file lacks a valid certificate, or is not
+/// Whether only the operator can help: a member that is not in the file lacks a valid certificate, or is not
 /// at its listed address. Or nobody can go back to such an address, because another machine has it or
 /// the certificate for it has expired.
 pub(crate) fn needs_person(world: &World, operator: &Operator, ended: Ended) -> bool {
@@ -21,21 +21,21 @@ pub(crate) fn needs_person(world: &World, operator: &Operator, ended: Ended) -> 
         Ended::Failed(Action::AddSecondAddress) => Reason::Disconnected,
         _ => return false,
     };
-    let logs = || (0..world.machines.len()).filter_map(|at| Some((at, world.log(at)?)));
+    let logs = || (0..world.machines.len()).filter_map(|node| Some((node, world.log(node)?)));
     let Some((_, newest)) = logs().max_by_key(|(_, log)| (log.term, log.index)) else {
         return false;
     };
     let new_ca = 1 << operator.authority;
-    let members = || logs().filter_map(|(at, log)| Some((at, newest.members.get(log.member)?)));
-    let stuck = members().any(|(at, own)| {
-        let machine = &world.machines[at];
+    let members = || logs().filter_map(|(node, log)| Some((node, newest.members.get(log.member)?)));
+    let stuck = members().any(|(node, own)| {
+        let machine = &world.machines[node];
         let trusted = machine.accepts == new_ca && machine.signed_by == operator.authority;
-        let cut_off = machine.runs() && (world.is_expired(at) || !trusted);
+        let cut_off = machine.runs() && (world.is_expired(node) || !trusted);
         !operator.file.contains(&machine.address) && (cut_off || own.address != machine.address)
     });
-    let taken = members().any(|(at, own)| {
-        own.address != world.machines[at].address
-            && (world.machine(own.address).is_some() || world.is_expired(at))
+    let taken = members().any(|(node, own)| {
+        own.address != world.machines[node].address
+            && (world.machine(own.address).is_some() || world.is_expired(node))
     });
     stuck || reason == Reason::Disconnected && taken
 }
@@ -53,50 +53,53 @@ pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At)
     if begun && is_other && (world.leader().is_none() || is_minority) {
         return false;
     }
-    let logs = || (0..world.machines.len()).filter_map(|at| Some((at, world.log(at)?)));
-    // Two sides acknowledged different writes: only a person can choose.
+    let logs = || (0..world.machines.len()).filter_map(|node| Some((node, world.log(node)?)));
+    // Two sides acknowledged different writes: only the operator can choose.
     if logs().any(|(_, log)| log.writes & world.lost != 0) {
         return false;
     }
-    let never_ran = |at: At| match world.machines[at].settings {
+    let never_ran = |node: At| match world.machines[node].settings {
         Settings::New(_) => true,
         Settings::Unwritten => operator.lock.is_none(),
         Settings::Join(_) | Settings::Joined => false,
     };
-    let in_file = |at: At| operator.file.contains(&world.machines[at].address) && reached(at);
+    let in_file = |node: At| operator.file.contains(&world.machines[node].address) && reached(node);
     let Some((_, newest)) = logs().max_by_key(|(_, log)| (log.term, log.index)) else {
-        let fresh = |at: At| reached(at) && never_ran(at);
+        let fresh = |node: At| reached(node) && never_ran(node);
         return begun
             && operator.file.iter().all(|address| world.machine(*address).is_some_and(fresh));
     };
     let known = known_addresses(world, operator);
-    let answers = |at: At| {
-        world.machines[at].is_active()
-            && world.machines[at].is_listening()
-            && known & 1 << world.machines[at].address != 0
+    let answers = |node: At| {
+        world.machines[node].is_active()
+            && world.machines[node].is_listening()
+            && known & 1 << world.machines[node].address != 0
     };
     // A member that joins asks the others at their listed addresses.
-    let moved = logs().any(|(at, log)| {
+    let moved = logs().any(|(node, log)| {
         let listed = newest.members.get(log.member);
-        listed.is_some_and(|listed| listed.address != world.machines[at].address)
+        listed.is_some_and(|listed| listed.address != world.machines[node].address)
     });
     let is_unused =
-        |at: At| world.log(at).is_none() && world.machines[at].settings != Settings::Joined;
+        |node: At| world.log(node).is_none() && world.machines[node].settings != Settings::Joined;
     let has_data = |member: &&Member| {
-        let found = |at: At| reached(at) && (answers(at) || in_file(at));
-        let can_start =
-            |at: At| !member.started && !moved && in_file(at) && (never_ran(at) || is_unused(at));
-        logs().any(|(at, log)| log.member == member.id && !log.damaged && found(at))
+        let found = |node: At| reached(node) && (answers(node) || in_file(node));
+        let can_start = |node: At| {
+            !member.started && !moved && in_file(node) && (never_ran(node) || is_unused(node))
+        };
+        logs().any(|(node, log)| log.member == member.id && !log.damaged && found(node))
             || world.machine(member.address).is_some_and(can_start)
     };
     // quorate reaches the cluster only through the nodes in the file.
     let votes = |id| newest.members.voters().any(|voter| voter.id == id);
-    if !logs().any(|(at, log)| !log.damaged && log.index > 0 && in_file(at) && votes(log.member)) {
+    if !logs()
+        .any(|(node, log)| !log.damaged && log.index > 0 && in_file(node) && votes(log.member))
+    {
         return false;
     }
     let enough = |members: &Members| members.voters().filter(has_data).count() >= members.quorum();
-    // While nobody runs, only the stored list says who is needed.
-    let stored = operator.lock.filter(|_| !logs().any(|(at, _)| answers(at)));
+    // While no member runs, only the stored list shows which members are needed.
+    let stored = operator.lock.filter(|_| !logs().any(|(node, _)| answers(node)));
     enough(&newest.members) && stored.is_none_or(|lock| enough(&lock.members))
 }
 

@@ -21,7 +21,7 @@ const RETRIES: usize = 6;
 /// `script` names the events; without any, they are random too.
 ///
 /// # Errors
-/// What went wrong, with the story if it was asked for.
+/// A violated invariant, with the trace if one was requested.
 pub(crate) fn run(seed: u64, script: &[&str], rules: Rules, tell: bool) -> Result<(), Failure> {
     let mut random = Random::new(seed);
     let members = [1, 2, 3, 3, 3, 4, 5, 5][random.below(8)];
@@ -40,8 +40,8 @@ pub(crate) fn run(seed: u64, script: &[&str], rules: Rules, tell: bool) -> Resul
         }
         for _ in 0..world.random.below(4) {
             world.write();
-            let at = world.random.below(world.machines.len());
-            world.machines[at].backup = world.machines[at].disk;
+            let node = world.random.below(world.machines.len());
+            world.machines[node].backup = world.machines[node].disk;
         }
         happen(&mut world, &mut operator, script.get(event).copied());
         if world.over || world.random.one_in(2) {
@@ -96,14 +96,14 @@ fn end(world: &mut World, operator: &mut Operator) {
     if world.failure.is_some() {
         return;
     }
-    for at in 0..world.machines.len() {
-        let machine = &mut world.machines[at];
+    for node in 0..world.machines.len() {
+        let machine = &mut world.machines[node];
         (machine.reachable, machine.cut, machine.hangs) = (true, 0, false);
         if !machine.on {
             machine.on = true;
-            boot(world, at);
+            boot(world, node);
         }
-        mount(world, at);
+        mount(world, node);
     }
     world.settle();
     let possible = can_serve(world, operator, |_| true);
@@ -157,7 +157,7 @@ fn start_what_is_there(world: &mut World, operator: &mut Operator) {
     if !world.machines.iter().any(gone) || !world.machines.iter().all(untouched) {
         return;
     }
-    let possible = can_serve(world, operator, |at| !gone(&world.machines[at]));
+    let possible = can_serve(world, operator, |node| !gone(&world.machines[node]));
     world.tell(|| format!("the others have a quorum of data: {possible}"));
     let mut ended = operator.up(world, None);
     // Damaged data shows only when etcd refuses it, and newer members only once the others run.

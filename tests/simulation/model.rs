@@ -1,4 +1,4 @@
-//! Machines with etcd, a person who runs `quorate up`, and what can happen between two runs.
+//! The model: machines with etcd, an operator who runs `quorate up`, and events between two runs.
 
 pub(crate) mod actions;
 pub(crate) mod checks;

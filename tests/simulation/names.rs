@@ -99,7 +99,8 @@ pub(crate) fn member_list(members: &Members) -> Vec<KnownMember> {
 pub(crate) fn members_of(list: &[KnownMember]) -> Members {
     let (mut members, mut free) = (Members::default(), PLACEHOLDERS);
     for known in list {
-        let address = (0..PLACEHOLDERS.start).find(|at| host(*at).peer_url == known.peer_urls[0]);
+        let address =
+            (0..PLACEHOLDERS.start).find(|node| host(*node).peer_url == known.peer_urls[0]);
         members.add(Member {
             id: u32::try_from(known.id.0).unwrap(),
             address: address.or_else(|| free.next()).unwrap(),

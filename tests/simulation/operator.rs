@@ -24,7 +24,7 @@ use super::{
 pub(crate) struct Operator {
     /// The addresses in the cluster file.
     pub(crate) file: Vec<Address>,
-    /// It grows with each change of the members in the file.
+    /// Incremented whenever the members in the file change.
     pub(crate) serial: u64,
     /// A colleague who still has the file and the lock from before the last such change.
     pub(crate) older: Option<Box<Self>>,
@@ -39,7 +39,7 @@ pub(crate) struct Operator {
     pub(crate) release: usize,
     /// `cluster.lock`.
     pub(crate) known: Option<KnownCluster>,
-    /// The same in the model's terms.
+    /// `cluster.lock` in the model's terms.
     pub(crate) lock: Option<Locked>,
     /// The member for `quorate replace`.
     pub(crate) replace: Option<u32>,
@@ -55,7 +55,7 @@ pub(crate) struct Locked {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ended {
     NoChanges,
-    /// Something is left that only a person can resolve.
+    /// The remaining problem needs manual repair.
     Left(Reason),
     Refused(Reason),
     /// The next change is not in the plan that was approved.
@@ -68,7 +68,7 @@ pub(crate) enum Ended {
 /// When quorate is killed: after that many actions.
 pub(crate) type Crash = Option<u32>;
 
-/// One survey, and what the product makes of it.
+/// One survey, and the product's assessment of it.
 pub(crate) struct View {
     pub(crate) facts: BTreeMap<MemberName, Facts>,
     pub(crate) assessment: Assessment,
@@ -243,15 +243,16 @@ impl Operator {
         let request = &mut self.request;
         match reason {
             Reason::ConfirmCluster(id) if world.is_ours(id) => request.adopt.replace(id).is_none(),
-            Reason::Damaged(at) => request.move_aside.insert(cluster.members[at].name.clone()),
+            Reason::Damaged(node) => request.move_aside.insert(cluster.members[node].name.clone()),
             // The user looks at the data first.
-            Reason::UnknownRevision(at) if world.is_superseded(self.file[at]) => {
-                request.move_aside.insert(cluster.members[at].name.clone())
+            Reason::UnknownRevision(node) if world.is_superseded(self.file[node]) => {
+                request.move_aside.insert(cluster.members[node].name.clone())
             }
-            Reason::UnknownRevision(at) if request.recover => {
-                let running = world.machine(self.file[at]).filter(|at| world.machines[*at].runs());
-                let Some(at) = running else { return false };
-                world.machines[at].unit = Unit::Stopped;
+            Reason::UnknownRevision(node) if request.recover => {
+                let running =
+                    world.machine(self.file[node]).filter(|node| world.machines[*node].runs());
+                let Some(node) = running else { return false };
+                world.machines[node].unit = Unit::Stopped;
                 true
             }
             Reason::OlderFile if !self.is_outdated => {

@@ -1,4 +1,4 @@
-//! What the machines answer to a survey. What that means is left to the product.
+//! Produces `Facts` from the model. Interpreting them is left to the product.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,20 +41,20 @@ impl Operator {
         let etcd = Arc::new(etcd);
         let (mut reached, mut unreachable) = (Vec::new(), Vec::new());
         for (member, address) in cluster.members.iter().zip(&self.file) {
-            match world.machine(*address).filter(|at| world.is_surveyed(*at)) {
-                Some(at) => reached.push((member.name.clone(), at)),
+            match world.machine(*address).filter(|node| world.is_surveyed(*node)) {
+                Some(node) => reached.push((member.name.clone(), node)),
                 None => unreachable.push(member.name.clone()),
             }
         }
         let mut all = BTreeMap::new();
-        for (name, at) in reached {
-            let mut facts = files_and_unit(world, at, &etcd);
-            self.examine(world, at, &mut facts);
+        for (name, node) in reached {
+            let mut facts = files_and_unit(world, node, &etcd);
+            self.examine(world, node, &mut facts);
             if facts.owner().is_some() {
                 let known = self.known.as_ref();
                 let others = addresses_to_ask(cluster, &facts, known, &unreachable, self.rules);
                 let others = others.into_iter().filter_map(|to| world.listener(address_of(to)));
-                let others = others.filter(|other| world.can_ask(at, *other));
+                let others = others.filter(|other| world.can_ask(node, *other));
                 facts.others = others.filter_map(|other| status(world, other)).collect();
             }
             all.insert(name, facts);
@@ -62,14 +62,15 @@ impl Operator {
         all
     }
 
-    fn examine(&self, world: &World, at: At, facts: &mut Facts) {
-        let machine = &world.machines[at];
+    fn examine(&self, world: &World, node: At, facts: &mut Facts) {
+        let machine = &world.machines[node];
         let Some(log) = &machine.disk else { return };
         facts.data = Some(Data::Of(member_id(log.member), cluster_id(log.cluster)));
         facts.never_written = !machine.is_active() && log.revision == 1;
-        facts.tls = Some(self.tls(world, at));
+        facts.tls = Some(self.tls(world, node));
         facts.drift = Some(self.drift(machine));
-        let revision = (world.timeout != Some((at, Query::Revision))).then(|| log.revision.into());
+        let revision =
+            (world.timeout != Some((node, Query::Revision))).then(|| log.revision.into());
         if !machine.runs() {
             facts.inspection.revision = revision;
             // Only etcd can tell, and only when it starts.
@@ -81,16 +82,16 @@ impl Operator {
         facts.inspection.ca_changed = machine.accepts != machine.runs_accepting;
         let accepts_us = machine.runs_accepting & 1 << self.authority != 0;
         let distrust = (!accepts_us).then(|| "unknown certificate authority".to_owned());
-        facts.running = status(world, at).map(|etcd| Running { distrust, ..etcd });
+        facts.running = status(world, node).map(|etcd| Running { distrust, ..etcd });
         let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
-        if !has_list && accepts_us && responds(world, at) {
+        if !has_list && accepts_us && responds(world, node) {
             facts.peer_members = Some(member_list(&log.members));
             facts.inspection.revision = revision.filter(|_| facts.running.is_none());
         }
     }
 
-    fn tls(&self, world: &World, at: At) -> Tls {
-        let (machine, ours) = (&world.machines[at], 1 << self.authority);
+    fn tls(&self, world: &World, node: At) -> Tls {
+        let (machine, ours) = (&world.machines[node], 1 << self.authority);
         let others = (0..8).filter(|ca| machine.accepts & !ours & 1 << ca != 0);
         Tls {
             trust: match machine.accepts {
@@ -98,7 +99,7 @@ impl Operator {
                 accepts if accepts & ours != 0 => Trust::Both,
                 _ => Trust::Old,
             },
-            certificate: if world.is_expired(at) || machine.accepts == 0 {
+            certificate: if world.is_expired(node) || machine.accepts == 0 {
                 Certificate::Unusable
             } else if machine.signed_by != self.authority {
                 Certificate::OldCa
@@ -128,8 +129,8 @@ impl Operator {
     }
 }
 
-fn files_and_unit(world: &World, at: At, etcd: &Arc<Etcd>) -> Facts {
-    let machine = &world.machines[at];
+fn files_and_unit(world: &World, node: At, etcd: &Arc<Etcd>) -> Facts {
+    let machine = &world.machines[node];
     let addresses = [machine.address].into_iter().chain(machine.second_address);
     let installed = machine.installed.then(|| RELEASES[machine.release]);
     let (key, value) = match machine.unit {
@@ -184,18 +185,18 @@ fn settings_lines(machine: &Machine) -> Vec<String> {
     ]
 }
 
-fn responds(world: &World, at: At) -> bool {
-    let machine = &world.machines[at];
+fn responds(world: &World, node: At) -> bool {
+    let machine = &world.machines[node];
     machine.is_listening()
         && !machine.hangs
-        && !world.is_expired(at)
-        && world.timeout != Some((at, Query::Status))
+        && !world.is_expired(node)
+        && world.timeout != Some((node, Query::Status))
 }
 
 /// etcd answers clients only once it has found a quorum. A learner answers nothing but its status.
-fn status(world: &World, at: At) -> Option<Running> {
-    let machine = &world.machines[at];
-    let log = world.log(at).filter(|_| machine.ready && responds(world, at))?;
+fn status(world: &World, node: At) -> Option<Running> {
+    let machine = &world.machines[node];
+    let log = world.log(node).filter(|_| machine.ready && responds(world, node))?;
     let learns = log.members.get(log.member).is_some_and(|own| own.learner);
     let quorum = machine.leader.is_some() && !learns;
     Some(Running {

@@ -16,7 +16,7 @@ pub(crate) struct World {
     pub(crate) machines: Vec<Machine>,
     /// A bit for each write that a client was told is safe.
     pub(crate) acknowledged: u64,
-    /// Those that no client can read any more.
+    /// Acknowledged writes that no client can read any more.
     pub(crate) lost: u64,
     pub(crate) writes: u32,
     pub(crate) term: u32,
@@ -27,7 +27,7 @@ pub(crate) struct World {
     /// Addresses changed again while quorate was halfway through a move.
     pub(crate) moved_twice: bool,
     pub(crate) last_id: u32,
-    /// Only a person can go on from here.
+    /// The cluster needs manual repair.
     pub(crate) over: bool,
     /// The database is larger than the quota of these settings and all before.
     pub(crate) full_with: Option<u8>,
@@ -47,7 +47,7 @@ pub(crate) struct World {
     pub(crate) uses_fstab: bool,
     /// Every note about the applied cluster file that a node ever got.
     pub(crate) notes: Vec<FileVersion>,
-    /// What went wrong first.
+    /// The first violated invariant.
     pub(crate) failure: Option<&'static str>,
     pub(crate) story: Option<Vec<String>>,
 }
@@ -69,7 +69,7 @@ pub(crate) struct Machine {
     pub(crate) backup: Option<Log>,
     pub(crate) unit: Unit,
     pub(crate) enabled: bool,
-    /// Its disk hangs: its connections stay open, but it writes and answers nothing.
+    /// The disk hangs: connections stay open, but etcd writes and answers nothing.
     pub(crate) hangs: bool,
     pub(crate) leader: Option<At>,
     pub(crate) settings: Settings,
@@ -93,7 +93,7 @@ pub(crate) struct Machine {
     pub(crate) runs_at: Address,
     /// etcd has found a quorum since it started.
     pub(crate) ready: bool,
-    /// What an unfinished switch has replaced.
+    /// The files that an unfinished switch has replaced.
     pub(crate) replaced: Option<Files>,
     /// An index into [`World::notes`].
     pub(crate) applied: Option<usize>,
@@ -155,7 +155,7 @@ impl Machine {
         Self { address, listens: address, on: true, reachable: true, ..Self::default() }
     }
 
-    /// Its etcd runs with these settings, and with the CA file and the release that are in place.
+    /// etcd runs with these settings, and with the CA file and the release that are in place.
     pub(crate) fn runs_as(&self, setup: u8, address: Address) -> bool {
         self.runs()
             && (self.runs_with, self.runs_at) == (setup, address)
@@ -225,9 +225,9 @@ impl World {
 
     /// Any machine.
     pub(crate) fn pick(&mut self) -> &mut Machine {
-        let at = self.random.below(self.machines.len());
-        self.tell(|| format!("  {at}"));
-        &mut self.machines[at]
+        let node = self.random.below(self.machines.len());
+        self.tell(|| format!("  {node}"));
+        &mut self.machines[node]
     }
 
     pub(crate) fn tell(&mut self, line: impl FnOnce() -> String) {
@@ -251,7 +251,7 @@ impl World {
 
     pub(crate) fn tell_state(&mut self) {
         let Some(story) = &mut self.story else { return };
-        for (at, m) in self.machines.iter().enumerate() {
+        for (node, m) in self.machines.iter().enumerate() {
             let Some(log) = &m.disk else { continue };
             let list = log.members.all().iter().map(|m| format!(" {}@{}", m.id, m.address));
             let flags = [
@@ -265,7 +265,7 @@ impl World {
             ];
             let flags: String = flags.iter().filter(|flag| flag.0).map(|flag| flag.1).collect();
             story.push(format!(
-                "    {at}: {}@{} {:?}{flags}, revision {}, lists{}",
+                "    {node}: {}@{} {:?}{flags}, revision {}, lists{}",
                 log.member,
                 m.address,
                 m.unit,
@@ -294,14 +294,14 @@ impl World {
 
     /// The cluster serves, and has all revisions of the data at that address.
     pub(crate) fn is_superseded(&self, address: Address) -> bool {
-        let revision = |at: Option<At>| Some(self.log(at?)?.revision);
+        let revision = |node: Option<At>| Some(self.log(node?)?.revision);
         revision(self.machine(address)) <= revision(self.leader())
     }
 
-    pub(crate) fn is_surveyed(&self, at: At) -> bool {
-        self.machines[at].on
-            && self.machines[at].reachable
-            && self.timeout != Some((at, Query::Survey))
+    pub(crate) fn is_surveyed(&self, node: At) -> bool {
+        self.machines[node].on
+            && self.machines[node].reachable
+            && self.timeout != Some((node, Query::Survey))
     }
 
     /// The machine whose etcd listens at an address.
@@ -319,8 +319,8 @@ impl World {
             && !self.is_expired(from)
     }
 
-    pub(crate) fn is_expired(&self, at: At) -> bool {
-        self.machines[at].certificate < self.valid_from
+    pub(crate) fn is_expired(&self, node: At) -> bool {
+        self.machines[node].certificate < self.valid_from
     }
 
     /// Some settings are wrong: etcd does not start with them.
@@ -328,7 +328,7 @@ impl World {
         setup % 3 == 2
     }
 
-    /// What is on no disk any more is lost, whoever starts next.
+    /// A write that is on no disk is lost, whichever member starts next.
     pub(crate) fn count_lost(&mut self) {
         let disks = self.machines.iter().flat_map(|machine| [&machine.disk, &machine.unmounted]);
         let saved = disks.flatten().fold(0, |saved, log| saved | log.writes);
@@ -346,7 +346,7 @@ impl World {
         running.filter_map(|machine| machine.disk.as_ref()).max_by_key(|log| log.index)
     }
 
-    pub(crate) fn log(&self, at: At) -> Option<&Log> {
-        self.machines[at].disk.as_ref()
+    pub(crate) fn log(&self, node: At) -> Option<&Log> {
+        self.machines[node].disk.as_ref()
     }
 }

@@ -6,10 +6,11 @@ use crate::{
     steps::{Facts, Script, Task, configure::env_file},
 };
 
-/// How long the address stays, in seconds. Then the kernel takes it away, whatever became of us.
+/// The second address's lifetime in seconds. The kernel removes it then, even if quorate was
+/// killed.
 const LIFE: u32 = 3600;
 
-/// Where the others look for a member that has moved.
+/// The address at which peers still dial a member that has moved.
 #[must_use]
 pub fn old_address(member: &Member, facts: &Facts) -> Option<Address> {
     facts.called_at().or_else(|| env_file::address(facts)).filter(|old| *old != member.address)
@@ -26,7 +27,7 @@ pub fn must_follow(member: &Member, facts: &Facts, listed: &KnownMember) -> bool
 #[must_use]
 pub fn second_address(cluster: &Cluster, old: Address) -> Task {
     let peers: Vec<_> = cluster.members.iter().map(|m| m.address.to_string()).collect();
-    let holds = format!(
+    let probe = format!(
         "ip -o addr show | grep -qF ' {old}/' || {{ echo '{old} is not an address of this node'; exit 1; }}\n"
     );
     let bits = if old.ip().is_ipv6() { 128 } else { 32 };
@@ -48,7 +49,7 @@ pub fn second_address(cluster: &Cluster, old: Address) -> Task {
         Step::Configure,
         "second-address",
         &format!("Add its old address {old} for an hour"),
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change),
     )
 }

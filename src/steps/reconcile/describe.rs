@@ -1,4 +1,4 @@
-//! A plan for its reader: old and new values, what it costs, and what became of it.
+//! Describes a plan to the user: old and new values, its costs, and its outcome.
 
 use std::{collections::BTreeMap, fmt::Display};
 
@@ -13,17 +13,21 @@ use crate::{
 
 /// One line for each change.
 #[must_use]
-pub fn describe(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>, plan: &Plan) -> Vec<String> {
+pub fn describe(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, Facts>,
+    plan: &Plan,
+) -> Vec<String> {
     let names = Names::new(cluster);
     let mut configured = Vec::new();
     let line = |change: &Change| {
         let mut details = Vec::new();
-        for at in &change.nodes {
-            let Some(member) = cluster.members.get(*at) else { continue };
-            let Some(facts) = all.get(&member.name) else { continue };
-            let is_first = !configured.contains(at);
+        for index in &change.nodes {
+            let Some(member) = cluster.members.get(*index) else { continue };
+            let Some(facts) = surveys.get(&member.name) else { continue };
+            let is_first = !configured.contains(index);
             if is_first && (change.kind.switches() || change.kind.starts()) {
-                configured.push(*at);
+                configured.push(*index);
                 details.extend(new_settings(cluster, member, facts, change));
             }
             let reasons = reasons(facts, change, is_first && details.is_empty());
@@ -31,7 +35,7 @@ pub fn describe(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>, plan: &Pla
         }
         details.sort();
         details.dedup();
-        let title = match removed_name(all, change) {
+        let title = match removed_name(surveys, change) {
             Some(name) => format!("Remove {name}"),
             None => names.change(change),
         };
@@ -40,9 +44,9 @@ pub fn describe(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>, plan: &Pla
     plan.changes.iter().map(line).collect()
 }
 
-fn removed_name<'a>(all: &'a BTreeMap<MemberName, Facts>, change: &Change) -> Option<&'a str> {
+fn removed_name<'a>(surveys: &'a BTreeMap<MemberName, Facts>, change: &Change) -> Option<&'a str> {
     let id = change.about.filter(|_| change.kind == Kind::Remove && change.nodes.is_empty())?;
-    let members = all.values().find_map(|facts| facts.existing.as_ref()?.members.as_ref())?;
+    let members = surveys.values().find_map(|facts| facts.existing.as_ref()?.members.as_ref())?;
     members.iter().find(|known| known.id == id && !known.name.is_empty()).map(|known| &*known.name)
 }
 
@@ -82,7 +86,8 @@ fn new_settings(cluster: &Cluster, member: &Member, facts: &Facts, change: &Chan
         .collect()
 }
 
-/// What else a change does on a node. `needs_reason`: nothing explains the change yet.
+/// Details of a change other than settings. `needs_reason` is set if nothing explains the change
+/// yet.
 fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
     let probes = facts.drift.iter().flatten().filter_map(|(_, lines)| lines.first().cloned());
@@ -111,7 +116,7 @@ fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
 pub const COSTS: [&str; 4] =
     ["writes-pause", "clients-need-new-ca", "no-way-back", "restart-clients"];
 
-/// What the user agrees to by starting the plan, beyond the restarts in it.
+/// The consequences, other than restarts, that the user accepts by starting the plan.
 #[must_use]
 pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Finding> {
     let mut costs = Vec::new();

@@ -21,10 +21,9 @@ use crate::{
 /// An existing cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Existing {
-    /// Its ID, which never changes.
     pub id: ClusterId,
-    /// All its members, from a consistent read, which proves a quorum; or while only a new member is missing
-    /// for one. `None`: no quorum answers.
+    /// The member list from a consistent read, or from a member that only waits for a joining one.
+    /// `None` if no quorum answers.
     pub members: Option<Vec<KnownMember>>,
     /// The role of each node in the cluster file.
     pub roles: BTreeMap<MemberName, Role>,
@@ -33,15 +32,15 @@ pub struct Existing {
 /// The role of a node in an existing cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// This member.
+    /// The node has this member's data.
     Member(MemberId),
-    /// It was this member, until the cluster removed it.
+    /// The node has the data of a member that the cluster has removed.
     Removed(MemberId),
     /// A member with its address was added and has never started: the node can join.
     Joining(MemberId),
-    /// This member, which has lost its data.
+    /// The node is at this member's address, but its data is gone.
     Lost(MemberId),
-    /// None.
+    /// The node is not part of the cluster.
     Outside,
 }
 
@@ -57,16 +56,16 @@ impl Role {
 }
 
 impl Existing {
-    /// The cluster that the nodes belong to. `None`: there is none yet, or only another
-    /// one. `known`: the one that it must be, even if few of the nodes are in it.
+    /// Finds the cluster that the nodes belong to; `None` if there is none, or only a foreign one.
+    /// The `known` ID wins even if few of the nodes have it.
     #[must_use]
     pub fn of(
         cluster: &Cluster,
-        all: &BTreeMap<MemberName, Facts>,
+        surveys: &BTreeMap<MemberName, Facts>,
         known: Option<ClusterId>,
     ) -> Option<Self> {
         let mut held: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
-        for (member, cluster) in all.values().filter_map(Facts::owner) {
+        for (member, cluster) in surveys.values().filter_map(Facts::owner) {
             held.entry(cluster).or_default().push(member);
         }
         // When Debian's package starts etcd, it creates the same cluster of one on every machine.
@@ -75,7 +74,7 @@ impl Existing {
         // A cluster that was restored from a snapshot has another ID than before.
         let known = known.filter(|id| held.contains_key(id));
         let (calculated, serves) =
-            (Identity::predict(cluster).cluster, |id| serving(all, id).is_some());
+            (Identity::predict(cluster).cluster, |id| serving(surveys, id).is_some());
         let id = held
             .iter()
             .filter(|(id, ids)| match known {
@@ -84,11 +83,12 @@ impl Existing {
             })
             .max_by_key(|(id, ids)| (serves(**id), **id == calculated, ids.len()))
             .map(|(id, _)| *id)?;
-        let members =
-            serving(all, id).map(|etcd| etcd.members.clone()).or_else(|| waiting_for_new(all, id));
+        let members = serving(surveys, id)
+            .map(|etcd| etcd.members.clone())
+            .or_else(|| waiting_for_new(surveys, id));
         let role = |m: &Member| {
-            let own = all.get(&m.name).and_then(Facts::owner).filter(|(_, of)| *of == id);
-            (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), all))
+            let own = surveys.get(&m.name).and_then(Facts::owner).filter(|(_, of)| *of == id);
+            (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), surveys))
         };
         let roles = cluster.members.iter().map(role).collect();
         Some(Self { id, members, roles })
@@ -106,7 +106,7 @@ impl Existing {
         let mut members = self.members.clone().or_else(|| self.alone(cluster, plan))?;
         for change in &plan.changes {
             let id = change.about.unwrap_or(MemberId::NONE);
-            let of_file = change.nodes.iter().filter_map(|at| cluster.members.get(*at));
+            let of_file = change.nodes.iter().filter_map(|index| cluster.members.get(*index));
             let of_file: Vec<_> = of_file.map(|m| (m.name.clone(), m.address, id)).collect();
             let of_file = predicted(&of_file);
             match change.kind {
@@ -122,7 +122,7 @@ impl Existing {
                 _ => {}
             }
         }
-        // They get their names from the file.
+        // Members get their names from the file.
         for (name, role) in &self.roles {
             let own = members.iter_mut().find(|known| Role::Member(known.id) == *role);
             if let Some(known) = own {
@@ -154,14 +154,14 @@ impl Existing {
 }
 
 /// Every etcd that answered: those on the nodes first.
-pub(super) fn answers(all: &BTreeMap<MemberName, Facts>) -> impl Iterator<Item = &Running> {
-    let own = all.values().filter_map(|facts| facts.running.as_ref());
-    own.chain(all.values().flat_map(|facts| &facts.others))
+pub(super) fn answers(surveys: &BTreeMap<MemberName, Facts>) -> impl Iterator<Item = &Running> {
+    let own = surveys.values().filter_map(|facts| facts.running.as_ref());
+    own.chain(surveys.values().flat_map(|facts| &facts.others))
 }
 
 /// A member of that cluster that answered a consistent read.
-pub(super) fn serving(all: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<&Running> {
-    answers(all).find(|etcd| etcd.cluster == id && etcd.quorum)
+pub(super) fn serving(surveys: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<&Running> {
+    answers(surveys).find(|etcd| etcd.cluster == id && etcd.quorum)
 }
 
 /// The members that a node's etcd lists, with or without a quorum.
@@ -171,11 +171,14 @@ pub(super) fn own_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
 }
 
 /// The member list of that cluster, if its quorum depends on a member that was added and has never run.
-fn waiting_for_new(all: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<Vec<KnownMember>> {
-    let nodes = || all.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
+fn waiting_for_new(
+    surveys: &BTreeMap<MemberName, Facts>,
+    id: ClusterId,
+) -> Option<Vec<KnownMember>> {
+    let nodes = || surveys.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
     let runs = |member: &&KnownMember| {
         nodes().any(|facts| facts.owner() == Some((member.id, id)) && own_list(facts).is_some())
-            || answers(all).any(|etcd| etcd.id == member.id)
+            || answers(surveys).any(|etcd| etcd.id == member.id)
     };
     let waits = |members: &&Vec<KnownMember>| {
         let voters = members.iter().filter(|member| !member.learner);
@@ -192,12 +195,12 @@ fn role(
     member: &Member,
     own: Option<MemberId>,
     members: Option<&[KnownMember]>,
-    all: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, Facts>,
 ) -> Role {
     let Some(members) = members else { return own.map_or(Role::Outside, Role::Member) };
     let url = member.address.peer_url();
-    if !all.contains_key(&member.name) {
-        // It cannot be reached, so the list says which member is at its address.
+    if !surveys.contains_key(&member.name) {
+        // The node is unreachable, so only its address can identify the member.
         let listed = members.iter().find(|entry| entry.peer_urls.contains(&url));
         return listed.map_or(Role::Outside, |entry| Role::Member(entry.id));
     }
@@ -206,7 +209,7 @@ fn role(
     }
     // An entry belongs to the node that has its ID, whatever its address is.
     let taken =
-        |id: MemberId| all.values().filter_map(Facts::owner).any(|(member, _)| member == id);
+        |id: MemberId| surveys.values().filter_map(Facts::owner).any(|(member, _)| member == id);
     let here = members.iter().find(|entry| entry.peer_urls.contains(&url) && !taken(entry.id));
     match (here, own) {
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),

@@ -40,41 +40,41 @@ impl FileVersion {
 
     /// This file, with the newest serial on the nodes.
     #[must_use]
-    pub fn seen(digest: &Digest, all: &BTreeMap<MemberName, Facts>) -> Self {
-        Self { serial: newest(all).map_or(0, |newest| newest.serial), digest: digest.clone() }
+    pub fn seen(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
+        Self { serial: newest(surveys).map_or(0, |newest| newest.serial), digest: digest.clone() }
     }
 
-    pub(super) fn next(digest: &Digest, all: &BTreeMap<MemberName, Facts>) -> Self {
-        let is_other = newest(all).is_none_or(|newest| newest.digest != *digest);
-        let seen = Self::seen(digest, all);
+    pub(super) fn next(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
+        let is_other = newest(surveys).is_none_or(|newest| newest.digest != *digest);
+        let seen = Self::seen(digest, surveys);
         Self { serial: seen.serial.saturating_add(u64::from(is_other)), ..seen }
     }
 
     pub(super) fn task(&self, step: Step) -> Task {
         let (line, path) =
             (format!("{} {}", self.serial, self.digest), format!("{STATE_DIR}/applied"));
-        let holds = format!("grep -qsx '{line}' {path} || {{ echo 'not noted yet'; exit 1; }}\n");
+        let probe = format!("grep -qsx '{line}' {path} || {{ echo 'not noted yet'; exit 1; }}\n");
         let change = format!(
             "set -e\nmkdir -p {STATE_DIR}\necho {line} >{path}.new\nmv -f {path}.new {path}\n"
         );
         let title = "Note which cluster file was applied";
-        Task::new(step, "applied", title, Script::new(holds), Script::new(change))
+        Task::new(step, "applied", title, Script::new(probe), Script::new(change))
     }
 }
 
-fn newest(all: &BTreeMap<MemberName, Facts>) -> Option<&FileVersion> {
-    all.values().filter_map(|facts| facts.applied.as_ref()).max_by_key(|version| version.serial)
+fn newest(surveys: &BTreeMap<MemberName, Facts>) -> Option<&FileVersion> {
+    surveys.values().filter_map(|facts| facts.applied.as_ref()).max_by_key(|version| version.serial)
 }
 
 /// Whether another copy has changed the cluster since this one's last run.
-pub(super) fn is_behind(inputs: Inputs<'_>, all: &BTreeMap<MemberName, Facts>) -> bool {
-    let Some((known, newest)) = inputs.known.zip(newest(all)) else { return false };
+pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Facts>) -> bool {
+    let Some((known, newest)) = inputs.known.zip(newest(surveys)) else { return false };
     let has_seen_it = known.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
     !has_seen_it && newest.digest != *inputs.digest && !inputs.request.accept_older_file
 }
 
 /// A file that is behind, but was edited since, may be the newest: a pipeline need not commit its lock.
-pub(super) fn is_older(inputs: Inputs<'_>, all: &BTreeMap<MemberName, Facts>) -> bool {
+pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Facts>) -> bool {
     let last = inputs.known.and_then(|known| known.file.as_ref());
-    is_behind(inputs, all) && last.is_some_and(|last| last.digest == *inputs.digest)
+    is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)
 }

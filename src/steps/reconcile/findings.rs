@@ -1,4 +1,4 @@
-//! What is wrong, or different from the cluster file, in a cluster that already exists.
+//! Findings about an existing cluster: its faults, and its differences from the cluster file.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,22 +25,22 @@ type AllFacts = BTreeMap<MemberName, Facts>;
 pub fn findings(
     inputs: Inputs<'_>,
     assessment: &Assessment,
-    all: &AllFacts,
+    surveys: &AllFacts,
     plan: &Plan,
     changes: bool,
 ) -> Vec<Finding> {
     let cluster = inputs.cluster;
-    let nodes = || cluster.members.iter().filter_map(|m| Some((m, all.get(&m.name)?)));
+    let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
     let mut findings: Vec<_> = nodes().filter_map(|(m, f)| foreign_etcd(cluster, m, f)).collect();
     let Some(existing) = assessment.existing.as_deref() else { return findings };
     findings.extend(nodes().filter_map(|(m, f)| other_data_dir(cluster, m, f, existing)));
-    findings.extend(new_ca(cluster, all, existing));
-    if changes && file_version::is_behind(inputs, all) && !assessment.observed.older_file {
+    findings.extend(new_ca(cluster, surveys, existing));
+    if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found("changed-elsewhere", None, &[]));
     }
     let Some(members) = &existing.members else {
         if plan.survivor().is_some() {
-            findings.push(lost_quorum(inputs, assessment, all, plan.survivor()));
+            findings.push(lost_quorum(inputs, assessment, surveys, plan.survivor()));
         } else if plan.has(Kind::Remove) {
             let missing = missing_data(cluster, existing, plan).into_iter();
             findings.extend(missing.map(|finding| if changes { finding.look() } else { finding }));
@@ -57,7 +57,7 @@ pub fn findings(
     }
     let staying = existing.others().filter(|other| !assessment.request.remove.contains(&other.id));
     findings.extend(staying.map(|other| unlisted(cluster, other, members)));
-    let observer = Observer { inputs, all, existing: Some(existing) };
+    let observer = Observer { inputs, all: surveys, existing: Some(existing) };
     let unknown = inputs.request.remove.iter().filter_map(|word| observer.to_remove(word).err());
     findings.extend(unknown.map(|(wrong, right)| cannot_change(&wrong, right).look()));
     findings
@@ -76,13 +76,13 @@ pub struct LocalNames<'a> {
 pub fn reason(
     inputs: Inputs<'_>,
     assessment: &Assessment,
-    all: &AllFacts,
+    surveys: &AllFacts,
     reason: Reason,
     local: LocalNames<'_>,
 ) -> Finding {
     let (cluster, existing) = (inputs.cluster, assessment.existing.as_deref());
     let name = &cluster.name;
-    let node = |at: NodeIndex| all.get_key_value(&cluster.members.get(at)?.name);
+    let node = |index: NodeIndex| surveys.get_key_value(&cluster.members.get(index)?.name);
     let special = || match reason {
         Reason::OlderFile => Some(found("older-file", None, &[("name", name)])),
         Reason::AccessDenied => {
@@ -97,29 +97,29 @@ pub fn reason(
         }
         Reason::ConfirmCluster(_) => Some(unknown(cluster, existing?)),
         Reason::SameMember { .. } => twice(cluster, existing?),
-        Reason::OtherVersion(has) => Some(other_version(all, has, assessment.observed.wanted?)),
-        Reason::NeedsVersion { node: at, cluster: version } => {
-            let (node, facts) = node(at)?;
+        Reason::OtherVersion(has) => Some(other_version(surveys, has, assessment.observed.wanted?)),
+        Reason::NeedsVersion { node: index, cluster: version } => {
+            let (node, facts) = node(index)?;
             let gets = facts.etcd.version.or(facts.installed).or(facts.offered)?;
             let wrong = format!("the cluster runs etcd {version}, but {node} would get {gets}");
             (gets != version).then(|| cannot_change(&wrong, &Names::new(cluster).reason(reason).1))
         }
-        Reason::NotMounted(at) => {
-            let (node, facts) = node(at)?;
+        Reason::NotMounted(index) => {
+            let (node, facts) = node(index)?;
             Some(found(
                 "not-mounted",
                 Some(node),
                 &[("dir", facts.unmounted.as_ref()?), ("name", name)],
             ))
         }
-        Reason::Damaged(at) => {
-            let (node, facts) = node(at)?;
+        Reason::Damaged(index) => {
+            let (node, facts) = node(index)?;
             damage(node, facts).or_else(|| Some(found("damaged-data", Some(node), &[])))
         }
         Reason::Lost | Reason::Unclear(_) if existing.is_some() => {
-            Some(lost_quorum(inputs, assessment, all, None))
+            Some(lost_quorum(inputs, assessment, surveys, None))
         }
-        _ if existing.is_none() => no_data_left(cluster, all).or_else(|| {
+        _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
             let members: Vec<_> = inputs.known?.members.iter().map(member).collect();
             Some(found(
@@ -140,8 +140,8 @@ fn cannot_change(wrong: &str, right: &str) -> Finding {
     found("cannot-change", None, &[("wrong", &wrong), ("right", &capital(right))])
 }
 
-fn other_version(all: &AllFacts, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {
-    let (has, remedy) = if all.values().any(|facts| facts.upstream == Some(installed)) {
+fn other_version(surveys: &AllFacts, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {
+    let (has, remedy) = if surveys.values().any(|facts| facts.upstream == Some(installed)) {
         (installed.to_string(), format!("set version = \"{installed}\" under [etcd]"))
     } else {
         let package = format!("{installed} from the distribution's package");
@@ -161,7 +161,7 @@ fn member(cluster: &Cluster, member: &Member, facts: &Facts, role: Role) -> Opti
         Role::Joining(_) if facts.data.is_some() => ("old-data", None),
         Role::Member(_) | Role::Joining(_) => return None,
         Role::Removed(id) => ("removed-member", Some(id)),
-        // Its log cannot be read, which the planner reports.
+        // The planner reports a WAL that cannot be read.
         Role::Lost(_) if facts.data.is_some() => return None,
         Role::Lost(id) => ("lost-data", Some(id)),
         Role::Outside => ("not-a-member", None),
@@ -204,7 +204,7 @@ fn unlisted(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> 
     )
 }
 
-/// It may be another cluster with machines that are in this file, too.
+/// An unconfirmed cluster may be a different one that shares machines with this file.
 fn unknown(cluster: &Cluster, existing: &Existing) -> Finding {
     let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
     let listed: Vec<_> = listed.collect();
@@ -257,8 +257,8 @@ fn twice(cluster: &Cluster, existing: &Existing) -> Option<Finding> {
             _ => None,
         })
         .collect();
-    members.iter().enumerate().find_map(|(at, (name, id))| {
-        let (other, _) = members.iter().skip(at + 1).find(|(_, theirs)| theirs == id)?;
+    members.iter().enumerate().find_map(|(index, (name, id))| {
+        let (other, _) = members.iter().skip(index + 1).find(|(_, theirs)| theirs == id)?;
         Some(found(
             "same-member-twice",
             Some(name),
@@ -268,11 +268,12 @@ fn twice(cluster: &Cluster, existing: &Existing) -> Option<Finding> {
 }
 
 /// A member refuses this computer's certificate, and not because of a CA that `up` can replace.
-fn new_ca(cluster: &Cluster, all: &AllFacts, existing: &Existing) -> Option<Finding> {
-    if all.values().filter_map(|facts| facts.tls.as_ref()).any(|tls| !tls.other_cas.is_empty()) {
+fn new_ca(cluster: &Cluster, surveys: &AllFacts, existing: &Existing) -> Option<Finding> {
+    if surveys.values().filter_map(|facts| facts.tls.as_ref()).any(|tls| !tls.other_cas.is_empty())
+    {
         return None;
     }
-    let running = all.values().filter_map(|facts| facts.running.as_ref());
+    let running = surveys.values().filter_map(|facts| facts.running.as_ref());
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
         .find_map(|etcd| etcd.distrust.as_ref())?;
@@ -296,11 +297,11 @@ fn missing_data(cluster: &Cluster, existing: &Existing, plan: &Plan) -> Vec<Find
 fn lost_quorum(
     inputs: Inputs<'_>,
     assessment: &Assessment,
-    all: &AllFacts,
+    surveys: &AllFacts,
     survivor: Option<NodeIndex>,
 ) -> Finding {
     let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
-    let observer = Observer { inputs, all, existing: assessment.existing.as_deref() };
+    let observer = Observer { inputs, all: surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
     let has_data = |member: &&Listed| {
         let mut data = nodes.iter().flatten().filter_map(|node| node.data);
@@ -309,14 +310,16 @@ fn lost_quorum(
     let (with, without): (Vec<_>, Vec<_>) =
         members.iter().filter(|m| !m.learner).partition(has_data);
     let is_unread = |member: &&Listed| {
-        member.node.and_then(|at| *nodes.get(at)?).is_none()
+        member.node.and_then(|index| *nodes.get(index)?).is_none()
             && !assessment.request.gone.contains(&member.id)
     };
     let unread: Vec<_> = without.iter().copied().filter(is_unread).collect();
     let names = |members: &[&Listed], separator: &str| {
         let name = |member: &&Listed| {
-            let in_file =
-                member.node.and_then(|at| cluster.members.get(at)).map(|m| m.name.to_string());
+            let in_file = member
+                .node
+                .and_then(|index| cluster.members.get(index))
+                .map(|m| m.name.to_string());
             let listed =
                 observer.entries().find(|known| known.id == member.id && !known.name.is_empty());
             in_file
@@ -332,7 +335,7 @@ fn lost_quorum(
     };
     found(
         id,
-        survivor.and_then(|at| cluster.members.get(at)).map(|member| &member.name),
+        survivor.and_then(|index| cluster.members.get(index)).map(|member| &member.name),
         &[
             ("count", &with.len()),
             ("all", &voters(&members)),
@@ -346,12 +349,12 @@ fn lost_quorum(
 }
 
 /// Settings say `existing` only once their member has joined.
-fn no_data_left(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
+fn no_data_left(cluster: &Cluster, surveys: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
     let joined = |f: &Facts| {
         f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
     };
     let nodes: Vec<_> =
-        all.iter().filter(|(_, f)| joined(f)).map(|(name, _)| name.as_str()).collect();
+        surveys.iter().filter(|(_, f)| joined(f)).map(|(name, _)| name.as_str()).collect();
     let nodes = nodes.join(", ");
     (!nodes.is_empty())
         .then(|| found("no-data-left", None, &[("nodes", &nodes), ("name", &cluster.name)]))

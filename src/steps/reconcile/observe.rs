@@ -85,7 +85,7 @@ impl<'a> Observer<'a> {
         let listed = self.member_list().or(self.lock().map(|lock| &lock.members));
         let found: Vec<_> = listed.into_iter().flatten().filter(|m| is_called(m, word)).collect();
         match found.as_slice() {
-            // It may have left in a run that was interrupted.
+            // The member may have left in an interrupted run.
             [] => Err((
                 format!("the cluster has no member {word}"),
                 "run `quorate members` to see who is in it",
@@ -172,7 +172,7 @@ impl<'a> Observer<'a> {
         entries.map(|entry| Listed { id: successor(&entry).unwrap_or(entry.id), ..entry }).collect()
     }
 
-    /// In the order of the file, as people expect it.
+    /// Sorts the entries in the order of the cluster file.
     fn list(self, members: &[KnownMember]) -> Vec<Listed> {
         let urls: Vec<_> =
             self.inputs.cluster.members.iter().map(|m| m.address.peer_url()).collect();
@@ -288,7 +288,7 @@ impl<'a> Observer<'a> {
             old_address: old.map(|old| taker(old).map_or(OldAddress::Free, OldAddress::TakenBy)),
             second_address: old.is_some_and(|old| facts.addresses.contains(&old.ip())),
             unit: match facts.process {
-                // Such as the etcd that the package starts by itself.
+                // An unrelated etcd, such as the one that the package starts, does not count.
                 _ if data.is_none() && !self.nodes().any(|(own, _)| own == member) => Unit::Stopped,
                 Some(_) if facts.may_be_ready() => Unit::Running,
                 Some(_) => Unit::Starting,

@@ -1,4 +1,4 @@
-//! What can be done to a running cluster. `up` carries out all of it.
+//! Operations on a running cluster. Each is a request to `up`.
 
 use crate::{cluster::MemberName, steps::Request};
 
@@ -7,11 +7,11 @@ use crate::{cluster::MemberName, steps::Request};
 pub struct Operation {
     /// As it is offered, before the node's name if it concerns one node.
     pub title: &'static str,
-    /// Whether it concerns one node.
+    /// Whether the user has to pick a node.
     pub on_one_node: bool,
-    /// What it is for, or what it costs.
+    /// The operation's purpose or cost.
     pub words: &'static str,
-    /// What `up` is asked for: of which node, and when in seconds since 1970.
+    /// Builds the request from the chosen node and the current Unix time.
     pub request: fn(Option<&MemberName>, i64) -> Request,
 }
 
@@ -26,7 +26,7 @@ impl Eq for Operation {}
 /// All of them, in the order in which they are offered.
 pub const OPERATIONS: [&Operation; 3] = [&APPLY, &RESTART, &REPLACE];
 
-/// What the file says.
+/// Applies the cluster file.
 pub const APPLY: Operation = Operation {
     title: "Apply the cluster file",
     on_one_node: false,

@@ -10,7 +10,7 @@ use crate::{
     steps::{Facts, NodeContext, configure::env_file},
 };
 
-/// What is the same on several members is reported once.
+/// A problem that several members share is reported once.
 #[must_use]
 pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
@@ -29,18 +29,18 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
 #[must_use]
-pub fn ignored_settings<'a>(all: impl Iterator<Item = &'a Facts>) -> Vec<Finding> {
-    rejected_settings(all, |_, _| true)
+pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a Facts>) -> Vec<Finding> {
+    rejected_settings(surveys, |_, _| true)
 }
 
 /// `is_in_use` says whether the members already have a variable with that value. Before an upgrade, the
 /// rehearsal judges the settings instead.
 fn rejected_settings<'a>(
-    mut all: impl Iterator<Item = &'a Facts>,
+    mut surveys: impl Iterator<Item = &'a Facts>,
     is_in_use: impl Fn(&str, &str) -> bool,
 ) -> Vec<Finding> {
     let judge =
-        all.find(|f| f.installed.is_some() && f.etcd.version.or(f.installed) == f.installed);
+        surveys.find(|f| f.installed.is_some() && f.etcd.version.or(f.installed) == f.installed);
     let Some(judge) = judge else { return Vec::new() };
     let finding = |(flag, message): (&String, &String)| {
         let (value, version) = (judge.etcd.settings.get(flag)?, judge.installed?);

@@ -64,7 +64,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
     // The user's own settings are part of what was rehearsed.
     let digest = Digest::of(text.as_bytes());
     let stamp = format!("\"{} $(cat {} 2>/dev/null | cksum)\"", digest.short(), env_file::PATH);
-    let holds = format!(
+    let probe = format!(
         "grep -qsx {stamp} {STATE_DIR}/new/rehearsed || {{ echo 'not rehearsed yet'; exit 1; }}\n"
     );
     let mut change = Script::new(format!("{text}echo {stamp} >$new/rehearsed\n"));
@@ -73,5 +73,5 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
     }
     let (title, change) =
         ("Rehearse the start on scratch data", change.within(Duration::from_secs(90)));
-    Some(Task::new(Step::Configure, "rehearse", title, Script::new(holds), change))
+    Some(Task::new(Step::Configure, "rehearse", title, Script::new(probe), change))
 }

@@ -1,4 +1,4 @@
-//! What a person asks for and agrees to, beyond the cluster file.
+//! The user's requests and confirmations beyond the cluster file.
 
 use std::collections::BTreeSet;
 

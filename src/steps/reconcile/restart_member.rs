@@ -24,7 +24,7 @@ use crate::{
 /// The script has its own timeouts, which grow with the database.
 const TIMEOUT: Duration = Duration::from_hours(1);
 
-/// How the last line of a failed rehearsal or switch begins, and its finding.
+/// Maps the prefix of a failed rehearsal's or switch's last line to a finding ID.
 const OUTCOMES: [(&str, &str); 5] = [
     ("rehearsal failed: ", "rehearsal-failed"),
     ("not restarted: ", "not-restarted"),
@@ -117,7 +117,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         switch = include_str!("restart_member.sh"),
     );
     let cas = authorities(node).map(|(path, ca)| same_content(path, &Digest::of(ca.as_bytes())));
-    let holds = format!(
+    let probe = format!(
         "{}{}[ ! -e {STATE_DIR}/new ] || {{ echo 'the staged files are not in use yet'; exit 1; }}\n",
         start::started(node).holds.text,
         cas.collect::<String>(),
@@ -127,7 +127,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         Step::Start,
         start::STARTED,
         title,
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change).within(TIMEOUT),
     )
 }
@@ -137,9 +137,9 @@ fn file_functions() -> String {
 }
 
 fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
-    let holds =
+    let probe =
         format!("[ ! -d {STATE_DIR}/old ] || {{ echo 'a restart was interrupted'; exit 1; }}\n");
-    Task::new(step, name, title, Script::new(holds), Script::new(file_functions() + commands))
+    Task::new(step, name, title, Script::new(probe), Script::new(file_functions() + commands))
 }
 
 /// The machine went down during a switch, and etcd has failed since. A takeover is finished instead.
@@ -159,13 +159,13 @@ pub(super) fn finish(facts: &Facts) -> Option<Task> {
 /// Removes quorate's notes from a node, for `reset`.
 #[must_use]
 pub fn reset() -> Task {
-    let holds = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
+    let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
     let change = file_functions() + "finish && rm -r $state\n";
     Task::new(
         Step::Reset,
         "state",
         "Remove quorate's notes",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change),
     )
 }

@@ -13,7 +13,7 @@ use crate::{
     },
 };
 
-/// What one node does in a round.
+/// One node's work in a round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stage {
     pub kind: Kind,
@@ -54,11 +54,11 @@ impl Stage {
 pub fn stages(
     cluster: &Cluster,
     assessment: &Assessment,
-    all: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, Facts>,
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Stage>> {
     let (existing, change) = (assessment.existing.as_ref()?, &round.change);
-    let members = all.iter().filter(|(name, _)| matches!(existing.role(name), Role::Member(_)));
+    let members = surveys.iter().filter(|(name, _)| matches!(existing.role(name), Role::Member(_)));
     let tls = members.filter_map(|(_, facts)| facts.tls.as_ref());
     let tls = tls.filter(|_| change.authority != Authority::OnlyNew);
     let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
@@ -69,14 +69,15 @@ pub fn stages(
         ..Stage::new(change, actions)
     };
     if round.actions.iter().any(|action| action.is_request()) {
-        let (host, task) = request(cluster, assessment, all, change)?;
+        let (host, task) = request(cluster, assessment, surveys, change)?;
         return Some(
             [(host, Stage { request: Some(task), ..stage(round.actions.to_vec()) })].into(),
         );
     }
-    let part = |at: &usize| {
-        let actions = round.actions.iter().copied().filter(|action| change.applies(*action, *at));
-        Some((cluster.members.get(*at)?.name.clone(), stage(actions.collect())))
+    let part = |index: &usize| {
+        let actions =
+            round.actions.iter().copied().filter(|action| change.applies(*action, *index));
+        Some((cluster.members.get(*index)?.name.clone(), stage(actions.collect())))
     };
     round.nodes.iter().map(part).collect()
 }
@@ -85,7 +86,7 @@ pub fn stages(
 fn request(
     cluster: &Cluster,
     assessment: &Assessment,
-    all: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, Facts>,
     change: &Change,
 ) -> Option<(MemberName, Task)> {
     let existing = assessment.existing.as_ref()?;
@@ -94,19 +95,19 @@ fn request(
         Role::Member(id) => Some(id),
         _ => None,
     };
-    let subject = change.nodes.first().and_then(|at| cluster.members.get(*at));
+    let subject = change.nodes.first().and_then(|index| cluster.members.get(*index));
     let is_subject = |name: &MemberName| {
         subject.is_some_and(|subject| subject.name == *name)
             || change.about.is_some_and(|id| id_of(name) == Some(id))
     };
     let hosts = cluster.members.iter().filter_map(|member| {
-        let (facts, id) = (all.get(&member.name)?, id_of(&member.name)?);
+        let (facts, id) = (surveys.get(&member.name)?, id_of(&member.name)?);
         let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id);
-        // Where it listens until it has its new settings.
+        // A member listens at its listed address until it has its new settings.
         let listed = listed(id)?;
         let address = listed.client_urls.iter().find_map(|url| Address::in_url(url));
         let address = address.unwrap_or(member.address);
-        // Its new certificate may not be valid where it still runs.
+        // A moving member is the last choice: its new certificate may not cover its old address.
         let last = must_follow(member, facts, listed);
         serves.then_some((Host { cluster, member, facts, address }, id, last))
     });

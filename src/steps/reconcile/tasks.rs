@@ -123,7 +123,7 @@ fn writer(task: &Task, stage: &Stage, facts: &Facts) -> Option<Action> {
 }
 
 fn joined(member: &Member) -> Task {
-    let (holds, change) = (env_file::says_joined(member), env_file::say_joined(member));
+    let (probe, change) = (env_file::says_joined(member), env_file::say_joined(member));
     let title = "Keep etcd from starting without its data";
-    Task::new(Step::Configure, "joined", title, Script::new(holds), Script::new(change))
+    Task::new(Step::Configure, "joined", title, Script::new(probe), Script::new(change))
 }

@@ -1,4 +1,4 @@
-//! Who is who in clusters that were changed by hand, and what is said about them.
+//! Tests the roles and findings for clusters that were changed by hand.
 
 mod decisions;
 mod observation;
@@ -82,7 +82,7 @@ fn serving(change: impl FnOnce(&mut World)) -> World {
 struct World {
     cluster: Cluster,
     id: ClusterId,
-    /// What all that run and have data answer; `None`: all are stopped.
+    /// The member list that all running members return; `None` if all are stopped.
     list: Option<Vec<KnownMember>>,
     facts: BTreeMap<MemberName, Facts>,
     request: Request,
@@ -142,7 +142,7 @@ impl World {
         self.node(2).applied = Some(FileVersion { serial: 1, digest: Digest::of(b"other") });
     }
 
-    /// Those that have data of a listed member run, and answer with the list.
+    /// Nodes with the data of a listed member are running, and return the member list.
     fn run(&mut self) {
         for facts in self.facts.values_mut().filter(|facts| facts.running.is_none()) {
             let (Some(Data::Of(id, cluster)), Some(list)) = (facts.data, &self.list) else {
@@ -177,7 +177,7 @@ impl World {
     fn changes(&mut self) -> Vec<(Kind, Vec<usize>)> {
         let changes = self.assess().plan().changes.into_iter();
         changes
-            .map(|change| (change.kind, change.nodes.iter().map(|at| at + 1).collect()))
+            .map(|change| (change.kind, change.nodes.iter().map(|index| index + 1).collect()))
             .collect()
     }
 
@@ -262,7 +262,7 @@ fn swapped(world: &mut World) {
 #[test]
 fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
     type Case = (&'static str, fn(&mut World), &'static [&'static str], &'static [&'static str]);
-    // What happened; what `check` says, and what `up` says.
+    // Each case: the history, the findings of `check`, and those of `up`.
     let cases: &[Case] = &[
         ("nothing", |_| (), &[], &[]),
         ("all are stopped", |w| w.list = None, &[], &[]),
@@ -490,7 +490,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
     assert_eq!(joins("3.6.17"), ["not-a-member icc-etcd-5", "!cannot-change"]);
 }
 
-/// Those with the newest data come first: a disk from a backup must not outvote the last writes.
+/// Members with the newest data start first: a disk from a backup must not outvote the last writes.
 #[test]
 fn after_a_full_stop_a_quorum_with_the_newest_data_starts_first() {
     let mut world = world(|world| world.list = None);
