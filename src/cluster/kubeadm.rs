@@ -1,10 +1,10 @@
-//! Which etcd Kubernetes accepts, and how it wants it set.
+//! The etcd versions that kubeadm accepts, and the recommended settings for Kubernetes.
 
 use std::collections::BTreeMap;
 
 use super::{Etcd, EtcdVersion};
 
-/// The oldest etcd that kubeadm accepts beside its own (kubeadm 1.37, `constants.go`,
+/// The oldest external etcd that kubeadm accepts (kubeadm 1.37, `constants.go`,
 /// `MinExternalEtcdVersion`).
 pub const OLDEST: EtcdVersion = EtcdVersion::new(3, 5, 24);
 
@@ -12,23 +12,23 @@ pub const OLDEST: EtcdVersion = EtcdVersion::new(3, 5, 24);
 pub const RELEASES: [EtcdVersion; 3] =
     [EtcdVersion::new(3, 5, 36), EtcdVersion::new(3, 6, 17), EtcdVersion::new(3, 7, 4)];
 
-/// The release for a new cluster. kubeadm accepts 3.7.4 too, but 3.7 has had only a few corrections,
-/// and 3.6 cannot start from its snapshots. From 3.6 to 3.7 it is one restart per member, any day.
+/// The default release for a new cluster. kubeadm accepts 3.7.4 too, but 3.7 has had few patch
+/// releases, and 3.6 cannot restore its snapshots. Upgrading later takes only a rolling restart.
 pub const RECOMMENDED: EtcdVersion = EtcdVersion::new(3, 6, 17);
 
-/// Whether kubeadm accepts that version.
+/// Whether kubeadm accepts `version` as an external etcd.
 #[must_use]
 pub fn accepts(version: EtcdVersion) -> bool {
     version >= OLDEST
 }
 
-/// What kubeadm says when it refuses an older one.
+/// kubeadm's error message for an etcd that is too old.
 #[must_use]
 pub fn refusal() -> String {
     format!("this version of kubeadm only supports external etcd version >= {OLDEST}-0")
 }
 
-/// What kubeadm would do with that version. Reads on from "kubeadm ".
+/// Describes whether kubeadm accepts `version`. The clause follows the word "kubeadm ".
 #[must_use]
 pub fn verdict(version: EtcdVersion) -> String {
     if accepts(version) {
@@ -38,7 +38,7 @@ pub fn verdict(version: EtcdVersion) -> String {
     }
 }
 
-/// The flags for Kubernetes: room for 8 GiB instead of 2, and a check for damaged data before a member
+/// The flags for Kubernetes: a quota of 8 GiB instead of 2, and a corruption check before a member
 /// joins the others. kube-apiserver compacts by itself.
 #[must_use]
 pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
@@ -52,7 +52,7 @@ pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
     all.map(|(flag, value)| (flag.to_owned(), value.to_owned())).into()
 }
 
-/// The same settings under the names that `version` requires; `None` if nothing was renamed.
+/// Renames settings as `version` requires; `None` if no name changes.
 pub(crate) fn renamed(etcd: &Etcd, version: EtcdVersion) -> Option<Etcd> {
     // 3.6 accepts both names.
     let mut renamed = (version >= EtcdVersion::new(3, 7, 0)).then(|| etcd.clone())?;
@@ -65,7 +65,7 @@ pub(crate) fn renamed(etcd: &Etcd, version: EtcdVersion) -> Option<Etcd> {
     Some(renamed)
 }
 
-/// That release, with the settings for Kubernetes if kubeadm accepts it.
+/// Selects a release, and adds the Kubernetes settings if kubeadm accepts it.
 #[must_use]
 pub fn etcd(version: EtcdVersion) -> Etcd {
     let settings = if accepts(version) { settings(version) } else { BTreeMap::new() };

@@ -1,6 +1,6 @@
-//! The one fold: events in, the state that every front end shows out.
+//! Folds a run's events into the state that every front end shows.
 //!
-//! Total: an event that makes no sense here (a truncated or foreign log) changes nothing.
+//! Events that do not fit the state, as in a truncated or foreign log, are ignored.
 
 mod node;
 
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::cluster::{MemberId, MemberName, quorum};
 
-/// What `up` resolves by itself, so that it is over once it has ended well.
+/// IDs of the findings that a successful `up` resolves.
 const RESOLVED: [&str; 10] = [
     "changed-elsewhere",
     "no-way-back",
@@ -26,68 +26,67 @@ const RESOLVED: [&str; 10] = [
     "removed-member",
 ];
 
-/// Everything known about a run at a moment.
+/// The state of a run, accumulated from its events.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunState {
-    /// What the run is about; `None` before its first event.
+    /// The run's header; `None` before the first event.
     pub started: Option<RunStarted>,
     /// The nodes, in the order of the cluster file.
     pub nodes: Vec<NodeState>,
-    /// What is wrong, in the order it was found.
+    /// In the order of discovery.
     pub findings: Vec<Finding>,
-    /// The number of what will be done.
+    /// The plan's ID, as `up --plan` takes it.
     pub plan: Option<String>,
-    /// That in words, for a ticket.
+    /// The plan as text, for saving to a file.
     pub plan_text: String,
-    /// What becomes of each file.
+    /// The planned change to each file.
     pub files: Vec<FileChange>,
-    /// Everything was looked at; the person may say go.
+    /// The plan is complete, and the user can confirm it.
     pub ready: bool,
-    /// The person said go.
+    /// The user confirmed the plan.
     pub went: bool,
-    /// The person asked to stop.
+    /// The user asked to stop.
     pub stopping: bool,
-    /// When the first of its certificates ends, in seconds since 1970.
+    /// The earliest certificate expiry, in seconds since 1970.
     pub certificates_end: Option<i64>,
-    /// Who wrote the proof's value.
+    /// The member through which the test value was written.
     pub written_by: Option<MemberName>,
-    /// Who read it back, and whether it was the same.
+    /// The member through which the test value was read back, and whether it matched.
     pub read_by: Option<(MemberName, bool)>,
-    /// What the presenter looked at last.
+    /// The view that the presenter opened last.
     pub looked: Option<Looked>,
-    /// The drill that followed, the last if there were several.
+    /// The most recent drill.
     pub drill: Option<DrillState>,
-    /// How it ended.
+    /// The run's verdict.
     pub ended: Option<Ended>,
-    /// When that was found, or was found again by a drill, in milliseconds since it began.
+    /// When the verdict was reached, or confirmed by a drill, in milliseconds since the start.
     pub judged_ms: Option<u64>,
-    /// It is over: nothing follows.
+    /// No more events will follow.
     pub over: bool,
-    /// Milliseconds since it began, by the last event.
+    /// The time of the last event, in milliseconds since the start.
     pub ms: u64,
 }
 
 impl RunState {
-    /// The node of that name.
     #[must_use]
     pub fn node(&self, name: &MemberName) -> Option<&NodeState> {
         self.nodes.iter().find(|n| &n.plan.name == name)
     }
 
-    /// Whose ID that is, by the plan.
+    /// Looks up a member's name by its planned ID.
     #[must_use]
     pub fn name_of(&self, id: MemberId) -> Option<&MemberName> {
         self.nodes.iter().find(|n| n.plan.id == id).map(|n| &n.plan.name)
     }
 
-    /// How many members must live.
+    /// The number of members that must be up.
     #[must_use]
     pub fn quorum(&self) -> usize {
         quorum(self.nodes.len())
     }
 
-    /// The nodes on which something of that step was changed, by the program or by hand.
+    /// The nodes that `step` changed, whether quorate or the user ran it.
     pub fn changed(&self, step: Step) -> impl Iterator<Item = &NodeState> {
         let changed = move |t: &TaskState| {
             t.plan.id.step == step && matches!(t.outcome, Some((TaskOutcome::Changed, _)))
@@ -95,7 +94,7 @@ impl RunState {
         self.nodes.iter().filter(move |n| n.by_hand.contains(&step) || n.tasks.iter().any(changed))
     }
 
-    /// The one leader all asked members agree on, if they do.
+    /// The leader, if all queried members report the same one.
     #[must_use]
     pub fn leader(&self) -> Option<MemberId> {
         let mut leaders = self.nodes.iter().filter_map(|n| n.member.as_ref()).map(|m| m.leader);
@@ -103,7 +102,7 @@ impl RunState {
         leaders.all(|l| l == Some(first)).then_some(first)
     }
 
-    /// Takes one event in.
+    /// Updates the state with the next event.
     pub fn apply(&mut self, ms: u64, event: &RunEvent) {
         self.ms = self.ms.max(ms);
         match event {
@@ -152,7 +151,7 @@ impl RunState {
         }
     }
 
-    /// A verdict that stood already is from when it was found.
+    /// An unchanged verdict keeps its original time.
     fn judge(&mut self, ms: u64, ended: Ended) {
         if self.ended.replace(ended) != Some(ended) {
             self.judged_ms = Some(ms);
@@ -182,7 +181,7 @@ impl RunState {
         }
     }
 
-    /// What stopped that node, or all of them, is behind it.
+    /// Clears the failures that stopped this node or the whole run.
     fn tried_again(&mut self, node: &MemberName) {
         (self.ended, self.judged_ms) = (None, None);
         let past =
@@ -212,12 +211,12 @@ impl RunState {
                 self.with(node, |n| n.link = Link::Lost(reason.clone()));
             }
             RunEvent::StepStarted { node, step } => self.with(node, |n| {
-                // Entered once more: the program goes on with what a person began.
+                // A step is entered again when quorate finishes what the user started by hand.
                 n.watch = n.watch.take().filter(|_| n.step != Some(*step));
                 n.step = Some(*step);
             }),
             RunEvent::Planned { node, step, tasks } => self.with(node, |n| {
-                // Planned anew after something was learned: what was done stays done.
+                // A step is replanned after a new survey; finished tasks keep their state.
                 let (before, others) =
                     n.tasks.drain(..).partition(|t: &TaskState| t.plan.id.step == *step);
                 n.tasks = others;
@@ -268,7 +267,7 @@ impl RunState {
                 self.with_task(node, task, |t| {
                     t.running = false;
                     t.holds = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
-                    // Looked at once more after it was changed: the change is what counts.
+                    // Probing a changed task again must not overwrite its outcome.
                     let changed = matches!(t.outcome, Some((TaskOutcome::Changed, _)));
                     if !(changed && *outcome == TaskOutcome::Unchanged) {
                         t.outcome = Some((outcome.clone(), *took_ms));
@@ -331,7 +330,7 @@ impl RunState {
                     node.plan.id = member.map_or(MemberId::NONE, |member| member.id);
                 }
             }
-            // A front end shows them before go.
+            // Front ends show these in the review, straight from the event.
             Observation::Changes { .. } | Observation::Flush { .. } => {}
             Observation::CertificatesEnd { at_unix } => self.certificates_end = Some(*at_unix),
             Observation::Fsync { node, p99_us, of } => {

@@ -59,7 +59,7 @@ pub trait Files: Send + Sync {
     /// Writes the cluster file; `aside` allows an existing file to be moved aside.
     ///
     /// # Errors
-    /// What is in the way, or why it cannot be written.
+    /// If a file is in the way, or writing fails.
     fn save(&self, made: &Made, aside: bool) -> Result<PathBuf, NotSaved>;
 }
 
@@ -67,7 +67,7 @@ pub trait Files: Send + Sync {
 /// its own thread.
 pub type LookAround = dyn FnOnce(&mut dyn FnMut(Msg)) + Send;
 
-/// What the wizard needs from outside.
+/// The wizard's access to the network and the file system.
 pub struct WizardServices {
     pub connect: Arc<dyn Connector>,
     /// From [`super::prompter`].

@@ -12,10 +12,10 @@ use crate::cluster::{
     etcd::{Source, release, variable},
 };
 
-/// Where etcd keeps its data when the file says nothing: the default of Debian's packages.
+/// The default data directory, as in Debian's packages.
 pub(crate) const DATA_DIR: &str = "/var/lib/etcd";
 
-/// Flags that quorate sets itself, with where the file says the same.
+/// Flags that quorate sets itself, each with a hint for the error message.
 const OWN: [(&str, &str); 19] = [
     ("name", "use name in [[members]]"),
     ("data-dir", "use data_dir in [etcd]"),
@@ -52,8 +52,8 @@ const UNSUPPORTED: [(&str, &str); 2] = [
     ),
 ];
 
-/// The directory goes into an environment file and into scripts, so it holds only characters that
-/// neither systemd nor a shell reads as anything else (systemd.exec(5), `EnvironmentFile=`).
+/// Parses `data_dir`. The path goes into an environment file and into scripts, so characters that are
+/// special to systemd or a shell are rejected (systemd.exec(5), `EnvironmentFile=`).
 pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
     let Some(Located { value, line }) =
         etcd.map(|etcd| etcd.text("data_dir")).transpose()?.flatten()
@@ -73,13 +73,11 @@ pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
     Ok(value.trim_end_matches('/').to_owned())
 }
 
-/// The upstream release.
 pub(super) fn version(etcd: &Table<'_>) -> Result<Option<EtcdVersion>, FileError> {
     let Some(Located { value: text, line }) = etcd.text("version")? else { return Ok(None) };
     release(&text).map(Some).map_err(|error| bad(line, Problem::Release(error)))
 }
 
-/// Where it comes from.
 pub(super) fn source(etcd: &Table<'_>, places: &Places<'_>) -> Result<Source, FileError> {
     let Some(Located { value: text, line }) = etcd.text("source")? else {
         return Ok(Source::Upstream);
@@ -93,14 +91,14 @@ pub(super) fn source(etcd: &Table<'_>, places: &Places<'_>) -> Result<Source, Fi
     }
 }
 
-/// etcd's own flags. They go into an environment file.
+/// Parses `[etcd.settings]`. The values must be safe in an environment file.
 pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, FileError> {
     let Some(table) = etcd.table("settings", "in [etcd.settings]")? else {
         return Ok(BTreeMap::new());
     };
     let mut settings = BTreeMap::new();
     for Located { value: (key, value), line } in table.scalars()? {
-        // People also copy a flag from a command line, or a variable from an environment file.
+        // Users also paste flags from a command line, or variables from an environment file.
         let flag = key.trim_start_matches('-').to_ascii_lowercase().replace('_', "-");
         let flag = flag.strip_prefix("etcd-").unwrap_or(&flag).to_owned();
         if let Some((_, instead)) = OWN.iter().find(|(own, _)| *own == flag) {

@@ -1,4 +1,4 @@
-//! Texts against sentences; and what is written reads back equal.
+//! Tests the error messages for invalid cluster files, and the write/read round trip.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::cluster::{Address, EtcdVersion, etcd::Source};
 
-/// The lab's cluster, from the sample file that is shipped.
+/// The cluster in the sample file.
 pub(crate) fn lab() -> Cluster {
     read(SAMPLE, Path::new("/lab"), None).unwrap().cluster
 }
@@ -34,7 +34,7 @@ fn the_sample_is_the_lab() {
 #[test]
 #[expect(clippy::too_many_lines, reason = "one row per mistake")]
 fn says_the_line_what_is_wrong_and_what_would_be_right() {
-    // The sample with one thing changed, against the sentence.
+    // Each case is one replacement in the sample, and the expected error message.
     let cases = [
         (
             "version = 1",
