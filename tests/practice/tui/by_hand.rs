@@ -212,8 +212,12 @@ fn helped_and_taken_back(session: &mut Session) {
     session.press("u");
     session.wait_for("Undo this step?");
     session.press(&format!("{DOWN}\r"));
-    // Checked again, which follows the undo.
-    session.wait_longer("kubernetes-key.pem does not exist", STEP);
+    // During the undo, the key's row already shows this message, left over from the first check.
+    // The checklist is then empty until the next check, and `v` is ignored. So wait for that check.
+    session.wait_until("the first check after the undo", STEP, |screen| {
+        screen.contains("kubernetes-key.pem does not exist")
+            && screen.contains("done on icc-etcd-1. Checked every 2 s.")
+    });
     session.press("v");
     session.wait_for("exit 1: no");
     session.wait_for("| [ -f /etc/etcd/ca.pem ]");
