@@ -7,7 +7,7 @@ use rustix::process::{Signal, kill_process};
 
 use super::{
     person::{LONG, Person, connect, run},
-    proxy::{self, Link},
+    proxy::{self, Link, ROUND_TRIP},
     server::Server,
 };
 use crate::support::quickest::quickest;
@@ -16,19 +16,13 @@ use crate::support::quickest::quickest;
 #[ignore = "needs root and sshd: run scripts/test"]
 fn twenty_texts_cost_about_one_round_trip() {
     let server = Server::start();
-    let delay = Duration::from_millis(50);
-    let spec = proxy::before(&server, Link { delay, ..Link::default() });
-    let mut ssh = connect(&spec, &Person::default()).unwrap();
-    let round_trip = delay * 2;
+    let mut ssh = proxy::connect_with_latency(&server);
     let call = Call { text: b"true", root: true, limit: LONG };
-    quickest(round_trip * 2, || {
-        let began = Instant::now();
-        let answers = ssh.run(&[call; 20], &mut |_, _, _| {}).unwrap();
-        let took = began.elapsed();
-        assert_eq!(answers.len(), 20);
-        assert!(took >= round_trip, "{took:?} for 20, one is {round_trip:?}");
-        took
-    });
+    let start = Instant::now();
+    let answers = ssh.run(&[call; 20], &mut |_, _, _| {}).unwrap();
+    let elapsed = start.elapsed();
+    assert_eq!(answers.len(), 20);
+    assert!((ROUND_TRIP..ROUND_TRIP * 2).contains(&elapsed), "{elapsed:?} for 20 scripts");
 }
 
 #[test]

@@ -1,13 +1,33 @@
-//! A link before the server, with its key known there.
+//! Connections to the test sshd through a slow or failing [`Link`].
 
-use quorate::ssh::connect::HostSpec;
+use std::{net::SocketAddr, time::Duration};
 
-use super::server::Server;
+use quorate::ssh::{connect::HostSpec, ssh_host::SshHost};
+
+use super::{
+    person::{Person, connect},
+    server::Server,
+};
 pub(crate) use crate::support::link::Link;
 
-/// For one connection of root's; gives how to log in through it.
+/// Long enough that elapsed time counts round trips, even on an overloaded computer.
+pub(crate) const ROUND_TRIP: Duration = Duration::from_secs(3);
+
+/// Returns the spec for one root login through `link`.
 pub(crate) fn before(server: &Server, link: Link) -> HostSpec {
-    let address = link.to(server.address);
+    spec_at(server, link.to(server.address))
+}
+
+/// Logs in as root at full speed, then slows the link down to [`ROUND_TRIP`].
+pub(crate) fn connect_with_latency(server: &Server) -> SshHost {
+    let (address, delay) = Link::default().listen(server.address);
+    let ssh = connect(&spec_at(server, address), &Person::default()).unwrap();
+    *delay.lock().unwrap() = ROUND_TRIP / 2;
+    ssh
+}
+
+/// Adds the server's host key to `known_hosts` under `address`, and returns root's spec for it.
+fn spec_at(server: &Server, address: SocketAddr) -> HostSpec {
     let known = std::fs::read_to_string(server.file("known_hosts")).unwrap();
     let port = |port: u16| format!("[127.0.0.1]:{port} ");
     let own = known.lines().next().unwrap();

@@ -24,7 +24,7 @@ use rustix::net::{AddressFamily, SocketType};
 use super::{
     authority::Authority,
     person::{LONG, Person, connect, run},
-    proxy::{self, Link},
+    proxy::{ROUND_TRIP, connect_with_latency},
     server::Server,
 };
 use crate::support::quickest::quickest;
@@ -142,6 +142,32 @@ fn a_ca_file_without_its_root_is_enough() {
     }
 }
 
+/// Pipelines two requests to each server. Returns the joined bodies per server, and the time taken.
+fn request_all(
+    mut ssh: SshHost,
+    client: &TlsClient,
+    servers: &[SocketAddr],
+) -> (Vec<Option<String>>, Duration) {
+    let start = Instant::now();
+    let wires = ssh.dial_all(servers, LONG);
+    let handshakes: Vec<_> =
+        wires.into_iter().map(|wire| Some(client.greet(wire.ok()?, HERE.into()))).collect();
+    let connections = handshakes.into_iter().enumerate().map(|(i, handshake)| {
+        let mut connection = handshake?.unwrap().open().unwrap();
+        for path in [format!("/{i}"), "/again".to_owned()] {
+            connection.ask(&get(&path)).unwrap();
+        }
+        Some(connection)
+    });
+    let connections: Vec<_> = connections.collect();
+    let bodies = connections.into_iter().map(|connection| {
+        let mut connection = connection?;
+        let bodies = [connection.answer().unwrap().body, connection.answer().unwrap().body];
+        Some(String::from_utf8(bodies.concat()).unwrap())
+    });
+    (bodies.collect(), start.elapsed())
+}
+
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn several_are_asked_in_little_more_time_than_one() {
@@ -151,37 +177,23 @@ fn several_are_asked_in_little_more_time_than_one() {
     let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let mut to = [(); 5].map(|()| serve(&authority, HERE, SslVersion::TLS1_3));
     to[1] = nobody;
-    let delay = Duration::from_millis(50);
-    // Each is connected to in turn: a round trip. Greeting all is another, and asking all.
-    quickest(delay * 2 * (5 + 2 + 1), || {
-        let spec = proxy::before(&server, Link { delay, ..Link::default() });
-        let mut ssh = connect(&spec, &Person::default()).unwrap();
-        let began = Instant::now();
-        let dialed = ssh.dial_all(&to, LONG);
-        let greeted: Vec<_> =
-            dialed.into_iter().map(|wire| Some(client.greet(wire.ok()?, HERE.into()))).collect();
-        let asked = greeted.into_iter().enumerate().map(|(i, greeted)| {
-            let mut open = greeted?.unwrap().open().unwrap();
-            for path in [format!("/{i}"), "/again".to_owned()] {
-                open.ask(&get(&path)).unwrap();
-            }
-            Some(open)
-        });
-        let asked: Vec<_> = asked.collect();
-        let answers = asked.into_iter().map(|open| {
-            let mut open = open?;
-            let said = [open.answer().unwrap().body, open.answer().unwrap().body];
-            Some(String::from_utf8(said.concat()).unwrap())
-        });
-        let answers: Vec<_> = answers.collect();
-        let took = began.elapsed();
-        let said = |text: &str| Some(text.to_owned());
-        assert_eq!(
-            answers,
-            [said("/0/again"), None, said("/2/again"), said("/3/again"), said("/4/again")]
-        );
-        took
+    let single = [serve(&authority, HERE, SslVersion::TLS1_3)];
+    let [first, second] = [(); 2].map(|()| connect_with_latency(&server));
+    // Measured side by side, so that both run under the same load.
+    let ((_, one), (bodies, five)) = thread::scope(|scope| {
+        let one = scope.spawn(|| request_all(first, &client, &single));
+        let five = request_all(second, &client, &to);
+        (one.join().unwrap(), five)
     });
+    let body = |text: &str| Some(text.to_owned());
+    assert_eq!(
+        bodies,
+        [body("/0/again"), None, body("/2/again"), body("/3/again"), body("/4/again")]
+    );
+    // Each tunnel takes a round trip to open. All handshakes share one, and so do all requests.
+    // Serial handshakes or serial requests would add three. Both limits have one to spare.
+    assert!(five < one + ROUND_TRIP * (4 + 1), "{five:?} for five, {one:?} for one");
+    assert!(five < ROUND_TRIP * (5 + 2 + 1), "{five:?} at {ROUND_TRIP:?} per round trip");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::{
     io::{Read, Write},
     net::{Shutdown, SocketAddr, TcpListener, TcpStream},
-    sync::mpsc,
+    sync::{Arc, Mutex, mpsc},
     thread,
     time::{Duration, Instant},
 };
@@ -22,6 +22,13 @@ pub(crate) struct Link {
 impl Link {
     /// Leads there from a new address of this computer, for one connection.
     pub(crate) fn to(self, there: SocketAddr) -> SocketAddr {
+        self.listen(there).0
+    }
+
+    /// Like [`Self::to`], and also returns the delay, which can be changed at any time.
+    pub(crate) fn listen(self, there: SocketAddr) -> (SocketAddr, Arc<Mutex<Duration>>) {
+        let delay = Arc::new(Mutex::new(self.delay));
+        let (delay_up, delay_down) = (Arc::clone(&delay), Arc::clone(&delay));
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let here = listener.local_addr().unwrap();
         thread::spawn(move || {
@@ -31,16 +38,16 @@ impl Link {
                 socket.set_nodelay(true).unwrap();
             }
             let (near2, far2) = (near.try_clone().unwrap(), far.try_clone().unwrap());
-            let up = thread::spawn(move || carry(near, far, self.delay, self.cut_up));
-            carry(far2, near2, self.delay, self.cut_down);
+            let up = thread::spawn(move || carry(near, far, &delay_up, self.cut_up));
+            carry(far2, near2, &delay_down, self.cut_down);
             up.join().unwrap();
         });
-        here
+        (here, delay)
     }
 }
 
 /// Carries bytes until either end hangs up or enough have gone.
-fn carry(mut from: TcpStream, mut to: TcpStream, delay: Duration, cut: Option<usize>) {
+fn carry(mut from: TcpStream, mut to: TcpStream, delay: &Mutex<Duration>, cut: Option<usize>) {
     let (tx, rx) = mpsc::channel::<(Instant, Vec<u8>)>();
     let (from_end, to_end) = (from.try_clone().unwrap(), to.try_clone().unwrap());
     let out = thread::spawn(move || {
@@ -59,7 +66,8 @@ fn carry(mut from: TcpStream, mut to: TcpStream, delay: Duration, cut: Option<us
     });
     let mut buffer = [0; 16 * 1024];
     while let Ok(n @ 1..) = from.read(&mut buffer) {
-        if tx.send((Instant::now() + delay, buffer[..n].to_vec())).is_err() {
+        let due = Instant::now() + *delay.lock().unwrap();
+        if tx.send((due, buffer[..n].to_vec())).is_err() {
             break;
         }
     }
