@@ -12,6 +12,7 @@ mod pty {
 #[path = "support"]
 mod support {
     pub(crate) mod quickest;
+    #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;
 }
 
@@ -25,7 +26,7 @@ use std::{
 use rustix::process::Signal;
 use support::{
     quickest::quickest,
-    session::{LONG, Session},
+    session::{Session, TIMEOUT},
 };
 
 /// Built once, as cargo would for examples.
@@ -50,11 +51,11 @@ fn at_its_end_the_result_stays_in_the_terminal() {
     let mut session = open("agrees.ndjson", "");
     session.wait_for("members are up");
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("icc-etcd is up: 5 of 5"), "{screen}");
     assert!(screen.contains("e8acf7e7279fec40 | started | icc-etcd-1"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -66,10 +67,10 @@ fn q_asks_stops_and_then_leaves() {
     session.press("\x1b[B\r");
     session.wait_for("You stopped the run");
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("Check of icc-etcd ended after"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -81,17 +82,17 @@ fn ctrl_c_twice_stops() {
     session.press("\x03");
     session.wait_for("You stopped the run");
     session.press("\x03");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 #[test]
 fn promise_10_a_panic_while_drawing_gives_the_terminal_back_and_is_reported() {
     let mut session = open("foreign-data.ndjson", "draw");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 101);
     assert!(screen.contains("as the test asked: draw"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -100,8 +101,8 @@ fn promise_10_a_panic_in_a_worker_leaves_the_screen_alone() {
     session.wait_for("icc-etcd-2 holds the data of another cluster");
     assert!(!session.raw_text().contains("as the test asked"), "{}", session.raw_text());
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -110,8 +111,8 @@ fn promise_10_sigterm_and_sighup_end_it_at_once() {
         let mut session = open("healthy.ndjson", "hold");
         session.wait_for("Enter log");
         session.signal(signal);
-        assert_eq!(session.end().0, 1);
-        session.assert_sane();
+        assert_eq!(session.wait_for_exit().0, 1);
+        session.assert_terminal_restored();
     }
 }
 
@@ -131,21 +132,21 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
     session.press("\x1a");
     session.wait_for_raw("?1049l", 1);
     let stat = format!("/proc/{}/stat", session.pid.as_raw_nonzero());
-    let until = Instant::now() + LONG;
+    let until = Instant::now() + TIMEOUT;
     // The state stands behind the name: T is stopped.
     while !std::fs::read_to_string(&stat).expect("it lives").contains(") T ") {
         assert!(Instant::now() < until, "it does not stop");
         session.read(Duration::from_millis(10));
     }
-    session.assert_sane();
+    session.assert_terminal_restored();
     session.signal(Signal::CONT);
     session.wait_for_raw("?1049h", 2);
     session.wait_for("Enter log");
     session.press("\x03\x03");
     session.wait_for("You stopped the run");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 /// Nothing moves on the result page, so nothing is written.
@@ -153,7 +154,7 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
 fn an_idle_screen_writes_nothing() {
     let mut session = open("agrees.ndjson", "");
     session.wait_for("members are up");
-    session.falls_silent();
+    session.wait_for_silence();
 }
 
 /// Own servers: the lab's list pasted, its typo mended by Enter, rows tried live, a field undone.
@@ -181,10 +182,10 @@ fn the_wizard_makes_a_cluster_file() {
     session.wait_until("the token as it was", 1, |shows| !shows.contains("xyz"));
     session.choose("\x1b[B", "then checks the machines");
     session.press("\r");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("address = \"198.18.30.34\""), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 /// A paste, or a key that is held: what comes in one piece is longer than what is read at a time.
@@ -197,7 +198,7 @@ fn of_a_burst_of_keys_none_is_left_lying() {
     session.press("\x03");
     session.wait_for("You stopped the run");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 /// No root, no network, no machines: any Unix. It plays, pauses without a byte, and ends on the proof.
@@ -208,8 +209,8 @@ fn the_recorded_run_plays_to_its_proof() {
     session.wait_for("REPLAY of");
     session.wait_for("Your cluster is up");
     session.wait_for("paused");
-    session.falls_silent();
+    session.wait_for_silence();
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }

@@ -29,7 +29,6 @@ mod ssh {
     pub(crate) mod inside;
     pub(crate) mod person;
     pub(crate) mod proxy;
-    pub(crate) mod screen;
     pub(crate) mod server;
 }
 
@@ -39,4 +38,6 @@ mod support {
     pub(crate) mod hostile;
     pub(crate) mod link;
     pub(crate) mod quickest;
+    #[expect(dead_code, reason = "each test program uses a part of the driver")]
+    pub(crate) mod session;
 }

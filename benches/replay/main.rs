@@ -8,23 +8,24 @@
 #![expect(clippy::print_stderr, reason = "what is going on, meanwhile")]
 
 mod long;
-#[expect(dead_code, reason = "the bench of the terminal uses all of it, this one a part")]
-#[path = "../terminal/pty.rs"]
-mod pty;
+#[path = "../terminal/process.rs"]
+mod process;
+#[expect(dead_code, reason = "benchmarks use a part of the driver")]
+#[expect(clippy::expect_used, reason = "the driver is test code")]
+#[path = "../../tests/support/session.rs"]
+mod session;
 #[path = "../terminal/table.rs"]
 mod table;
 
-use std::{
-    env,
-    error::Error,
-    fs,
-    path::{Path, PathBuf},
-    time::{Duration, Instant},
-};
+use std::{error::Error, fs, path::Path, time::Instant};
 
 use quorate::history::run_log_reader::RunLogReader;
 
-use self::{long::Shape, pty::Pty, table::Row};
+use self::{
+    long::Shape,
+    process::{TIMEOUT_FACTOR, launch, ms, peak_memory_mb},
+    table::Row,
+};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -32,39 +33,20 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 const EVENTS: usize = 1_000_000;
 /// Moments that are sought in the log itself.
 const MOMENTS: u64 = 300;
-/// A frame is whole.
-const DRAWN: &str = "\u{1b}[?2026l";
 
 fn main() -> Result<()> {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replay");
     fs::create_dir_all(&place)?;
-    let mut rows = vec![demo(&place)?];
+    let mut rows = vec![demo()];
     for shape in [Shape::Talks, Shape::Changes] {
         let file = place.join(format!("{shape:?}.ndjson"));
         eprintln!("a log that {shape:?}");
         long::write(shape, EVENTS, &file)?;
-        rows.extend(screen(shape, &file, &place)?);
+        rows.extend(screen(shape, &file)?);
         rows.push(moments(shape, &file)?);
         fs::remove_file(&file)?;
     }
     table::print(rows)
-}
-
-fn quorate() -> PathBuf {
-    env::var_os("QUORATE").map_or_else(|| env!("CARGO_BIN_EXE_quorate").into(), PathBuf::from)
-}
-
-fn ms(time: Duration) -> f64 {
-    time.as_secs_f64() * 1000.0
-}
-
-/// The program, when it has drawn for the first time, and how long that took after exec.
-fn open(words: &[&str], place: &Path) -> Result<(Pty, f64)> {
-    let began = Instant::now();
-    let mut pty = Pty::start(&quorate(), words, &[("QUORATE_STATE", &place.join("empty"))])?;
-    pty.wait_for("the first frame", |pty| pty.wrote(DRAWN))?;
-    let took = ms(pty.last_read - began);
-    Ok((pty, took))
 }
 
 /// The middle one.
@@ -73,38 +55,38 @@ fn middle(mut times: Vec<f64>) -> f64 {
     times.get(times.len() / 2).copied().unwrap_or(f64::INFINITY)
 }
 
-fn demo(place: &Path) -> Result<Row> {
+fn demo() -> Row {
     eprintln!("the demo");
-    let times = (0..11).map(|_| Ok(open(&["demo"], place)?.1)).collect::<Result<_>>()?;
-    Ok(Row("demo: first frame after exec".to_owned(), middle(times), 100.0, "ms"))
+    let times = (0..11).map(|_| launch(&["demo"]).1).collect();
+    Row("demo: first frame after exec".to_owned(), middle(times), 100.0, "ms")
 }
 
 /// As a viewer has it: the first frame, the ways to the end and back, and the memory of all that.
-fn screen(shape: Shape, file: &Path, place: &Path) -> Result<[Row; 3]> {
+fn screen(shape: Shape, file: &Path) -> Result<[Row; 3]> {
     let words = ["replay", file.to_str().ok_or("no name")?];
     let mut firsts = Vec::new();
     for _ in 0..4 {
-        firsts.push(open(&words, place)?.1);
+        firsts.push(launch(&words).1);
     }
-    let (mut pty, first) = open(&words, place)?;
+    let (mut session, first) = launch(&words);
     firsts.push(first);
-    pty.press(" ")?;
-    pty.wait_for("a pause", |pty| pty.shows("paused"))?;
+    session.press(" ");
+    session.wait_longer("paused", TIMEOUT_FACTOR);
     // What is left of the log is read behind the first frame.
-    pty.press("\u{1b}[F")?;
-    pty.wait_for("the end", |pty| pty.shows("Your cluster is up."))?;
-    pty.press("\u{1b}[H")?;
-    pty.wait_for("the start", |pty| pty.shows("Preflight:"))?;
+    session.press("\u{1b}[F");
+    session.wait_longer("Your cluster is up.", TIMEOUT_FACTOR);
+    session.press("\u{1b}[H");
+    session.wait_longer("Preflight:", TIMEOUT_FACTOR);
     let mut longest: f64 = 0.0;
     for _ in 0..20 {
         for (key, page) in [("\u{1b}[F", "Your cluster is up."), ("\u{1b}[H", "Preflight:")] {
             let began = Instant::now();
-            pty.press(key)?;
-            pty.wait_for(page, |pty| pty.shows(page))?;
-            longest = longest.max(ms(pty.last_read - began));
+            session.press(key);
+            session.wait_longer(page, TIMEOUT_FACTOR);
+            longest = longest.max(ms(session.last_read - began));
         }
     }
-    let memory = pty.peak_memory()?;
+    let memory = peak_memory_mb(&session)?;
     let name = |what: &str| format!("{}: {what}", shape.name());
     Ok([
         Row(name("first frame after exec"), middle(firsts), 1000.0, "ms"),

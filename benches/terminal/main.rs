@@ -7,14 +7,18 @@
 #![expect(clippy::print_stderr, reason = "what is going on, meanwhile")]
 
 mod flooded;
-mod pty;
+mod process;
+#[expect(dead_code, reason = "benchmarks use a part of the driver")]
+#[expect(clippy::expect_used, reason = "the driver is test code")]
+#[path = "../../tests/support/session.rs"]
+mod session;
 mod table;
 
 use std::{
     env,
     error::Error,
     fs,
-    path::{Path, PathBuf},
+    path::Path,
     process::Command,
     thread,
     time::{Duration, Instant},
@@ -27,7 +31,11 @@ use quorate::{
 use ratatui::{Terminal, backend::TestBackend};
 use rustix::time::{ClockId, clock_gettime};
 
-use self::{pty::Pty, table::Row};
+use self::{
+    process::{TIMEOUT_FACTOR, WINDOW, launch, ms, peak_memory_mb, quorate, read_proc},
+    session::Session,
+    table::Row,
+};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -40,14 +48,10 @@ fn main() -> Result<()> {
     }
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("terminal");
     fs::create_dir_all(&place)?;
-    let mut rows = vec![first_frame(&place)?, draw()];
-    rows.extend(idle(&place)?);
+    let mut rows = vec![first_frame(), draw()];
+    rows.extend(idle()?);
     rows.extend(flood(&place)?);
     table::print(rows)
-}
-
-fn quorate() -> PathBuf {
-    env::var_os("QUORATE").map_or_else(|| env!("CARGO_BIN_EXE_quorate").into(), PathBuf::from)
 }
 
 /// The processor time of this thread.
@@ -56,8 +60,12 @@ fn cpu_time() -> Duration {
     Duration::new(time.tv_sec.unsigned_abs(), u32::try_from(time.tv_nsec).unwrap_or_default())
 }
 
-fn ms(time: Duration) -> f64 {
-    time.as_secs_f64() * 1000.0
+/// Returns the program's CPU time. The kernel counts hundredths of a second (proc(5), `stat`).
+fn cpu_seconds(session: &Session) -> Result<f64> {
+    let stat = read_proc(session, "stat")?;
+    let after_name = stat.rsplit(')').next().unwrap_or_default();
+    let ticks = after_name.split_whitespace().skip(11).take(2);
+    Ok(ticks.filter_map(|n| n.parse::<f64>().ok()).sum::<f64>() / 100.0)
 }
 
 /// Of 100, how many are at most that long; the last one for 100.
@@ -68,16 +76,10 @@ fn of_hundred(mut times: Vec<f64>, n: usize) -> f64 {
 }
 
 /// From exec to the end of the first frame: the middle one of 21.
-fn first_frame(place: &Path) -> Result<Row> {
+fn first_frame() -> Row {
     eprintln!("first frame");
-    let mut times = Vec::new();
-    for _ in 0..21 {
-        let began = Instant::now();
-        let mut pty = Pty::start(&quorate(), &[], &[("QUORATE_STATE", &place.join("empty"))])?;
-        pty.wait_for("the first frame", |pty| pty.wrote("\u{1b}[?2026l"))?;
-        times.push(ms(pty.last_read - began));
-    }
-    Ok(Row("first frame after exec".to_owned(), of_hundred(times, 50), 10.0, "ms"))
+    let times = (0..21).map(|_| launch(&[]).1).collect();
+    Row("first frame after exec".to_owned(), of_hundred(times, 50), 10.0, "ms")
 }
 
 /// A full window, with another model each time. In the thread's own time: whatever else the computer
@@ -101,20 +103,19 @@ fn draw() -> Row {
 }
 
 /// The first page, left alone.
-fn idle(place: &Path) -> Result<[Row; 2]> {
+fn idle() -> Result<[Row; 2]> {
     eprintln!("idle");
-    let mut pty = Pty::start(&quorate(), &[], &[("QUORATE_STATE", &place.join("empty"))])?;
-    pty.wait_for("the first frame", |pty| pty.wrote("\u{1b}[?2026l"))?;
+    let (mut session, _) = launch(&[]);
     // Until what it looks at on this computer has been looked at.
-    while pty.read(Duration::from_secs(3))? {}
-    let (cpu, bytes) = (pty.cpu()?, pty.raw.len());
+    while session.read(Duration::from_secs(3)) {}
+    let (cpu, bytes) = (cpu_seconds(&session)?, session.raw.len());
     let began = Instant::now();
     while let Some(left) = IDLE.checked_sub(began.elapsed()) {
-        pty.read(left)?;
+        session.read(left);
     }
     #[expect(clippy::cast_precision_loss, reason = "few bytes")]
-    let written = (pty.raw.len() - bytes) as f64;
-    let share = (pty.cpu()? - cpu) / began.elapsed().as_secs_f64() * 100.0;
+    let written = (session.raw.len() - bytes) as f64;
+    let share = (cpu_seconds(&session)? - cpu) / began.elapsed().as_secs_f64() * 100.0;
     Ok([
         Row("CPU while nothing happens".to_owned(), share, 0.2, "%"),
         Row("written meanwhile".to_owned(), written, 0.0, "bytes"),
@@ -138,20 +139,22 @@ fn flood(place: &Path) -> Result<[Row; 2]> {
     let said = dir.join("said");
     fs::write(&said, "0")?;
     let vars = [(flooded::CLUSTER, file.as_path()), (flooded::SAID, said.as_path())];
-    let mut pty = Pty::start(&env::current_exe()?, &[], &vars)?;
+    let mut session = Session::start_with_env(&env::current_exe()?, &[], WINDOW, &vars);
     let lines = || fs::read_to_string(&said).ok().and_then(|n| n.parse::<u64>().ok()).unwrap_or(0);
-    pty.wait_for("the flood", |_| lines() > 0)?;
+    session.wait_until("the flood", TIMEOUT_FACTOR, |_| lines() > 0);
     let mut times = Vec::new();
     while times.len() < 300 || lines() < flooded::LINES {
         let open = times.len() % 2 == 0;
         let began = Instant::now();
-        pty.press(if open { "?" } else { "\u{1b}" })?;
-        pty.wait_for("the help", |pty| pty.shows("Keys on this page") == open)?;
-        times.push(ms(pty.last_read - began));
+        session.press(if open { "?" } else { "\u{1b}" });
+        session.wait_until("the help", TIMEOUT_FACTOR, |screen| {
+            screen.contains("Keys on this page") == open
+        });
+        times.push(ms(session.last_read - began));
         // No two keys in the same frame.
         thread::sleep(Duration::from_millis(7 * (times.len() as u64 % 10)));
     }
-    let memory = pty.peak_memory()?;
+    let memory = peak_memory_mb(&session)?;
     eprintln!("{} lines while {} keys were pressed", lines(), times.len());
     Ok([
         Row("key to frame in a flood, 99 of 100".to_owned(), of_hundred(times, 99), 20.0, "ms"),

@@ -28,8 +28,8 @@ fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     session.press("\x1b[5~");
     session.wait_for("calculated before anything starts");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -38,9 +38,9 @@ fn a_paused_replay_writes_nothing() {
     session.wait_for("REPLAY of");
     session.press(" ");
     session.wait_for("paused");
-    session.falls_silent();
+    session.wait_for_silence();
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 #[test]
@@ -49,12 +49,12 @@ fn it_plays_to_its_end_and_stops_at_chapters_if_asked() {
     session.wait_for("Your cluster is up.");
     session.wait_for("The end.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
     let mut session = quorate(&["replay", HEALTHY, "--speed", "16", "--stops"]);
     session.wait_for("paused");
-    assert!(!session.shows().contains("The end."), "{}", session.shows());
+    assert!(!session.text().contains("The end."), "{}", session.text());
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 /// A verdict is not the end: whoever does the run may lose a member on purpose after it. At the end
@@ -75,7 +75,7 @@ fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
     let mut session = quorate(&["replay", "--follow", path.to_str().expect("a name")]);
     session.wait_for("a run in another terminal");
     session.wait_for("READ-ONLY · running · ");
-    assert!(!session.shows().contains("Space"), "{}", session.shows());
+    assert!(!session.text().contains("Space"), "{}", session.text());
     append(more);
     append(verdict);
     session.wait_for("READ-ONLY · HEALTHY");
@@ -89,8 +89,8 @@ fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 /// A long log is shown while the rest of it is read; its end is its end all the same.
@@ -112,7 +112,7 @@ fn the_end_of_a_long_log_is_its_end() {
     session.press("\x1b[H");
     session.wait_for("in Preflight");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 #[test]
@@ -123,13 +123,13 @@ fn following_a_run_that_has_ended_is_a_replay_of_it() {
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 #[test]
 fn what_is_no_log_is_refused_in_words() {
     let mut session = quorate(&["replay", "/etc/passwd"]);
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 2);
     assert!(screen.contains("is not a run log"), "{screen}");
 }

@@ -62,7 +62,7 @@ impl Home {
             ("PATH", path.as_str()),
             ("QUORATE_STATE", &self.path("state")),
         ];
-        Session::begin(Path::new(QUORATE), arguments, size, &environment)
+        Session::start_with_env(Path::new(QUORATE), arguments, size, &environment)
     }
 }
 
@@ -104,10 +104,10 @@ fn from_nothing_to_a_cluster_file_and_back() {
     session.press("\x1b");
     session.wait_for("1  etcd-a       127.0.9.1");
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("Your answers for icc-etcdx are saved"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 
     let mut session = home.open(&[], (120, 40));
     session.wait_for("▸ Continue icc-etcdx");
@@ -115,8 +115,8 @@ fn from_nothing_to_a_cluster_file_and_back() {
     session.press("\r");
     session.wait_for("1  etcd-a       127.0.9.1");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 /// Another cluster file in the folder is asked about, and kept under a dated name.
@@ -151,8 +151,8 @@ fn promise_4_nothing_is_deleted_another_cluster_file_is_moved_aside() {
     let aside = fs::read_to_string(aside.expect("it got a dated name")).expect("it");
     assert_eq!(aside, "# mine\n");
     session.press("q");
-    session.end();
-    session.assert_sane();
+    session.wait_for_exit();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -165,15 +165,15 @@ fn a_killed_wizard_keeps_the_answers() {
     session.press("\x1b[200~n1 127.0.9.7\x1b[201~");
     session.wait_for("127.0.9.7");
     session.signal(rustix::process::Signal::TERM);
-    session.end();
-    session.assert_sane();
+    session.wait_for_exit();
+    session.assert_terminal_restored();
     let mut session = home.open(&[], (80, 24));
     session.wait_for("▸ Continue icc-etcd");
     session.press("\r");
     session.wait_for("1  n1           127.0.9.7");
     session.press("\x03");
-    session.end();
-    session.assert_sane();
+    session.wait_for_exit();
+    session.assert_terminal_restored();
 }
 
 /// Without a terminal, or where lines are wanted: a short help, and no crash.
@@ -349,8 +349,8 @@ fn a_folder_of_certificates_is_sorted_and_what_lacks_is_asked_for() {
     session.press("\x1b");
     session.wait_for("Saved in         ./icc-etcd");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 /// What release 0.1 stored: its clusters with their last runs, and a wizard that was left.
@@ -379,6 +379,6 @@ fn what_an_older_release_stored_is_on_the_first_page() {
     session.wait_until("the last run on a cluster", 1, line(["kubernetes ", "no changes yet"]));
     session.wait_until("the wizard's answers", 1, line(["icc-etcd ", "2 of 4"]));
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }

@@ -10,10 +10,8 @@ use std::{
 
 use assert_cmd::cargo::cargo_bin;
 
-use super::{
-    screen::Screen,
-    server::{PASSWORD, Server},
-};
+use super::server::{PASSWORD, Server};
+use crate::support::session::{Session, visible_text};
 
 pub(crate) const PASSPHRASE: &str = "open sesame";
 /// Typed first, and refused.
@@ -76,11 +74,20 @@ fn screens(cast: &str) -> Vec<String> {
         let event: serde_json::Value = serde_json::from_str(line).unwrap();
         if event[1] == "o" {
             screen.feed(event[2].as_str().unwrap());
-            let lines = screen.screen().visible_lines();
-            all.push(lines.map(|line| line.text() + "\n").collect());
+            all.push(visible_text(&screen));
         }
     }
     all
+}
+
+/// Answers the prompt `title`, and asserts that the secret is masked.
+fn type_secret(session: &mut Session, title: &str, secret: &str) {
+    session.wait_for(title);
+    session.press(secret);
+    session.wait_for("•••");
+    assert!(!session.text().contains(secret), "{}", session.text());
+    session.press("\r");
+    session.wait_until_gone("•••");
 }
 
 #[test]
@@ -91,22 +98,23 @@ fn promise_6_nothing_that_was_typed_is_in_anything_that_is_kept() {
     let file = cluster(&server);
     let secrets = secrets(&server);
 
-    let here = [("QUORATE_STATE", state.path())];
-    let mut screen = Screen::open(&["up", file.to_str().unwrap()], state.path(), &here);
-    screen.type_secret("Passphrase", MISTYPED);
-    screen.type_secret("Passphrase", PASSPHRASE);
-    screen.type_secret("Password", PASSWORD);
-    screen.type_secret("sudo", PASSWORD);
+    let environment = [("QUORATE_STATE", state.path()), ("cd", state.path())];
+    let args = ["up", file.to_str().unwrap()];
+    let mut screen = Session::start_with_env(&cargo_bin("quorate"), &args, (80, 24), &environment);
+    type_secret(&mut screen, "Passphrase", MISTYPED);
+    type_secret(&mut screen, "Passphrase", PASSPHRASE);
+    type_secret(&mut screen, "Password", PASSWORD);
+    type_secret(&mut screen, "sudo", PASSWORD);
     // This computer is none of the three: the run is refused, and its page says so.
-    screen.wait_for(&["Only read-only commands ran"]);
+    screen.wait_for("Only read-only commands ran");
     screen.press("q");
-    screen.end();
+    screen.wait_for_exit();
 
     let log = log(state.path());
     let text = fs::read_to_string(&log).unwrap();
     assert!(text.contains("\"is\":\"connected\""), "the secrets let it in: {text}");
     let mut kept = vec![("log".to_owned(), text)];
-    kept.push(("terminal".to_owned(), screen.text()));
+    kept.push(("terminal".to_owned(), screen.raw_text()));
     for name in ["a.cast", "a.html", "a.svg", "moving.svg", "a.md"] {
         let out = state.path().join(name);
         let mut export = Command::new(cargo_bin("quorate"));

@@ -10,13 +10,14 @@ use std::{
     process::Command,
 };
 
+use assert_cmd::cargo::cargo_bin;
 use tempfile::TempDir;
 
 use super::{
-    screen::Screen,
     secrets::{MISTYPED, PASSPHRASE},
     server::{PASSWORD, Server},
 };
+use crate::support::session::Session;
 
 /// A person's computer: ssh knows the machines by name, one key with a passphrase for them, and these
 /// lines.
@@ -56,46 +57,41 @@ fn consoles(servers: &[Server]) -> String {
 }
 
 /// Types it where `label` is asked for; the field shows that many dots, and never what they are.
-fn give(screen: &mut Screen, label: &str, secret: &str) {
+fn give(screen: &mut Session, label: &str, secret: &str) {
     let asked = format!("▸ {label}");
-    screen.wait_for(&[&asked]);
+    screen.wait_for(&asked);
     screen.press(secret);
     let dots = "•".repeat(secret.chars().count());
     let filled = |line: &str| line.contains(&asked) && line.contains(&dots);
-    screen.wait_until(|shows| shows.lines().any(filled));
+    screen.wait_until("masked input", 1, |shows| shows.lines().any(filled));
     screen.press("\r");
 }
 
 /// From Access to the review, with the answers that are there.
-fn on_to_review(screen: &mut Screen) {
+fn on_to_review(screen: &mut Session) {
     screen.press("\r");
-    screen.wait_for(&["Without a folder, quorate creates"]);
+    screen.wait_for("Without a folder, quorate creates");
     screen.press("\r");
-    screen.wait_for(&["The cluster ID will be"]);
-    let chosen = |shows: &str| -> String { shows.lines().filter(|l| l.contains('▸')).collect() };
+    screen.wait_for("The cluster ID will be");
     // Down to "Continue", however many fields there are.
-    while !screen.shows().contains("then checks the machines") {
-        let before = chosen(&screen.shows());
-        screen.press("\x1b[B");
-        screen.wait_until(|shows| chosen(shows) != before);
-    }
+    screen.choose("\x1b[B", "then checks the machines");
     screen.press("\r");
-    screen.wait_for(&["Only read-only commands ran"]);
+    screen.wait_for("Only read-only commands ran");
 }
 
 /// Back in the wizard, the answers are kept; then out of it.
-fn back_and_out(screen: &mut Screen) {
+fn back_and_out(screen: &mut Session) {
     screen.press("\x1b");
-    screen.wait_for(&["Saved in         ./icc-etcd"]);
+    screen.wait_for("Saved in         ./icc-etcd");
     screen.press("q");
-    screen.end();
+    screen.wait_for_exit();
 }
 
-fn mistyped_once(screen: &mut Screen, label: &str, right: &str) {
+fn mistyped_once(screen: &mut Session, label: &str, right: &str) {
     give(screen, label, MISTYPED);
-    screen.wait_for(&["That did not work"]);
+    screen.wait_for("That did not work");
     give(screen, label, right);
-    screen.wait_gone("That did not work");
+    screen.wait_until_gone("That did not work");
 }
 
 /// Every file below that folder.
@@ -115,14 +111,15 @@ fn run_logs(state: &Path) -> String {
 }
 
 /// The wizard on that computer, at its page Nodes.
-fn at_nodes(home: &Path) -> Screen {
+fn at_nodes(home: &Path) -> Session {
     let state = home.join("state");
     let path = format!("{}/bin:{}", home.display(), env::var("PATH").unwrap());
-    let environment = [("HOME", home), ("PATH", Path::new(&path)), ("QUORATE_STATE", &state)];
-    let mut screen = Screen::open(&[], home, &environment);
-    screen.wait_for(&["Enter practice"]);
+    let environment =
+        [("HOME", home), ("cd", home), ("PATH", Path::new(&path)), ("QUORATE_STATE", &state)];
+    let mut screen = Session::start_with_env(&cargo_bin("quorate"), &[], (80, 24), &environment);
+    screen.wait_for("Enter practice");
     screen.press("\x1b[B\r");
-    screen.wait_for(&["1  icc-etcd-1"]);
+    screen.wait_for("1  icc-etcd-1");
     screen
 }
 
@@ -133,24 +130,24 @@ fn through_the_wizard(config: &str) {
     let state = home.path().join("state");
     let mut screen = at_nodes(home.path());
     screen.press("\x1b[200~etcd-1 etcd-2 etcd-3\x1b[201~");
-    screen.wait_until(|shows| shows.matches("! new").count() == 3);
+    screen.wait_until("three new hosts", 1, |shows| shows.matches("! new").count() == 3);
     screen.press("\r");
-    screen.wait_for(&["Three machines are new to this computer"]);
-    screen.wait_for(&["showed this key"]);
-    screen.wait_for(&["Log in as     alice                ✓ from ~/.ssh/config"]);
+    screen.wait_for("Three machines are new to this computer");
+    screen.wait_for("showed this key");
+    screen.wait_for("Log in as     alice                ✓ from ~/.ssh/config");
     // All have asked, and nothing secret is asked for before.
-    screen.wait_for(&["Continue (3 keys left)"]);
+    screen.wait_for("Continue (3 keys left)");
     screen.press(&format!("\x1b[200~{}\x1b[201~", consoles(&servers).replace('\n', "\r")));
     mistyped_once(&mut screen, "Passphrase", PASSPHRASE);
     mistyped_once(&mut screen, "Password", PASSWORD);
     mistyped_once(&mut screen, "sudo password", PASSWORD);
-    screen.wait_for(&["with root access. Nothing was changed."]);
+    screen.wait_for("with root access. Nothing was changed.");
     for words in [
         "With          ~/.ssh/id_icc        ✓ passphrase asked once",
         "Root access   sudo with a password asked once, kept in memory only",
         "✓ works on etcd-",
     ] {
-        assert!(screen.shows().contains(words), "{words}:\n{}", screen.shows());
+        assert!(screen.text().contains(words), "{words}:\n{}", screen.text());
     }
     let known = fs::read_to_string(home.path().join(".ssh/known_hosts")).unwrap();
     assert_eq!(known.lines().count(), 3, "{known}");
@@ -168,11 +165,11 @@ fn through_the_wizard(config: &str) {
         let bytes = fs::read(file).unwrap();
         (file.display().to_string(), String::from_utf8_lossy(&bytes).into_owned())
     });
-    let pictures = screen.pictures();
-    assert!(pictures.len() > 20, "{}", pictures.len());
-    let pictures = pictures.into_iter().map(|picture| ("a screen".to_owned(), picture));
-    let terminal = ("the terminal".to_owned(), screen.text());
-    for (what, text) in texts.chain(pictures).chain([terminal]) {
+    let frames = screen.frames();
+    assert!(frames.len() > 20, "{}", frames.len());
+    let frames = frames.into_iter().map(|frame| ("a screen".to_owned(), frame));
+    let terminal = ("the terminal".to_owned(), screen.raw_text());
+    for (what, text) in texts.chain(frames).chain([terminal]) {
         for secret in [PASSPHRASE, PASSWORD, MISTYPED] {
             assert!(!text.contains(secret), "{what} has {secret:?}:\n{text}");
         }
@@ -202,15 +199,15 @@ fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
     let home = home(&servers, "");
     let mut screen = at_nodes(home.path());
     screen.press("\x1b[200~etcd-1\x1b[201~");
-    screen.wait_for(&["! new"]);
+    screen.wait_for("! new");
     screen.press("\r");
-    screen.wait_for(&["Continue (1 key left)"]);
+    screen.wait_for("Continue (1 key left)");
     screen.press(&format!("\x1b[200~{}\x1b[201~", consoles(&servers).replace('\n', "\r")));
     give(&mut screen, "Passphrase", PASSPHRASE);
-    screen.wait_for(&["▸ Log in as     root                 ! your name on this computer"]);
+    screen.wait_for("▸ Log in as     root                 ! your name on this computer");
     screen.press("bob\r");
-    screen.wait_for(&["with root access. Nothing was changed."]);
-    let shows = screen.shows();
+    screen.wait_for("with root access. Nothing was changed.");
+    let shows = screen.text();
     assert!(shows.contains("Log in as     bob                  ✓ as you typed"), "{shows}");
     on_to_review(&mut screen);
     let file = fs::read_to_string(home.path().join("icc-etcd/cluster.toml")).unwrap();

@@ -1,6 +1,7 @@
 //! A program in a pty, with an emulator that reads what it writes.
 
 use std::{
+    ffi::OsStr,
     io::{Read, Write},
     path::Path,
     sync::{
@@ -18,13 +19,17 @@ use portable_pty::{
 use rustix::process::{Pid, Signal, kill_process};
 
 /// Longer than anything here takes on a machine that is busy with other things.
-pub(crate) const LONG: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
+/// The time between SIGHUP and SIGKILL when a session is dropped.
+const EXIT_GRACE: Duration = Duration::from_secs(2);
+/// Ends a synchronized update, and thus a frame.
+pub(crate) const FRAME_END: &str = "\x1b[?2026l";
 
 /// The program, with a terminal around it.
 pub(crate) struct Session {
     master: Option<Box<dyn MasterPty + Send>>,
     keys: Option<Box<dyn Write + Send>>,
-    output: Receiver<Vec<u8>>,
+    output: Receiver<(Instant, Vec<u8>)>,
     reader: Option<JoinHandle<()>>,
     closing: Arc<AtomicBool>,
     exit: Receiver<ExitStatus>,
@@ -32,25 +37,29 @@ pub(crate) struct Session {
     pub(crate) pid: Pid,
     pub(crate) screen: avt::Terminal,
     /// Everything the program wrote.
-    raw: Vec<u8>,
-    /// Where the program keeps its logs.
+    pub(crate) raw: Vec<u8>,
+    /// The number of bytes of `raw` that the emulator has processed.
+    parsed: usize,
+    /// When the last byte of `raw` arrived.
+    pub(crate) last_read: Instant,
+    /// Columns and rows.
+    size: (u16, u16),
+    /// The program's default state directory.
     _state: tempfile::TempDir,
-    /// How much of that the screen shows.
-    shown: usize,
 }
 
 impl Session {
     /// The program with these words, in a window of that many columns and rows.
     pub(crate) fn start(program: &Path, arguments: &[&str], size: (u16, u16)) -> Self {
-        Self::begin(program, arguments, size, &[])
+        Self::start_with_env::<&str>(program, arguments, size, &[])
     }
 
     /// The same with changes to its environment; with `cd`, in that folder.
-    pub(crate) fn begin(
+    pub(crate) fn start_with_env<V: AsRef<OsStr>>(
         program: &Path,
         arguments: &[&str],
         (columns, rows): (u16, u16),
-        environment: &[(&str, &str)],
+        environment: &[(&str, V)],
     ) -> Self {
         let size = PtySize { rows, cols: columns, ..PtySize::default() };
         let pair = native_pty_system().openpty(size).expect("a pty");
@@ -61,6 +70,7 @@ impl Session {
         command.env_remove("LC_ALL");
         command.env_remove("NO_COLOR");
         command.env_remove("RUST_BACKTRACE");
+        command.env_remove("SSH_AUTH_SOCK");
         let state = tempfile::tempdir().expect("a directory");
         command.env("QUORATE_STATE", state.path());
         for (name, value) in environment {
@@ -81,10 +91,10 @@ impl Session {
         let mut tty = pair.master.try_clone_reader().expect("a reader");
         let closed = Arc::clone(&closing);
         let reader = thread::spawn(move || {
-            let mut buf = [0; 4096];
+            let mut buf = vec![0; 65536];
             while let Ok(n @ 1..) = tty.read(&mut buf) {
-                let gone = bytes.send(buf.get(..n).unwrap_or_default().to_vec()).is_err();
-                if gone || closed.load(Ordering::SeqCst) {
+                let chunk = buf.get(..n).unwrap_or_default().to_vec();
+                if bytes.send((Instant::now(), chunk)).is_err() || closed.load(Ordering::SeqCst) {
                     return;
                 }
             }
@@ -103,7 +113,9 @@ impl Session {
             screen,
             raw: Vec::new(),
             _state: state,
-            shown: 0,
+            parsed: 0,
+            last_read: Instant::now(),
+            size: (columns, rows),
         }
     }
 
@@ -119,50 +131,71 @@ impl Session {
     /// Reads what came; false if nothing did for that time.
     pub(crate) fn read(&mut self, wait: Duration) -> bool {
         match self.output.recv_timeout(wait) {
-            Ok(bytes) => {
+            Ok((arrived_at, bytes)) => {
+                self.last_read = arrived_at;
                 self.raw.extend(bytes);
-                let fresh = self.raw.get(self.shown..).unwrap_or_default();
+                let fresh = self.raw.get(self.parsed..).unwrap_or_default();
                 // A character may be cut between two reads; its rest comes with the next.
                 let whole = std::str::from_utf8(fresh).map_or_else(|e| e.valid_up_to(), str::len);
                 let fresh = String::from_utf8_lossy(fresh.get(..whole).unwrap_or_default());
                 self.screen.feed(fresh.chars());
-                self.shown += whole;
+                self.parsed += whole;
                 true
             }
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => false,
         }
     }
 
-    pub(crate) fn shows(&self) -> String {
-        self.screen.screen().visible_lines().map(|l| l.text() + "\n").collect()
+    pub(crate) fn text(&self) -> String {
+        visible_text(&self.screen)
     }
 
+    /// Returns every frame drawn so far. Text drawn cell by cell cannot be found in the raw output.
+    pub(crate) fn frames(&self) -> Vec<String> {
+        let (columns, rows) = self.size;
+        let mut screen = avt::Terminal::new(columns.into(), rows.into()).expect("a screen");
+        let render = |frame: &str| {
+            screen.feed(frame.chars());
+            visible_text(&screen)
+        };
+        self.raw_text().split_inclusive(FRAME_END).map(render).collect()
+    }
+
+    #[track_caller]
     pub(crate) fn wait_for(&mut self, words: &str) {
         self.wait_longer(words, 1);
     }
 
+    #[track_caller]
+    pub(crate) fn wait_until_gone(&mut self, text: &str) {
+        self.wait_until(&format!("screen without {text}"), 1, |screen| !screen.contains(text));
+    }
+
     /// Waits that many times as long.
+    #[track_caller]
     pub(crate) fn wait_longer(&mut self, words: &str, times: u32) {
         self.wait_until(words, times, |shows| shows.contains(words));
     }
 
     /// Waits until it shows what is wanted.
+    #[track_caller]
     pub(crate) fn wait_until(&mut self, what: &str, times: u32, wanted: impl Fn(&str) -> bool) {
-        let until = Instant::now() + LONG * times;
-        while !wanted(&self.shows()) {
-            let unread = String::from_utf8_lossy(self.raw.get(self.shown..).unwrap_or_default());
-            assert!(Instant::now() < until, "no {what:?} on\n{}{unread:?}", self.shows());
+        let until = Instant::now() + TIMEOUT * times;
+        while !wanted(&self.text()) {
+            let unread = String::from_utf8_lossy(self.raw.get(self.parsed..).unwrap_or_default());
+            assert!(Instant::now() < until, "no {what:?} on\n{}{unread:?}", self.text());
             self.read(Duration::from_millis(50));
         }
     }
 
     /// Presses that arrow until the page shows these words. Each press waits for what it chose, not for
     /// the clock to move on, else a busy computer would skip a choice.
+    #[track_caller]
     pub(crate) fn choose(&mut self, arrow: &str, words: &str) {
         let chosen =
             |shows: &str| -> String { shows.lines().filter(|l| l.contains('▸')).collect() };
-        while !self.shows().contains(words) {
-            let before = chosen(&self.shows());
+        while !self.text().contains(words) {
+            let before = chosen(&self.text());
             self.press(arrow);
             self.wait_until(words, 1, |shows| chosen(shows) != before);
         }
@@ -170,15 +203,16 @@ impl Session {
 
     /// Nothing is written for longer than any clock or spinner of it stands still, however late what
     /// was on its way arrives.
-    pub(crate) fn falls_silent(&mut self) {
-        let until = Instant::now() + LONG;
+    pub(crate) fn wait_for_silence(&mut self) {
+        let until = Instant::now() + TIMEOUT;
         while self.read(Duration::from_millis(1500)) {
             assert!(Instant::now() < until, "it writes and writes: {:?}", self.raw_text());
         }
     }
 
+    #[track_caller]
     pub(crate) fn wait_for_raw(&mut self, words: &str, times: usize) {
-        let until = Instant::now() + LONG;
+        let until = Instant::now() + TIMEOUT;
         while String::from_utf8_lossy(&self.raw).matches(words).count() < times {
             assert!(Instant::now() < until, "no {words:?} in {:?}", self.raw_text());
             self.read(Duration::from_millis(50));
@@ -190,14 +224,14 @@ impl Session {
     }
 
     /// Waits for the end; gives the exit code, and what is on the screen then.
-    pub(crate) fn end(&mut self) -> (u32, String) {
-        let status = self.exit.recv_timeout(LONG).expect("the program ends");
+    pub(crate) fn wait_for_exit(&mut self) -> (u32, String) {
+        let status = self.exit.recv_timeout(TIMEOUT).expect("the program ends");
         while self.read(Duration::from_millis(200)) {}
-        (status.exit_code(), self.shows())
+        (status.exit_code(), self.text())
     }
 
     /// The terminal is as it was: cooked, on its main screen, with a cursor, without our modes.
-    pub(crate) fn assert_sane(&self) {
+    pub(crate) fn assert_terminal_restored(&self) {
         let raw = self.raw_text();
         for (on, off) in
             [("?1049h", "?1049l"), ("?2004h", "?2004l"), ("?25l", "?25h"), ("?2026h", "?2026l")]
@@ -218,14 +252,22 @@ impl Session {
         drop((self.keys.take(), self.master.take()));
         self.reader.take().expect("once").join().expect("the reader ends");
         let closed = Instant::now();
-        self.exit.recv_timeout(LONG).expect("the program ends");
+        self.exit.recv_timeout(TIMEOUT).expect("the program ends");
         closed.elapsed()
     }
 }
 
 impl Drop for Session {
     fn drop(&mut self) {
-        // Fails if it has ended, which is what we want.
+        // An error means that the program has already exited.
         drop(self.killer.kill());
+        // The program must not overlap with the next measurement, or outlive its state directory.
+        if matches!(self.exit.recv_timeout(EXIT_GRACE), Err(RecvTimeoutError::Timeout)) {
+            let _ = kill_process(self.pid, Signal::KILL);
+        }
     }
+}
+
+pub(crate) fn visible_text(terminal: &avt::Terminal) -> String {
+    terminal.screen().visible_lines().map(|line| line.text() + "\n").collect()
 }

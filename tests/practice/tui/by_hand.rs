@@ -17,7 +17,7 @@ use tempfile::TempDir;
 
 use crate::{
     practice::support::{lab::Lab, run::log},
-    support::session::{LONG, Session},
+    support::session::{Session, TIMEOUT},
 };
 
 /// Longer than any step takes on a busy computer, as often as a page.
@@ -30,7 +30,7 @@ pub(super) fn screen(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let state = state.display().to_string();
     let words = ["up", &lab.file()];
-    let mut session = Session::begin(program, &words, size, &[("QUORATE_STATE", &state)]);
+    let mut session = Session::start_with_env(program, &words, size, &[("QUORATE_STATE", &state)]);
     session.wait_longer("Enter guided", STEP);
     session.press("\r");
     session.wait_for("▸ Next: Certificates");
@@ -51,12 +51,12 @@ pub(super) fn to_the_table(mut session: Session) {
     session.wait_longer("▸ Run it on ", STEP);
     session.press("\r");
     session.wait_longer("Your cluster is up.", STEP);
-    assert!(session.shows().contains("PRACTICE · HEALTHY"), "{}", session.shows());
+    assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0, "{screen}");
     assert!(screen.contains("healthy: 5 of 5 members up"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 /// Takes the shell pane, from the guided page.
@@ -69,13 +69,13 @@ pub(super) fn type_it_myself(session: &mut Session) {
 
 /// Waits until the shell reads lines again: what is typed ahead may be thrown away before.
 pub(super) fn at_the_prompt(session: &mut Session) {
-    let end = Instant::now() + LONG;
-    while !session.shows().contains("at-prompt") {
-        assert!(Instant::now() < end, "no prompt on\n{}", session.shows());
+    let end = Instant::now() + TIMEOUT;
+    while !session.text().contains("at-prompt") {
+        assert!(Instant::now() < end, "no prompt on\n{}", session.text());
         // What is typed is not what is waited for.
         session.press("clear; echo at-pro''mpt\r");
         let soon = Instant::now() + Duration::from_secs(1);
-        while !session.shows().contains("at-prompt") && Instant::now() < soon {
+        while !session.text().contains("at-prompt") && Instant::now() < soon {
             session.read(Duration::from_millis(50));
         }
     }
@@ -137,7 +137,7 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
     session.wait_longer("All done.", STEP);
     back_to_the_lesson(&mut session);
     session.wait_for("✓ by you");
-    assert!(session.shows().contains("as you did on icc-etcd-1"), "{}", session.shows());
+    assert!(session.text().contains("as you did on icc-etcd-1"), "{}", session.text());
     by_enter(&mut session, "Install");
 
     let install = |names: &[&str]| format!("clear; {}\r", lines(lab, Step::Install, names));
@@ -169,7 +169,7 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
     session.wait_for("Enter continue");
     session.press("\r");
     session.wait_longer("▸ Next: Verify", STEP);
-    assert!(session.shows().contains("✓ by you"), "{}", session.shows());
+    assert!(session.text().contains("✓ by you"), "{}", session.text());
     session.press("\r");
     to_the_table(session);
     let log = log(state.path());
@@ -241,7 +241,7 @@ pub(super) fn configured(lab: &Lab, session: &mut Session) {
 /// Which row shows that.
 #[track_caller]
 fn row(session: &Session, words: &str) -> usize {
-    let shows = session.shows();
+    let shows = session.text();
     shows
         .lines()
         .position(|line| line.contains(words))
@@ -272,6 +272,6 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
         assert!(row(&shell, title) < row(&shell, tick));
         assert!(row(&shell, tick) < row(&shell, &format!("root@{node}:~#")));
         shell.press("exit\r");
-        assert_eq!(shell.end().0, 0, "{}", shell.shows());
+        assert_eq!(shell.wait_for_exit().0, 0, "{}", shell.text());
     }
 }

@@ -26,7 +26,8 @@ fn stands(lab: &Lab, state: &Path) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let words = ["up", &lab.file()];
     let state = state.display().to_string();
-    let mut session = Session::begin(program, &words, (80, 24), &[("QUORATE_STATE", &state)]);
+    let mut session =
+        Session::start_with_env(program, &words, (80, 24), &[("QUORATE_STATE", &state)]);
     session.wait_longer("Enter run all", STEP);
     session.press("\r");
     session.wait_longer("Your cluster is up.", STEP);
@@ -90,7 +91,7 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     session.press("q");
     session.wait_for("Your cluster is up.");
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0, "{screen}");
 
     let happened = happened(state.path());
@@ -149,7 +150,7 @@ pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
         session.press("\r");
     }
     session.wait_for("Stop another member and lose the quorum?");
-    let screen = session.shows();
+    let screen = session.text();
     let name = NODES.iter().find(|node| screen.contains(&format!("To confirm, type {node}")));
     let name = name.unwrap_or_else(|| panic!("a name on\n{screen}"));
     session.press("icc-etcd\r");
@@ -171,7 +172,7 @@ pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
     session.press("q");
     session.wait_for("Your cluster is up.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 
     let happened = happened(state.path());
     let told = |ask: fn(&Drilled) -> bool| {

@@ -39,7 +39,8 @@ fn failed(lab: &Lab, folder: &Path) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let folder = folder.display().to_string();
     let environment = [("QUORATE_STATE", folder.as_str()), ("cd", folder.as_str())];
-    let mut session = Session::begin(program, &["up", &lab.file()], (80, 24), &environment);
+    let mut session =
+        Session::start_with_env(program, &["up", &lab.file()], (80, 24), &environment);
     session.wait_longer("Enter guided", STEP);
     session.press(LEFT);
     session.wait_for("▸ Run all steps");
@@ -52,9 +53,9 @@ fn failed(lab: &Lab, folder: &Path) -> Session {
 fn stands(mut session: Session, folder: &Path) -> Vec<RunEvent> {
     session.wait_longer("Your cluster is up.", STEP);
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0, "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
     events(&log(folder))
 }
 
@@ -97,8 +98,8 @@ pub(crate) fn packages_are_copied_from_another_node_and_the_cluster_is_up(lab: &
     let folder = TempDir::new().expect("a folder");
     let mut session = failed(lab, folder.path());
     session.wait_for("13 MB over SSH, checked against apt");
-    let copied = session.shows().matches("Copy ").count();
-    assert_eq!(copied, 1, "no file is lacked: {}", session.shows());
+    let copied = session.text().matches("Copy ").count();
+    assert_eq!(copied, 1, "no file is lacked: {}", session.text());
     session.choose(DOWN, "▸ Copy packages from icc-etcd-");
     session.press("\r");
     let events = stands(session, folder.path());
@@ -159,11 +160,11 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
 
     let folder = TempDir::new().expect("a folder");
     let mut session = failed(lab, folder.path());
-    assert!(session.shows().contains("95proxy"), "it is named: {}", session.shows());
+    assert!(session.text().contains("95proxy"), "it is named: {}", session.text());
     session.choose(DOWN, "▸ Copy 95proxy from icc-etcd-");
     session.press("\r");
     session.wait_for("Write this file?");
-    let shown = session.shows();
+    let shown = session.text();
     assert!(shown.contains(&format!("http://…@{}/", proxy.address)), "{shown}");
     assert!(shown.contains("root:adm 640"), "{shown}");
     session.choose(DOWN, "▸ Write it and try again");
@@ -215,9 +216,9 @@ pub(crate) fn everything_is_taken_back_and_whoever_helps_gets_no_key(lab: &Lab) 
     session.wait_longer("PRACTICE · no changes yet", STEP);
     session.wait_longer("Enter guided", STEP);
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 130, "nobody said go again: {screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
     let packages = lab
         .on_all("dpkg-query -W -f '${Status}\\n' etcd-server etcd-client 2>/dev/null | sort -u\n");
     for (node, says) in &packages {

@@ -65,7 +65,12 @@ fn filmed(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
 fn open(words: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let state = state.display().to_string();
-    Session::begin(program, words, (columns, rows), &[("QUORATE_STATE", &state), ("TZ", "UTC")])
+    Session::start_with_env(
+        program,
+        words,
+        (columns, rows),
+        &[("QUORATE_STATE", &state), ("TZ", "UTC")],
+    )
 }
 
 /// A run that makes a cluster, and one that only asks it; in a small window and in a large one.
@@ -83,7 +88,7 @@ pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
         life.wait_for("Enter ");
         let (lived, seen) = (page(&mut life, cells), text(&life, cells.0));
         life.press("q");
-        assert_eq!(life.end().0, 0);
+        assert_eq!(life.wait_for_exit().0, 0);
         assert_eq!(filmed(state.path(), size), seen);
 
         let mut replay = open(&["replay", "last"], state.path(), size);
@@ -95,10 +100,10 @@ pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
         for (row, (live, again)) in lived.iter().zip(&again).enumerate() {
             let differs = live.iter().zip(again).position(|(live, again)| live != again);
             let at = differs.map(|at| (at, &live[at], &again[at]));
-            assert_eq!(at, None, "row {}: {}\n{}", row + 1, life.shows(), replay.shows());
+            assert_eq!(at, None, "row {}: {}\n{}", row + 1, life.text(), replay.text());
         }
         assert_eq!(lived.len(), again.len());
         replay.press("q");
-        assert_eq!(replay.end().0, 0);
+        assert_eq!(replay.wait_for_exit().0, 0);
     }
 }

@@ -46,7 +46,7 @@ fn wizard(home: &Path) -> Session {
         ("PATH", path.as_str()),
         ("QUORATE_STATE", state.as_str()),
     ];
-    Session::begin(Path::new(env!("CARGO_BIN_EXE_quorate")), &[], (80, 24), &environment)
+    Session::start_with_env(Path::new(env!("CARGO_BIN_EXE_quorate")), &[], (80, 24), &environment)
 }
 
 /// Goes on to that page.
@@ -88,7 +88,7 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     session.press(&format!("{DOWN}{DOWN}\r-mine\r"));
     session.wait_until("a token of one's own", 1, own_token);
     on_to(&mut session, "▸ Save the plan");
-    assert!(session.shows().contains("LIVE · no changes yet"), "{}", session.shows());
+    assert!(session.text().contains("LIVE · no changes yet"), "{}", session.text());
 
     // Go asks once more, and whoever does not say it is led away from it.
     for no in ["\r", "\x1b"] {
@@ -99,7 +99,7 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
         session.wait_for("▸ Cancel");
         session.press(no);
         session.wait_for("▸ Save the plan");
-        assert!(!session.shows().contains("Change these machines now?"));
+        assert!(!session.text().contains("Change these machines now?"));
     }
 
     // "Not yet" leads back, with all that was answered.
@@ -107,7 +107,7 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     session.wait_for("▸ Back");
     session.press("\r");
     session.wait_for("Saved in         ./icc-etcdx");
-    assert!(own_token(&session.shows()), "{}", session.shows());
+    assert!(own_token(&session.text()), "{}", session.text());
     session.press("\x1b");
     session.wait_for("Without a folder, quorate creates");
     session.press("\x1b");
@@ -118,7 +118,7 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
         on_to(&mut session, page);
     }
     session.press("q");
-    session.end();
-    session.assert_sane();
+    session.wait_for_exit();
+    session.assert_terminal_restored();
     assert_eq!(lab.everything(), before);
 }

@@ -24,7 +24,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.wait_longer("Enter continue", BUILDING);
     session.press("\r");
     session.wait_longer("Enter guided", 3);
-    assert!(session.shows().contains("PRACTICE · no changes yet"), "{}", session.shows());
+    assert!(session.text().contains("PRACTICE · no changes yet"), "{}", session.text());
     session.press("\r");
     session.wait_for("▸ Next: Certificates");
     session.press("\r");
@@ -38,7 +38,7 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.wait_for("▸ Run it on all five");
     session.press("\r");
     session.wait_longer("Your cluster is up.", 3);
-    assert!(session.shows().contains("PRACTICE · HEALTHY"), "{}", session.shows());
+    assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
 
     // From here, the members cannot be reached any more: their answers to this computer are dropped.
     let here = lab.subnet().replace(".0", ".1");
@@ -53,10 +53,10 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     session.press("\r");
     session.wait_longer("Your cluster is up.", 6);
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("healthy: 5 of 5 members up"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
     let opened = session.raw_text().matches("?1049h").count();
     assert_eq!(opened, 1, "no shell shows between two pages");
 }
