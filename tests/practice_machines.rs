@@ -212,10 +212,11 @@ const NOWHERE: &str = "/var/lib/quorate-test-nowhere";
 #[test]
 #[ignore = "needs root: run scripts/test --all"]
 fn what_cannot_be_asked_for_is_a_wrong_command_line() {
+    // `up` first checks that the subnet is free, and the user's own lab may have the default one.
     for (words, says) in [
         (&["delete", "--dir", "/nope"][..], "such as /var/lib/mine"),
-        (&["up", "--yes", "--dir", "mine"], "such as /var/lib/mine"),
-        (&["up", "--yes", "--dir", NOWHERE, "--subnet", "198.18.41.1"], "198.18.30.0"),
+        (&["up", "--yes", "--dir", "mine", "--subnet", "198.18.27.0"], "such as /var/lib/mine"),
+        (&["up", "--yes", "--dir", NOWHERE, "--subnet", "198.18.27.1"], "198.18.30.0"),
     ] {
         let mut program = Command::new(env!("CARGO_BIN_EXE_quorate"));
         let output = program.arg("practice").args(words).output().expect("quorate starts");

@@ -73,6 +73,8 @@ impl Session {
         command.env_remove("SSH_AUTH_SOCK");
         let state = tempfile::tempdir().expect("a directory");
         command.env("QUORATE_STATE", state.path());
+        // The wizard would preselect the user's own practice machines, and connect to them.
+        command.env("QUORATE_PRACTICE_DIR", state.path().join("practice"));
         for (name, value) in environment {
             match *name {
                 "cd" => command.cwd(value),
