@@ -1,5 +1,5 @@
-//! The commands that the documentation tells people to run.
-#![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
+//! Extracts the example commands from the documentation.
+#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 use std::{fs, path::Path};
 

@@ -1,7 +1,7 @@
-//! Servers that never stop talking, on an address of the test's own.
+//! Local test servers that send data forever.
 //!
-//! One of them speaks SSH until the login is done: curve25519-sha256, ssh-ed25519 and AES-GCM
-//! (RFC 4253, RFC 5647, RFC 8731), no more than quorate needs to believe it.
+//! One of them implements just enough SSH to complete a login: curve25519-sha256, ssh-ed25519 and
+//! AES-GCM (RFC 4253, RFC 5647, RFC 8731).
 
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
@@ -25,96 +25,95 @@ use openssl::{
 /// What a server does instead of answering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Talks {
-    /// Lines without end, before `SSH-`.
+    /// Sends endless lines before the `SSH-` version string.
     BeforeItsName,
-    /// The same, one every 100 ms.
+    /// Sends one line every 100 ms before the version string.
     Slowly,
-    /// Packets of a type that nobody knows, instead of keys.
+    /// Sends packets of an unknown type instead of a key exchange.
     BeforeTheLogin,
-    /// Such packets once somebody is logged in.
+    /// Sends packets of an unknown type after the login.
     AfterTheLogin,
 }
 
-/// The type of those packets: for private use (RFC 4250, 4.1.2).
+/// A message number reserved for private use (RFC 4250, 4.1.2).
 const UNKNOWN: u8 = 192;
 const LINE: &[u8] = b"no shell today, but a word of welcome\r\n";
 const VERSION: &str = "SSH-2.0-talks";
 
-/// Ends when dropped.
+/// A running server. Stops when dropped.
 pub(crate) struct Hostile {
     pub(crate) address: SocketAddr,
-    over: Arc<AtomicBool>,
+    stopped: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Hostile {
-    pub(crate) fn start(at: IpAddr, talks: Talks) -> Self {
-        let listener = TcpListener::bind((at, 0)).expect("an address");
+    pub(crate) fn start(ip: IpAddr, flood: Talks) -> Self {
+        let listener = TcpListener::bind((ip, 0)).expect("an address");
         let address = listener.local_addr().expect("an address");
-        let over = Arc::new(AtomicBool::new(false));
-        let ends = Arc::clone(&over);
+        let stopped = Arc::new(AtomicBool::new(false));
+        let should_stop = Arc::clone(&stopped);
         let key = PKey::generate_ed25519().expect("a key");
         let thread = thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                if ends.load(Ordering::SeqCst) {
+                if should_stop.load(Ordering::SeqCst) {
                     return;
                 }
                 let key = key.clone();
-                // It talks until its client has had enough.
-                thread::spawn(move || serve(stream, talks, &key).unwrap_or_default());
+                // Sends until the client disconnects.
+                thread::spawn(move || serve(stream, flood, &key).unwrap_or_default());
             }
         });
-        Self { address, over, thread: Some(thread) }
+        Self { address, stopped, thread: Some(thread) }
     }
 }
 
 impl Drop for Hostile {
     fn drop(&mut self) {
-        self.over.store(true, Ordering::SeqCst);
+        self.stopped.store(true, Ordering::SeqCst);
         drop(TcpStream::connect(self.address));
         drop(self.thread.take().map(JoinHandle::join));
     }
 }
 
-fn serve(mut stream: TcpStream, talks: Talks, key: &PKey<Private>) -> io::Result<()> {
-    match talks {
+fn serve(mut stream: TcpStream, flood: Talks, key: &PKey<Private>) -> io::Result<()> {
+    match flood {
         Talks::BeforeItsName => loop {
             stream.write_all(&LINE.repeat(1000))?;
         },
         Talks::Slowly => loop {
             stream.write_all(LINE)?;
-            // The slowness is what this exists for.
             thread::sleep(Duration::from_millis(100));
         },
         Talks::BeforeTheLogin => {
             write!(stream, "{VERSION}\r\n")?;
-            let many = packet(&[UNKNOWN; 100], 8, 4).repeat(1000);
+            let filler = packet(&[UNKNOWN; 100], 8, 4).repeat(1000);
             loop {
-                stream.write_all(&many)?;
+                stream.write_all(&filler)?;
             }
         }
         Talks::AfterTheLogin => {
-            let mut session = Session::begin(stream, key)?;
-            // ssh-userauth is wanted, then a login: both are granted, whoever it is.
+            let mut session = Session::handshake(stream, key)?;
+            // Accept the request for ssh-userauth, and then any login.
             session.read()?;
-            session.write(&[&[6][..], &text(b"ssh-userauth")].concat())?;
+            session.write(&[&[6][..], &ssh_string(b"ssh-userauth")].concat())?;
             session.read()?;
             session.write(&[52])?;
-            let many = vec![UNKNOWN; 30_000];
+            let filler = vec![UNKNOWN; 30_000];
             loop {
-                session.write(&many)?;
+                session.write(&filler)?;
             }
         }
     }
 }
 
-/// A string as SSH writes it.
-fn text(bytes: &[u8]) -> Vec<u8> {
+/// Encodes an SSH `string`.
+fn ssh_string(bytes: &[u8]) -> Vec<u8> {
     let length = u32::try_from(bytes.len()).expect("a short one");
     [&length.to_be_bytes()[..], bytes].concat()
 }
 
-/// A packet, padded to blocks, in which so many bytes of its length count.
+/// Pads a packet to a multiple of `block`, counting `counted` bytes of the length field.
 fn packet(payload: &[u8], block: usize, counted: usize) -> Vec<u8> {
     let padding = block - (counted + 1 + payload.len()) % block;
     let padding = if padding < 4 { padding + block } else { padding };
@@ -123,7 +122,7 @@ fn packet(payload: &[u8], block: usize, counted: usize) -> Vec<u8> {
     [&length.to_be_bytes()[..], &padded].concat()
 }
 
-/// One direction: its key and what makes each packet's nonce.
+/// The key and nonce state of one direction.
 struct Keys {
     key: Vec<u8>,
     fixed: Vec<u8>,
@@ -138,7 +137,7 @@ impl Keys {
     }
 }
 
-/// A session after the exchange of keys.
+/// An encrypted session, after the key exchange.
 struct Session {
     stream: BufReader<TcpStream>,
     from_client: Keys,
@@ -146,7 +145,7 @@ struct Session {
 }
 
 impl Session {
-    fn begin(stream: TcpStream, host_key: &PKey<Private>) -> io::Result<Self> {
+    fn handshake(stream: TcpStream, host_key: &PKey<Private>) -> io::Result<Self> {
         let mut stream = BufReader::new(stream);
         write!(stream.get_mut(), "{VERSION}\r\n")?;
         let mut client = String::new();
@@ -164,35 +163,37 @@ impl Session {
             "",
             "",
         ];
-        let lists: Vec<u8> = lists.iter().flat_map(|list| text(list.as_bytes())).collect();
-        let ours = [&[20][..], &[7; 16], &lists, &[0; 5]].concat();
-        stream.get_mut().write_all(&packet(&ours, 8, 4))?;
-        let theirs = plain(&mut stream)?;
+        let lists: Vec<u8> = lists.iter().flat_map(|list| ssh_string(list.as_bytes())).collect();
+        let server_init = [&[20][..], &[7; 16], &lists, &[0; 5]].concat();
+        stream.get_mut().write_all(&packet(&server_init, 8, 4))?;
+        let client_init = read_unencrypted(&mut stream)?;
 
         // SSH_MSG_KEX_ECDH_INIT: the type, and 32 bytes as a string.
-        let init = plain(&mut stream)?;
-        let theirs_x = PKey::public_key_from_raw_bytes(&init[5..], Id::X25519)?;
-        let ours_x = PKey::generate_x25519()?;
-        let mut deriver = Deriver::new(&ours_x)?;
-        deriver.set_peer(&theirs_x)?;
-        let secret = number(&deriver.derive_to_vec()?);
-        let public = text(&ours_x.raw_public_key()?);
-        let host = [text(b"ssh-ed25519"), text(&host_key.raw_public_key()?)].concat();
+        let init = read_unencrypted(&mut stream)?;
+        let client_key = PKey::public_key_from_raw_bytes(&init[5..], Id::X25519)?;
+        let server_key = PKey::generate_x25519()?;
+        let mut deriver = Deriver::new(&server_key)?;
+        deriver.set_peer(&client_key)?;
+        let secret = mpint(&deriver.derive_to_vec()?);
+        let public = ssh_string(&server_key.raw_public_key()?);
+        let host = [ssh_string(b"ssh-ed25519"), ssh_string(&host_key.raw_public_key()?)].concat();
 
         let mut hash = Sha256::new();
-        for part in [client.trim_end().as_bytes(), VERSION.as_bytes(), &theirs, &ours, &host] {
-            hash.update(&text(part));
+        for part in
+            [client.trim_end().as_bytes(), VERSION.as_bytes(), &client_init, &server_init, &host]
+        {
+            hash.update(&ssh_string(part));
         }
         for part in [&init[1..], &public, &secret] {
             hash.update(part);
         }
         let hash = hash.finish();
         let signed = Signer::new_without_digest(host_key)?.sign_oneshot_to_vec(&hash)?;
-        let signature = [text(b"ssh-ed25519"), text(&signed)].concat();
-        let reply = [&[31][..], &text(&host), &public, &text(&signature)].concat();
+        let signature = [ssh_string(b"ssh-ed25519"), ssh_string(&signed)].concat();
+        let reply = [&[31][..], &ssh_string(&host), &public, &ssh_string(&signature)].concat();
         stream.get_mut().write_all(&packet(&reply, 8, 4))?;
         stream.get_mut().write_all(&packet(&[21], 8, 4))?;
-        plain(&mut stream)?;
+        read_unencrypted(&mut stream)?;
 
         let material = |letter: u8| sha256(&[&secret[..], &hash, &[letter], &hash].concat());
         let keys = |nonce, key| {
@@ -226,7 +227,7 @@ impl Session {
 }
 
 /// The payload of a packet that is not encrypted yet.
-fn plain(stream: &mut impl Read) -> io::Result<Vec<u8>> {
+fn read_unencrypted(stream: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut head = [0; 5];
     stream.read_exact(&mut head)?;
     let length = u32::from_be_bytes([head[0], head[1], head[2], head[3]]) as usize;
@@ -236,10 +237,10 @@ fn plain(stream: &mut impl Read) -> io::Result<Vec<u8>> {
     Ok(rest)
 }
 
-/// A positive number as SSH writes it.
-fn number(bytes: &[u8]) -> Vec<u8> {
+/// Encodes a positive SSH `mpint`.
+fn mpint(bytes: &[u8]) -> Vec<u8> {
     let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
     let bytes = &bytes[zeros..];
     let sign = if bytes.first().is_some_and(|byte| *byte >= 0x80) { &[0][..] } else { &[] };
-    text(&[sign, bytes].concat())
+    ssh_string(&[sign, bytes].concat())
 }

@@ -1,17 +1,17 @@
-//! How long something takes, apart from what else this computer is busy with.
+//! Time limits that tolerate a busy computer.
 
 use std::time::Duration;
 
-/// Does it until it took no longer than that, three times at most: what takes too long by itself
-/// does so each time, what waits for a busy computer does not.
+/// Asserts that the best of three measurements is within `limit`. Slow code misses the limit every
+/// time, but a spike in load does not.
 #[track_caller]
-pub(crate) fn quickest(limit: Duration, once: impl FnMut() -> Duration) {
-    let mut took = Vec::new();
-    for this in std::iter::repeat_with(once).take(3) {
-        took.push(this);
-        if this <= limit {
+pub(crate) fn quickest(limit: Duration, measure: impl FnMut() -> Duration) {
+    let mut times = Vec::new();
+    for time in std::iter::repeat_with(measure).take(3) {
+        times.push(time);
+        if time <= limit {
             return;
         }
     }
-    assert!(took.is_empty(), "{took:?}, not {limit:?}");
+    assert!(times.is_empty(), "{times:?}, not {limit:?}");
 }

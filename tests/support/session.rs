@@ -1,4 +1,4 @@
-//! A program in a pty, with an emulator that reads what it writes.
+//! The terminal driver: runs a program in a pty, and parses its output with an emulator.
 
 use std::{
     ffi::OsStr,
@@ -18,14 +18,14 @@ use portable_pty::{
 };
 use rustix::process::{Pid, Signal, kill_process};
 
-/// Longer than anything here takes on a machine that is busy with other things.
+/// The default limit for a wait, generous enough for a busy computer.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 /// The time between SIGHUP and SIGKILL when a session is dropped.
 const EXIT_GRACE: Duration = Duration::from_secs(2);
 /// Ends a synchronized update, and thus a frame.
 pub(crate) const FRAME_END: &str = "\x1b[?2026l";
 
-/// The program, with a terminal around it.
+/// A program running in a pty. Killed when dropped.
 pub(crate) struct Session {
     master: Option<Box<dyn MasterPty + Send>>,
     keys: Option<Box<dyn Write + Send>>,
@@ -42,6 +42,8 @@ pub(crate) struct Session {
     parsed: usize,
     /// When the last byte of `raw` arrived.
     pub(crate) last_read: Instant,
+    /// The limit for each wait.
+    pub(crate) timeout: Duration,
     /// Columns and rows.
     size: (u16, u16),
     /// The program's default state directory.
@@ -49,12 +51,12 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// The program with these words, in a window of that many columns and rows.
+    /// Starts `program` in a terminal of `size`, in columns and rows.
     pub(crate) fn start(program: &Path, arguments: &[&str], size: (u16, u16)) -> Self {
         Self::start_with_env::<&str>(program, arguments, size, &[])
     }
 
-    /// The same with changes to its environment; with `cd`, in that folder.
+    /// Starts `program` with extra environment variables. The name `cd` sets its working directory.
     pub(crate) fn start_with_env<V: AsRef<OsStr>>(
         program: &Path,
         arguments: &[&str],
@@ -116,6 +118,7 @@ impl Session {
             raw: Vec::new(),
             _state: state,
             parsed: 0,
+            timeout: TIMEOUT,
             last_read: Instant::now(),
             size: (columns, rows),
         }
@@ -130,18 +133,19 @@ impl Session {
         kill_process(self.pid, signal).expect("the program is there");
     }
 
-    /// Reads what came; false if nothing did for that time.
+    /// Processes one chunk of output. Returns false if none arrives within `wait`.
     pub(crate) fn read(&mut self, wait: Duration) -> bool {
         match self.output.recv_timeout(wait) {
             Ok((arrived_at, bytes)) => {
                 self.last_read = arrived_at;
                 self.raw.extend(bytes);
-                let fresh = self.raw.get(self.parsed..).unwrap_or_default();
-                // A character may be cut between two reads; its rest comes with the next.
-                let whole = std::str::from_utf8(fresh).map_or_else(|e| e.valid_up_to(), str::len);
-                let fresh = String::from_utf8_lossy(fresh.get(..whole).unwrap_or_default());
-                self.screen.feed(fresh.chars());
-                self.parsed += whole;
+                let pending = self.raw.get(self.parsed..).unwrap_or_default();
+                // A UTF-8 sequence may be split across two reads.
+                let valid_len =
+                    std::str::from_utf8(pending).map_or_else(|e| e.valid_up_to(), str::len);
+                let pending = String::from_utf8_lossy(pending.get(..valid_len).unwrap_or_default());
+                self.screen.feed(pending.chars());
+                self.parsed += valid_len;
                 true
             }
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => false,
@@ -164,8 +168,8 @@ impl Session {
     }
 
     #[track_caller]
-    pub(crate) fn wait_for(&mut self, words: &str) {
-        self.wait_longer(words, 1);
+    pub(crate) fn wait_for(&mut self, text: &str) {
+        self.wait_longer(text, 1);
     }
 
     #[track_caller]
@@ -173,50 +177,50 @@ impl Session {
         self.wait_until(&format!("screen without {text}"), 1, |screen| !screen.contains(text));
     }
 
-    /// Waits that many times as long.
+    /// Waits for `text`, with the timeout multiplied by `factor`.
     #[track_caller]
-    pub(crate) fn wait_longer(&mut self, words: &str, times: u32) {
-        self.wait_until(words, times, |shows| shows.contains(words));
+    pub(crate) fn wait_longer(&mut self, text: &str, factor: u32) {
+        self.wait_until(text, factor, |screen| screen.contains(text));
     }
 
-    /// Waits until it shows what is wanted.
+    /// Waits until the screen's text satisfies `condition`, with the timeout multiplied by
+    /// `factor`.
     #[track_caller]
-    pub(crate) fn wait_until(&mut self, what: &str, times: u32, wanted: impl Fn(&str) -> bool) {
-        let until = Instant::now() + TIMEOUT * times;
-        while !wanted(&self.text()) {
+    pub(crate) fn wait_until(&mut self, what: &str, factor: u32, condition: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + self.timeout * factor;
+        while !condition(&self.text()) {
             let unread = String::from_utf8_lossy(self.raw.get(self.parsed..).unwrap_or_default());
-            assert!(Instant::now() < until, "no {what:?} on\n{}{unread:?}", self.text());
+            assert!(Instant::now() < deadline, "no {what:?} on\n{}{unread:?}", self.text());
             self.read(Duration::from_millis(50));
         }
     }
 
-    /// Presses that arrow until the page shows these words. Each press waits for what it chose, not for
-    /// the clock to move on, else a busy computer would skip a choice.
+    /// Presses `arrow` until the screen shows `text`. Waits for the selection to move after each
+    /// press, so that a busy computer skips no item.
     #[track_caller]
-    pub(crate) fn choose(&mut self, arrow: &str, words: &str) {
-        let chosen =
-            |shows: &str| -> String { shows.lines().filter(|l| l.contains('▸')).collect() };
-        while !self.text().contains(words) {
-            let before = chosen(&self.text());
+    pub(crate) fn choose(&mut self, arrow: &str, text: &str) {
+        let selection =
+            |screen: &str| -> String { screen.lines().filter(|l| l.contains('▸')).collect() };
+        while !self.text().contains(text) {
+            let before = selection(&self.text());
             self.press(arrow);
-            self.wait_until(words, 1, |shows| chosen(shows) != before);
+            self.wait_until(text, 1, |screen| selection(screen) != before);
         }
     }
 
-    /// Nothing is written for longer than any clock or spinner of it stands still, however late what
-    /// was on its way arrives.
+    /// Waits for a pause in the output that is longer than any clock or spinner tick.
     pub(crate) fn wait_for_silence(&mut self) {
-        let until = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + self.timeout;
         while self.read(Duration::from_millis(1500)) {
-            assert!(Instant::now() < until, "it writes and writes: {:?}", self.raw_text());
+            assert!(Instant::now() < deadline, "the output never stops: {:?}", self.raw_text());
         }
     }
 
     #[track_caller]
-    pub(crate) fn wait_for_raw(&mut self, words: &str, times: usize) {
-        let until = Instant::now() + TIMEOUT;
-        while String::from_utf8_lossy(&self.raw).matches(words).count() < times {
-            assert!(Instant::now() < until, "no {words:?} in {:?}", self.raw_text());
+    pub(crate) fn wait_for_raw(&mut self, text: &str, count: usize) {
+        let deadline = Instant::now() + self.timeout;
+        while String::from_utf8_lossy(&self.raw).matches(text).count() < count {
+            assert!(Instant::now() < deadline, "no {text:?} in {:?}", self.raw_text());
             self.read(Duration::from_millis(50));
         }
     }
@@ -225,14 +229,14 @@ impl Session {
         String::from_utf8_lossy(&self.raw).into_owned()
     }
 
-    /// Waits for the end; gives the exit code, and what is on the screen then.
+    /// Returns the exit code and the final screen.
     pub(crate) fn wait_for_exit(&mut self) -> (u32, String) {
-        let status = self.exit.recv_timeout(TIMEOUT).expect("the program ends");
+        let status = self.exit.recv_timeout(self.timeout).expect("the program ends");
         while self.read(Duration::from_millis(200)) {}
         (status.exit_code(), self.text())
     }
 
-    /// The terminal is as it was: cooked, on its main screen, with a cursor, without our modes.
+    /// Asserts cooked mode, the main screen, a visible cursor, and that quorate's modes are off.
     pub(crate) fn assert_terminal_restored(&self) {
         let raw = self.raw_text();
         for (on, off) in
@@ -246,15 +250,15 @@ impl Session {
         assert!(modes.contains("ICANON") && modes.contains("ECHO"), "still raw: {modes}");
     }
 
-    /// Closes the terminal as a window manager does; gives how long the program lived on.
+    /// Closes the terminal as a window manager does. Returns how long the program took to exit.
     pub(crate) fn close(&mut self) -> Duration {
         self.closing.store(true, Ordering::SeqCst);
-        // Something to read, so that the reader sees that it shall end.
+        // Trigger output, so that the reader thread wakes up and exits.
         self.press("?");
         drop((self.keys.take(), self.master.take()));
         self.reader.take().expect("once").join().expect("the reader ends");
         let closed = Instant::now();
-        self.exit.recv_timeout(TIMEOUT).expect("the program ends");
+        self.exit.recv_timeout(self.timeout).expect("the program ends");
         closed.elapsed()
     }
 }
