@@ -1,4 +1,4 @@
-//! A real sshd on this machine, and everything that can go wrong with one.
+//! Tests of the SSH client against a real local sshd.
 //!
 //! Needs root, and the Debian packages openssh-server, openssh-client, sudo, fish, util-linux.
 
@@ -6,7 +6,7 @@
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::panic,
-    reason = "helpers of tests, which clippy does not see as tests"
+    reason = "clippy does not treat test helpers as tests"
 )]
 
 mod ssh {
@@ -26,10 +26,10 @@ mod ssh {
     mod wizard;
 
     pub(crate) mod authority;
-    pub(crate) mod inside;
-    pub(crate) mod person;
+    pub(crate) mod client;
     pub(crate) mod proxy;
     pub(crate) mod server;
+    pub(crate) mod subprocess;
 }
 
 // rustfmt needs the path.

@@ -1,4 +1,4 @@
-//! Keys that an agent holds.
+//! Logging in with ssh-agent.
 
 use std::{
     fs,
@@ -10,12 +10,12 @@ use std::{
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::{
-    inside,
-    person::{LONG, Person, connect, run},
+    client::{FakePrompter, TIMEOUT, connect, run},
     server::Server,
+    subprocess,
 };
 
-/// An agent of our own; ended when dropped.
+/// A test ssh-agent. Killed when dropped.
 struct Agent(Child);
 
 impl Drop for Agent {
@@ -38,9 +38,9 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
         .unwrap();
     let stdout = child.stdout.take().unwrap();
     let agent = Agent(child);
-    // Its first line is the sign that it listens.
+    // The agent prints its first line once it is listening.
     BufReader::new(stdout).read_line(&mut String::new()).unwrap();
-    // The key that needs a passphrase, given to the agent without.
+    // Give the agent a decrypted copy of the encrypted key.
     let plain = server.file("plain");
     fs::copy(server.file("locked"), &plain).unwrap();
     let opened = Command::new("ssh-keygen")
@@ -55,27 +55,27 @@ fn the_agents_key_is_used_and_no_passphrase_asked_and_a_frozen_agent_is_passed_b
     let locked = fs::read_to_string(server.file("locked.pub")).unwrap();
     fs::write(server.file("authorized"), locked).unwrap();
     let config = format!("Host *\nIdentityAgent {}\nIdentitiesOnly no\n", socket.display());
-    inside::with_config("ssh::agent::subprocess_with_an_agent", &server, &config);
+    subprocess::with_config("ssh::agent::subprocess_with_an_agent", &server, &config);
     let only = format!("{config}IdentityFile {}\n", server.file("locked").display());
-    inside::with_config(
+    subprocess::with_config(
         "ssh::agent::subprocess_with_an_agent",
         &server,
         &only.replace("Only no", "Only yes"),
     );
-    // The key is also in a file: an agent that is asked and says nothing must not keep us from it.
+    // A frozen agent must not prevent a login with the key file.
     let pid = i32::try_from(agent.0.id()).ok().and_then(Pid::from_raw).unwrap();
     kill_process(pid, Signal::STOP).unwrap();
     let file = format!("{config}IdentityFile {}\n", plain.display());
-    let began = Instant::now();
-    inside::with_config("ssh::agent::subprocess_with_an_agent", &server, &file);
-    assert!(began.elapsed() < LONG, "{:?}", began.elapsed());
+    let started_at = Instant::now();
+    subprocess::with_config("ssh::agent::subprocess_with_an_agent", &server, &file);
+    assert!(started_at.elapsed() < TIMEOUT, "{:?}", started_at.elapsed());
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_with_an_agent() {
-    let person = Person::default();
-    let mut ssh = connect(&inside::spec("bob"), &person).unwrap();
+    let prompter = FakePrompter::default();
+    let mut ssh = connect(&subprocess::spec("bob"), &prompter).unwrap();
     assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");
-    assert!(person.asked().is_empty());
+    assert!(prompter.prompts().is_empty());
 }

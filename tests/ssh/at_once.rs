@@ -1,5 +1,4 @@
-//! Several machines whose keys are new, at once: each question stands for itself, and all are there
-//! before any is answered.
+//! Prompts for several new host keys are independent, and can all be open at the same time.
 
 use std::{
     fs,
@@ -17,9 +16,9 @@ use quorate::{
     },
 };
 
-use super::{person::LONG, server::Server};
+use super::{client::TIMEOUT, server::Server};
 
-/// Answers nothing before all have asked; then accepts these keys.
+/// Waits until all hosts have prompted, and then accepts the listed fingerprints.
 struct Gathering {
     all: usize,
     right: Vec<String>,
@@ -34,7 +33,7 @@ impl Prompter for Gathering {
         asked.push(ask.clone());
         self.more.notify_all();
         let Prompt::HostKey { fingerprint, .. } = ask else { return None };
-        let waited = self.more.wait_timeout_while(asked, LONG, |asked| asked.len() < self.all);
+        let waited = self.more.wait_timeout_while(asked, TIMEOUT, |asked| asked.len() < self.all);
         assert!(!waited.unwrap().1.timed_out(), "they wait for each other");
         Some(if self.right.contains(fingerprint) { Reply::Yes } else { Reply::No })
     }
@@ -54,18 +53,18 @@ fn fingerprint(server: &Server) -> String {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn keys_of_several_machines_are_asked_about_at_once() {
     let servers = [Server::with(""), Server::with(""), Server::with("")];
-    let place = tempfile::tempdir().unwrap();
-    let file = place.path().join("known_hosts");
-    let person = Arc::new(Gathering {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("known_hosts");
+    let prompter = Arc::new(Gathering {
         all: servers.len(),
         right: servers[..2].iter().map(fingerprint).collect(),
         asked: Mutex::default(),
         more: Condvar::new(),
         seen: Mutex::default(),
     });
-    let connect = SshConnector::new(Login::default(), Arc::clone(&person) as Arc<_>, false);
-    let member = |(at, server): (usize, &Server)| Member {
-        name: format!("n{at}").parse().unwrap(),
+    let connect = SshConnector::new(Login::default(), Arc::clone(&prompter) as Arc<_>, false);
+    let member = |(index, server): (usize, &Server)| Member {
+        name: format!("n{index}").parse().unwrap(),
         address: "127.0.0.1".parse().unwrap(),
         login: Login {
             user: Some("root".to_owned()),
@@ -76,7 +75,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
         ssh_host: None,
     };
     let members: Vec<_> = servers.iter().enumerate().map(member).collect();
-    let came: Vec<_> = thread::scope(|scope| {
+    let results: Vec<_> = thread::scope(|scope| {
         let log_in = |member| {
             let connect = &connect;
             scope.spawn(move || connect.connect(member, &Cancel::default()).map(drop))
@@ -84,14 +83,14 @@ fn keys_of_several_machines_are_asked_about_at_once() {
         let threads: Vec<_> = members.iter().map(log_in).collect();
         threads.into_iter().map(|thread| thread.join().unwrap()).collect()
     });
-    assert!(came[0].is_ok() && came[1].is_ok());
-    let no = came[2].as_ref().err().unwrap();
-    assert_eq!(no.finding.id, "host-key-unknown");
-    let seen = person.seen.lock().unwrap().clone();
+    assert!(results[0].is_ok() && results[1].is_ok());
+    let error = results[2].as_ref().err().unwrap();
+    assert_eq!(error.finding.id, "host-key-unknown");
+    let seen = prompter.seen.lock().unwrap().clone();
     assert!(seen.iter().all(|seen| seen.standing == Standing::New), "{seen:?}");
     assert_eq!(seen.len(), 3, "each host has shown its key");
 
-    // Written as ssh writes them: its own tool finds them.
+    // ssh-keygen must find the entries.
     let text = fs::read_to_string(&file).unwrap();
     assert_eq!(text.lines().count(), 2, "{text}");
     for (server, known) in servers.iter().zip([true, true, false]) {
@@ -100,9 +99,9 @@ fn keys_of_several_machines_are_asked_about_at_once() {
         assert_eq!(find.unwrap().status.success(), known, "{host}");
     }
 
-    // Asked once: from now on they are known, and from where is told.
+    // The key is now known, so there is no second prompt, and its location is reported.
     connect.connect(&members[0], &Cancel::default()).map(drop).unwrap();
-    let seen = person.seen.lock().unwrap();
-    assert!(matches!(&seen.last().unwrap().standing, Standing::Known(at) if at.file == file));
-    assert_eq!(person.asked.lock().unwrap().len(), 3);
+    let seen = prompter.seen.lock().unwrap();
+    assert!(matches!(&seen.last().unwrap().standing, Standing::Known(index) if index.file == file));
+    assert_eq!(prompter.asked.lock().unwrap().len(), 3);
 }

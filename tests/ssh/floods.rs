@@ -1,4 +1,4 @@
-//! No server keeps us longer, or makes us store more, than it may.
+//! A server that floods the client cannot exceed its time and memory limits.
 
 use std::{
     net::{IpAddr, Ipv4Addr},
@@ -14,12 +14,12 @@ use quorate::ssh::{
     ssh_host::SshHost,
 };
 
-use super::person::{LONG, Person};
+use super::client::{FakePrompter, TIMEOUT};
 use crate::support::hostile::{Hostile, Talks};
 
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
-/// How to log in there, whoever it is.
+/// A spec for `server` that accepts any host key.
 fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
     HostSpec {
         name: "n1".parse().unwrap(),
@@ -33,40 +33,40 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
     }
 }
 
-/// What comes of a login that is cancelled after a while, and how long after that.
-fn login(talks: Talks, cancelled_after: Duration) -> (ConnectError, Duration) {
-    let (server, folder) = (Hostile::start(HERE, talks), tempfile::tempdir().unwrap());
+/// Cancels a login after a delay. Returns its error, and how long the cancellation took.
+fn login(flood: Talks, cancelled_after: Duration) -> (ConnectError, Duration) {
+    let (server, folder) = (Hostile::start(HERE, flood), tempfile::tempdir().unwrap());
     let (spec, cancel) = (spec(&server, &folder), Cancel::default());
     let (stop, (done, ended)) = (cancel.clone(), mpsc::channel());
     // Not joined: an endless login must fail this test, not hang it.
     thread::spawn(move || {
-        let came = SshHost::connect(&spec, &Keys::default(), &Person::default(), &stop);
-        drop(done.send(came.err()));
+        let result = SshHost::connect(&spec, &Keys::default(), &FakePrompter::default(), &stop);
+        drop(done.send(result.err()));
     });
     let early = ended.recv_timeout(cancelled_after);
     let cancelled = Instant::now();
     cancel.cancel();
-    let error = early.or_else(|_| ended.recv_timeout(LONG)).expect("an end");
+    let error = early.or_else(|_| ended.recv_timeout(TIMEOUT)).expect("an end");
     (error.expect("no login"), cancelled.elapsed())
 }
 
 #[test]
-fn who_talks_without_end_is_left_and_named() {
-    for talks in [Talks::BeforeItsName, Talks::BeforeTheLogin, Talks::AfterTheLogin] {
-        let (error, _) = login(talks, LONG);
-        let said = error.to_string();
-        let known = match talks {
+fn a_flooding_server_is_disconnected_and_reported() {
+    for flood in [Talks::BeforeItsName, Talks::BeforeTheLogin, Talks::AfterTheLogin] {
+        let (error, _) = login(flood, TIMEOUT);
+        let message = error.to_string();
+        let known = match flood {
             Talks::BeforeItsName => {
-                said.contains("is not an SSH server; it answered \"no shell today")
+                message.contains("is not an SSH server; it answered \"no shell today")
             }
-            _ => said.contains("keeps sending data"),
+            _ => message.contains("keeps sending data"),
         };
-        assert!(known, "{talks:?}: {said}");
+        assert!(known, "{flood:?}: {message}");
     }
 }
 
 #[test]
-fn a_cancel_is_heard_while_a_server_drips() {
+fn a_login_to_a_slow_server_can_be_canceled() {
     let (error, took) = login(Talks::Slowly, Duration::from_secs(1));
     assert!(matches!(error, ConnectError::Cancelled), "{error}");
     assert!(took < Duration::from_secs(2), "{took:?}");

@@ -1,4 +1,4 @@
-//! Host keys are checked.
+//! Host key verification.
 
 use std::fs;
 
@@ -8,7 +8,7 @@ use quorate::ssh::{
 };
 
 use super::{
-    person::{Person, connect},
+    client::{FakePrompter, connect},
     server::{Server, keygen},
 };
 
@@ -25,20 +25,20 @@ fn an_unknown_key_is_asked_about_once_and_remembered() {
     let server = Server::start();
     let spec = server.spec("root");
     fs::remove_file(server.file("known_hosts")).unwrap();
-    for refusal in [Person::default(), Person::with([Reply::No])] {
+    for refusal in [FakePrompter::default(), FakePrompter::with_replies([Reply::No])] {
         let error = connect(&spec, &refusal).err().unwrap();
         assert!(matches!(error, ConnectError::HostKeyUnknown { .. }), "{error}");
     }
-    let person = Person::with([Reply::Yes]);
-    let fingerprint = connect(&spec, &person).unwrap().connected.fingerprint;
-    match person.asked().as_slice() {
+    let prompter = FakePrompter::with_replies([Reply::Yes]);
+    let fingerprint = connect(&spec, &prompter).unwrap().connected.fingerprint;
+    match prompter.prompts().as_slice() {
         [Prompt::HostKey { fingerprint: shown, key_type, replaces, .. }] => {
             assert_eq!((shown, key_type.as_str()), (&fingerprint, "ssh-ed25519"));
             assert!(replaces.is_none());
         }
         other => panic!("{other:?}"),
     }
-    connect(&spec, &Person::default()).unwrap();
+    connect(&spec, &FakePrompter::default()).unwrap();
 }
 
 #[test]
@@ -48,7 +48,7 @@ fn a_new_host_can_be_accepted_beforehand() {
     let mut spec = server.spec("root");
     spec.known_hosts = Some(server.file("new/known_hosts"));
     spec.accept_new_host_keys = true;
-    connect(&spec, &Person::default()).unwrap();
+    connect(&spec, &FakePrompter::default()).unwrap();
     assert!(server.file("new/known_hosts").exists());
 }
 
@@ -61,11 +61,11 @@ fn a_changed_key_is_refused_and_its_place_named() {
     let other = other_key(&server, "ed25519");
     let text = format!("# mine\n{other}");
     fs::write(server.file("known_hosts"), &text).unwrap();
-    let person = Person::with([Reply::Yes]);
-    let error = connect(&spec, &person).err().unwrap();
+    let prompter = FakePrompter::with_replies([Reply::Yes]);
+    let error = connect(&spec, &prompter).err().unwrap();
     assert!(matches!(error, ConnectError::HostKeyChanged { .. }), "{error}");
     assert!(error.to_string().contains("known_hosts:2"), "{error}");
-    assert!(person.asked().is_empty());
+    assert!(prompter.prompts().is_empty());
     assert_eq!(fs::read_to_string(server.file("known_hosts")).unwrap(), text);
 }
 
@@ -77,10 +77,10 @@ fn a_key_of_another_type_is_a_changed_key_and_nobody_is_asked() {
     spec.accept_new_host_keys = true;
     let other = other_key(&server, "ecdsa");
     fs::write(server.file("known_hosts"), &other).unwrap();
-    let person = Person::with([Reply::Yes]);
-    let error = connect(&spec, &person).err().unwrap();
+    let prompter = FakePrompter::with_replies([Reply::Yes]);
+    let error = connect(&spec, &prompter).err().unwrap();
     assert!(matches!(error, ConnectError::HostKeyChanged { .. }), "{error}");
-    assert!(person.asked().is_empty());
+    assert!(prompter.prompts().is_empty());
     assert_eq!(fs::read_to_string(server.file("known_hosts")).unwrap(), other);
 }
 
@@ -93,21 +93,22 @@ fn a_new_machine_may_have_another_key_and_the_old_one_is_forgotten() {
     let other = other_key(&server, "ed25519");
     let (_, key) = other.split_once(' ').unwrap();
     fs::write(server.file("known_hosts"), format!("# mine\n{other}n2 {key}")).unwrap();
-    let person = Person::with([Reply::No]);
-    assert!(matches!(connect(&spec, &person), Err(ConnectError::HostKeyUnknown { .. })));
+    let prompter = FakePrompter::with_replies([Reply::No]);
+    assert!(matches!(connect(&spec, &prompter), Err(ConnectError::HostKeyUnknown { .. })));
     assert!(
         fs::read_to_string(server.file("known_hosts")).unwrap().contains(&format!("\n{other}"))
     );
 
-    let person = Person::with([Reply::Yes]);
-    connect(&spec, &person).unwrap();
-    let [Prompt::HostKey { replaces: Some(known), fingerprint, .. }] = &person.asked()[..] else {
-        panic!("{:?}", person.asked());
+    let prompter = FakePrompter::with_replies([Reply::Yes]);
+    connect(&spec, &prompter).unwrap();
+    let [Prompt::HostKey { replaces: Some(known), fingerprint, .. }] = &prompter.prompts()[..]
+    else {
+        panic!("{:?}", prompter.prompts());
     };
     assert!(known.starts_with("SHA256:") && known != fingerprint);
     let now = fs::read_to_string(server.file("known_hosts")).unwrap();
     assert!(now.starts_with(&format!("# mine\n# {other}n2 {key}")), "{now}");
     // From now on, it is a machine like any other.
     spec.replaced = false;
-    connect(&spec, &Person::default()).unwrap();
+    connect(&spec, &FakePrompter::default()).unwrap();
 }

@@ -1,9 +1,9 @@
-//! Through another host, as ~/.ssh/config says.
+//! Jump hosts and proxy commands from ~/.ssh/config.
 
 use super::{
-    inside,
-    person::{Person, connect, run},
+    client::{FakePrompter, connect, run},
     server::{Server, keygen},
+    subprocess,
 };
 
 #[test]
@@ -17,11 +17,11 @@ fn jump_hosts_and_proxy_commands_are_followed() {
         "Host target\nHostName 127.0.0.1\nProxyJump root@hop1\nHost hop1\nHostName 127.0.0.1\n",
         "Host target\nHostName 127.0.0.1\nProxyJump root@hop1,hop2\n\
          Host hop1 hop2\nHostName 127.0.0.1\nUser root\n",
-        // Nothing but bash is sure to be there.
+        // Use bash, because netcat may not be installed.
         "Host target\nHostName 127.0.0.1\nProxyCommand bash -c 'exec 3<>/dev/tcp/%h/%p; \
          cat <&3 & cat >&3; kill $!'\n",
     ] {
-        inside::with_config(
+        subprocess::with_config(
             "ssh::jump::subprocess_to_the_target",
             &server,
             &format!("{way}{common}"),
@@ -32,10 +32,10 @@ fn jump_hosts_and_proxy_commands_are_followed() {
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_to_the_target() {
-    let mut spec = inside::spec("bob");
+    let mut spec = subprocess::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;
-    let mut ssh = connect(&spec, &Person::default()).unwrap();
+    let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
     assert_eq!(ssh.connected.address, None, "there is a proxy");
     assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");
     let flood = run(&mut ssh, "yes 0123456789abcde | head -c 2000000 | cksum").unwrap();
@@ -58,18 +58,18 @@ fn a_changed_key_on_the_way_is_refused_whatever_holds_for_the_host_behind_it() {
         bastion.display(),
         key.display()
     );
-    inside::with_config("ssh::jump::subprocess_a_changed_hop", &server, &config);
+    subprocess::with_config("ssh::jump::subprocess_a_changed_hop", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_a_changed_hop() {
-    let mut spec = inside::spec("bob");
+    let mut spec = subprocess::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;
     spec.known_hosts = None;
     spec.accept_new_host_keys = true;
-    let error = connect(&spec, &Person::default()).err().unwrap().to_string();
+    let error = connect(&spec, &FakePrompter::default()).err().unwrap().to_string();
     assert!(
         error.starts_with("at the jump host root@hop1: the host key of hop1 has changed"),
         "{error}"
@@ -86,15 +86,15 @@ fn a_host_key_is_checked_on_every_hop() {
          HostKeyAlias stranger\nHost *\nPort {port}\nIdentityFile {}\n",
         key.display()
     );
-    inside::with_config("ssh::jump::subprocess_an_unknown_hop", &server, &config);
+    subprocess::with_config("ssh::jump::subprocess_an_unknown_hop", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_an_unknown_hop() {
-    let mut spec = inside::spec("bob");
+    let mut spec = subprocess::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;
-    let error = connect(&spec, &Person::default()).err().unwrap().to_string();
+    let error = connect(&spec, &FakePrompter::default()).err().unwrap().to_string();
     assert!(error.starts_with("at the jump host root@hop1: the host key of stranger"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! Getting in.
+//! SSH authentication.
 
 use std::{
     io::{self, Read},
@@ -15,12 +15,12 @@ use quorate::ssh::{
 };
 
 use super::{
-    inside,
-    person::{LONG, Person, connect, run, secret},
+    client::{FakePrompter, TIMEOUT, connect, run, secret},
     server::{CODE, PASSWORD, Server, keygen},
+    subprocess,
 };
 
-/// By the server's own questions first, by them alone, by a plain password alone.
+/// sshd settings: keyboard-interactive first, keyboard-interactive only, and password only.
 const ASKING: [&str; 3] = [
     "",
     "PasswordAuthentication no\nKbdInteractiveAuthentication yes\n",
@@ -32,12 +32,12 @@ const ASKING: [&str; 3] = [
 fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
     let server = Server::start();
     for (user, root) in [("root", RootBy::Login), ("bob", RootBy::Sudo), ("carol", RootBy::Sudo)] {
-        let mut ssh = connect(&server.spec(user), &Person::default()).unwrap();
+        let mut ssh = connect(&server.spec(user), &FakePrompter::default()).unwrap();
         assert_eq!((ssh.connected.user.as_str(), ssh.connected.root), (user, root));
         let answer = run(&mut ssh, "id -un; echo to stderr >&2; exit 3").unwrap();
-        let said = (answer.status, answer.stdout.as_str(), answer.stderr.as_str());
-        assert_eq!(said, (3, "root\n", "to stderr\n"), "{user}");
-        let call = Call { text: b"id -un", root: false, limit: LONG };
+        let output = (answer.status, answer.stdout.as_str(), answer.stderr.as_str());
+        assert_eq!(output, (3, "root\n", "to stderr\n"), "{user}");
+        let call = Call { text: b"id -un", root: false, limit: TIMEOUT };
         let answers = ssh.run(&[call], &mut |_, _, _| {}).unwrap();
         assert_eq!(answers[0].stdout.trim(), user);
     }
@@ -48,24 +48,25 @@ fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
 fn a_password_is_asked_for_where_no_key_helps() {
     for config in ASKING {
         let server = Server::with(&format!("{config}PubkeyAuthentication no"));
-        let person = Person::with([secret("wrong"), secret(PASSWORD), secret(PASSWORD)]);
-        let ssh = connect(&server.spec("alice"), &person).unwrap();
+        let prompter =
+            FakePrompter::with_replies([secret("wrong"), secret(PASSWORD), secret(PASSWORD)]);
+        let ssh = connect(&server.spec("alice"), &prompter).unwrap();
         assert_eq!(ssh.connected.root, RootBy::SudoPassword);
         let (user, host) = ("alice".to_owned(), "127.0.0.1".to_owned());
         let password =
             |again| Prompt::Password { user: user.clone(), host: host.clone(), hop: false, again };
-        assert_eq!(person.asked()[..2], [password(false), password(true)], "{config}");
+        assert_eq!(prompter.prompts()[..2], [password(false), password(true)], "{config}");
     }
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_one_time_code_is_asked_in_the_servers_words() {
-    // With a password of its own, too, as most sshds have: it could never give the code.
+    // Most servers also offer password authentication, which cannot deliver the code.
     for config in ["", "PasswordAuthentication no\n"] {
         let server = Server::with(&format!("{config}PubkeyAuthentication no"));
-        let person = Person::with([PASSWORD, "000000", PASSWORD, CODE].map(secret));
-        let ssh = connect(&server.spec("erin"), &person).unwrap();
+        let prompter = FakePrompter::with_replies([PASSWORD, "000000", PASSWORD, CODE].map(secret));
+        let ssh = connect(&server.spec("erin"), &prompter).unwrap();
         assert_eq!((ssh.connected.with.clone(), ssh.connected.root), (With::Answers, RootBy::Sudo));
         let (user, host, hop) = ("erin".to_owned(), "127.0.0.1".to_owned(), false);
         let asked = [false, true].map(|again| {
@@ -74,7 +75,7 @@ fn a_one_time_code_is_asked_in_the_servers_words() {
             let code = Prompt::Interactive { host: host.clone(), hop, prompt, echo: false, again };
             [Prompt::Password { user, host, hop, again }, code]
         });
-        assert_eq!(person.asked(), asked.concat(), "{config}");
+        assert_eq!(prompter.prompts(), asked.concat(), "{config}");
     }
 }
 
@@ -82,8 +83,8 @@ fn a_one_time_code_is_asked_in_the_servers_words() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_key_and_a_password_are_given_where_both_are_wanted() {
     let server = Server::with("AuthenticationMethods publickey,password");
-    let person = Person::with([secret(PASSWORD), secret(PASSWORD)]);
-    let ssh = connect(&server.spec("alice"), &person).unwrap();
+    let prompter = FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]);
+    let ssh = connect(&server.spec("alice"), &prompter).unwrap();
     assert_eq!(ssh.connected.root, RootBy::SudoPassword);
 }
 
@@ -94,7 +95,7 @@ fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
         let server = Server::with(&format!("{config}PubkeyAuthentication no\nLoginGraceTime 1"));
         too_late(&server.spec("alice"));
     }
-    // Keys that were refused before do not make it a matter of MaxAuthTries.
+    // Keys rejected earlier must not make the timeout look like MaxAuthTries.
     let server = Server::with("LoginGraceTime 4");
     let keys = ["one", "two", "three"].map(|name| server.file(name));
     for key in &keys {
@@ -102,27 +103,28 @@ fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
     }
     let files = keys.map(|key| format!("IdentityFile {}\n", key.display())).concat();
     let config = format!("Host *\nIdentityAgent none\n{files}");
-    inside::with_config("ssh::login::subprocess_with_keys_that_are_refused", &server, &config);
+    subprocess::with_config("ssh::login::subprocess_with_keys_that_are_refused", &server, &config);
 }
 
 #[test]
 #[ignore = "run by the test above, with a configuration of its own"]
 fn subprocess_with_keys_that_are_refused() {
-    too_late(&inside::spec("alice"));
+    too_late(&subprocess::spec("alice"));
 }
 
 fn too_late(spec: &HostSpec) {
     let port = spec.port.unwrap();
-    let slow = Slow { person: Person::with([secret(PASSWORD), secret(PASSWORD)]), port };
+    let slow =
+        Slow { person: FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]), port };
     let ssh = SshHost::connect(spec, &Keys::default(), &slow, &Cancel::default()).unwrap();
     assert_eq!(ssh.connected.user, "alice");
-    let asked = slow.person.asked();
+    let asked = slow.person.prompts();
     assert!(matches!(asked.as_slice(), [Prompt::Password { .. }, Prompt::SudoPassword { .. }]));
 }
 
 /// Answers a login question only after the server has hung up.
 struct Slow {
-    person: Person,
+    person: FakePrompter,
     port: u16,
 }
 
@@ -135,7 +137,7 @@ impl Prompter for Slow {
     }
 }
 
-/// Whether a connection to that port is over on its side: `CLOSE_WAIT`, 8 in proc(5).
+/// Whether the server has closed a connection to `port`: `CLOSE_WAIT`, 8 in proc(5).
 fn hung_up(port: u16) -> bool {
     let text = std::fs::read_to_string("/proc/self/net/tcp").unwrap();
     let to = format!(":{port:04X}");
@@ -148,10 +150,10 @@ fn hung_up(port: u16) -> bool {
 fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice() {
     for config in ASKING {
         let server = Server::with(&format!("{config}PubkeyAuthentication no\nMaxAuthTries 2"));
-        let person = Person::with([secret("a"), secret("b"), secret("c")]);
-        let error = connect(&server.spec("alice"), &person).err().unwrap().to_string();
+        let prompter = FakePrompter::with_replies([secret("a"), secret("b"), secret("c")]);
+        let error = connect(&server.spec("alice"), &prompter).err().unwrap().to_string();
         assert!(error.contains("MaxAuthTries"), "{config}: {error}");
-        assert_eq!(person.asked().len(), 2, "{config}");
+        assert_eq!(prompter.prompts().len(), 2, "{config}");
     }
 }
 
@@ -160,7 +162,7 @@ fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice()
 fn a_refused_login_says_what_was_tried_and_what_is_wanted() {
     let server = Server::with("PasswordAuthentication no\nKbdInteractiveAuthentication no");
     std::fs::write(server.file("authorized"), "").unwrap();
-    let error = connect(&server.spec("bob"), &Person::default()).err().unwrap().to_string();
+    let error = connect(&server.spec("bob"), &FakePrompter::default()).err().unwrap().to_string();
     assert!(error.starts_with("127.0.0.1 rejected the login as bob: tried the key "), "{error}");
     assert!(error.ends_with("the server accepts publickey"), "{error}");
 }
@@ -171,36 +173,36 @@ fn a_passphrase_is_asked_once_for_two_hosts() {
     let server = Server::start();
     let mut spec = server.spec("bob");
     spec.identity = Some(server.file("locked"));
-    let person = Person::with([secret("wrong"), secret("open sesame")]);
+    let prompter = FakePrompter::with_replies([secret("wrong"), secret("open sesame")]);
     let keys = Keys::default();
     thread::scope(|scope| {
         for _ in 0..2 {
             scope.spawn(|| {
-                let ssh = SshHost::connect(&spec, &keys, &person, &Cancel::default()).unwrap();
+                let ssh = SshHost::connect(&spec, &keys, &prompter, &Cancel::default()).unwrap();
                 assert_eq!(ssh.connected.user, "bob");
             });
         }
     });
     let passphrase = |again| Prompt::Passphrase { file: server.file("locked"), again };
-    assert_eq!(person.asked(), [passphrase(false), passphrase(true)]);
+    assert_eq!(prompter.prompts(), [passphrase(false), passphrase(true)]);
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn what_is_no_shell_is_told_so() {
+fn a_login_without_a_shell_is_reported() {
     let server = Server::start();
-    let error = connect(&server.spec("dave"), &Person::default()).err().unwrap().to_string();
+    let error = connect(&server.spec("dave"), &FakePrompter::default()).err().unwrap().to_string();
     assert!(error.contains("backups only"), "{error}");
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn what_is_no_ssh_is_told_apart() {
+fn connection_errors_are_distinguished() {
     let server = Server::start();
     let at = |port, host: &str| {
         let mut spec = server.spec("root");
         (spec.port, spec.host) = (Some(port), host.to_owned());
-        connect(&spec, &Person::default()).err().unwrap()
+        connect(&spec, &FakePrompter::default()).err().unwrap()
     };
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -208,11 +210,11 @@ fn what_is_no_ssh_is_told_apart() {
         let (mut peer, _) = listener.accept().unwrap();
         io::Write::write_all(&mut peer, b"HTTP/1.1 400 Bad \x1b[31mRequest\r\n\r\n").unwrap();
         peer.shutdown(std::net::Shutdown::Write).unwrap();
-        // Until the client hangs up, so that it can read.
+        // Stay connected until the client has read the reply.
         drop(io::copy(&mut peer, &mut io::sink()));
     });
     match at(port, "127.0.0.1") {
-        ConnectError::NotSsh { said, .. } => assert_eq!(said, "HTTP/1.1 400 Bad Request"),
+        ConnectError::NotSsh { said: output, .. } => assert_eq!(output, "HTTP/1.1 400 Bad Request"),
         other => panic!("{other}"),
     }
     web.join().unwrap();
@@ -224,8 +226,8 @@ fn what_is_no_ssh_is_told_apart() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_server_with_too_many_logins_is_tried_again() {
     let server = Server::with("MaxStartups 1\nLoginGraceTime 3");
-    // It takes the one place there is, until sshd has waited long enough for it.
+    // This connection occupies the only slot until sshd times it out.
     let mut first = TcpStream::connect(server.address).unwrap();
     first.read_exact(&mut [0; 4]).unwrap();
-    connect(&server.spec("root"), &Person::default()).unwrap();
+    connect(&server.spec("root"), &FakePrompter::default()).unwrap();
 }

@@ -1,4 +1,4 @@
-//! Links that are slow, break, or fall silent.
+//! Slow, broken and stalled connections.
 
 use std::time::{Duration, Instant};
 
@@ -6,7 +6,7 @@ use quorate::ssh::{Call, Host, HostError};
 use rustix::process::{Signal, kill_process};
 
 use super::{
-    person::{LONG, Person, connect, run},
+    client::{FakePrompter, TIMEOUT, connect, run},
     proxy::{self, Link, ROUND_TRIP},
     server::Server,
 };
@@ -14,10 +14,10 @@ use crate::support::quickest::quickest;
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn twenty_texts_cost_about_one_round_trip() {
+fn twenty_scripts_take_one_round_trip() {
     let server = Server::start();
     let mut ssh = proxy::connect_with_latency(&server);
-    let call = Call { text: b"true", root: true, limit: LONG };
+    let call = Call { text: b"true", root: true, limit: TIMEOUT };
     let start = Instant::now();
     let answers = ssh.run(&[call; 20], &mut |_, _, _| {}).unwrap();
     let elapsed = start.elapsed();
@@ -28,19 +28,19 @@ fn twenty_texts_cost_about_one_round_trip() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_peer_that_vanishes_is_given_up_at_the_deadline() {
-    let (limit, leaves) = (Duration::from_secs(1), Duration::from_secs(1));
-    // Given up and left: each at its own deadline.
-    quickest(limit + leaves, || {
+    let (limit, disconnect_timeout) = (Duration::from_secs(1), Duration::from_secs(1));
+    // The script and the disconnect each have their own timeout.
+    quickest(limit + disconnect_timeout, || {
         let server = Server::with("");
-        let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
+        let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
         for pid in server.sessions() {
             kill_process(pid, Signal::STOP).unwrap();
         }
-        let began = Instant::now();
+        let started_at = Instant::now();
         let ended = ssh.run(&[Call { text: b"true", root: true, limit }], &mut |_, _, _| {});
         assert_eq!(ended, Err(HostError::TimedOut { after: limit }));
         drop(ssh);
-        began.elapsed()
+        started_at.elapsed()
     });
 }
 
@@ -50,10 +50,10 @@ fn a_connection_cut_in_mid_output_is_lost_and_not_a_success() {
     let server = Server::start();
     let cut_down = Some(200_000);
     let spec = proxy::before(&server, Link { cut_down, ..Link::default() });
-    let mut ssh = connect(&spec, &Person::default()).unwrap();
+    let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
     let mut lines = 0;
     let text = b"yes 0123456789abcde | head -c 1000000; exit 0";
-    let calls = [Call { text, root: true, limit: LONG }];
+    let calls = [Call { text, root: true, limit: TIMEOUT }];
     let ended = ssh.run(&calls, &mut |_, _, _| lines += 1);
     assert!(matches!(ended, Err(HostError::Lost { .. })), "{ended:?}");
     assert!((1..62_500).contains(&lines), "{lines}");
@@ -62,7 +62,7 @@ fn a_connection_cut_in_mid_output_is_lost_and_not_a_success() {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn a_text_cut_on_its_way_never_half_runs() {
+fn a_truncated_script_never_runs() {
     let server = Server::start();
     let place = server.file("half");
     // Longer than one packet, so that some cuts fall between two.
@@ -73,10 +73,10 @@ fn a_text_cut_on_its_way_never_half_runs() {
     );
     for cut in [6_000, 40_000, 80_000, 120_000, 160_000, 200_000] {
         let spec = proxy::before(&server, Link { cut_up: Some(cut), ..Link::default() });
-        let mut ssh = connect(&spec, &Person::default()).unwrap();
+        let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
         let ended = run(&mut ssh, &text);
         assert!(matches!(ended, Err(HostError::Lost { .. })), "cut at {cut}: {ended:?}");
-        // The shell there has ended once nothing serves the connection any more.
+        // The remote shell has exited once sshd has no sessions.
         while !server.sessions().is_empty() {
             std::thread::yield_now();
         }

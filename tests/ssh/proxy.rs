@@ -5,7 +5,7 @@ use std::{net::SocketAddr, time::Duration};
 use quorate::ssh::{connect::HostSpec, ssh_host::SshHost};
 
 use super::{
-    person::{Person, connect},
+    client::{FakePrompter, connect},
     server::Server,
 };
 pub(crate) use crate::support::link::Link;
@@ -21,7 +21,7 @@ pub(crate) fn before(server: &Server, link: Link) -> HostSpec {
 /// Logs in as root at full speed, then slows the link down to [`ROUND_TRIP`].
 pub(crate) fn connect_with_latency(server: &Server) -> SshHost {
     let (address, delay) = Link::default().listen(server.address);
-    let ssh = connect(&spec_at(server, address), &Person::default()).unwrap();
+    let ssh = connect(&spec_at(server, address), &FakePrompter::default()).unwrap();
     *delay.lock().unwrap() = ROUND_TRIP / 2;
     ssh
 }

@@ -1,5 +1,4 @@
-//! A run in which every kind of secret is typed, on the real screen: none of them is in what is kept
-//! of it, in any form that a person could pass on.
+//! Types every kind of secret on the real screen. None may appear in a log, export or report.
 
 use std::{
     fmt::Write as _,
@@ -14,10 +13,10 @@ use super::server::{PASSWORD, Server};
 use crate::support::session::{Session, visible_text};
 
 pub(crate) const PASSPHRASE: &str = "open sesame";
-/// Typed first, and refused.
+/// A wrong secret, which the tests type first.
 pub(crate) const MISTYPED: &str = "swordfish 77";
 
-/// A cluster of three, all of them that one sshd, and its certificates.
+/// Writes a cluster file and certificates for three members that all use `server`.
 fn cluster(server: &Server) -> PathBuf {
     let mut text = format!(
         "version = 1\nname = \"typed\"\ntoken = \"typed-0\"\n[ssh]\nuser = \"alice\"\n\
@@ -48,7 +47,7 @@ fn cluster(server: &Server) -> PathBuf {
     file
 }
 
-/// All that must not be found: what was typed, and the bytes of keys, line by line.
+/// Returns the strings that must not leak: the typed secrets, and each line of the private keys.
 fn secrets(server: &Server) -> Vec<String> {
     let mut all: Vec<_> = [PASSPHRASE, PASSWORD, MISTYPED].map(str::to_owned).into();
     for key in ["kubernetes-key.pem", "locked"] {
@@ -66,7 +65,7 @@ fn log(state: &Path) -> PathBuf {
     logs.find(|path| path.extension().is_some_and(|e| e == "ndjson")).unwrap()
 }
 
-/// Every screen of a cast: text that is drawn cell by cell is in no line of the file.
+/// Renders every frame of a cast. Text drawn cell by cell cannot be found in the file itself.
 fn screens(cast: &str) -> Vec<String> {
     let mut screen = avt::Terminal::new(80, 24).unwrap();
     let mut all = Vec::new();
@@ -92,7 +91,7 @@ fn type_secret(session: &mut Session, title: &str, secret: &str) {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn promise_6_nothing_that_was_typed_is_in_anything_that_is_kept() {
+fn promise_6_no_typed_secret_is_logged_or_exported() {
     let server = Server::with("AuthenticationMethods publickey,password");
     let state = tempfile::tempdir().unwrap();
     let file = cluster(&server);
@@ -101,11 +100,12 @@ fn promise_6_nothing_that_was_typed_is_in_anything_that_is_kept() {
     let environment = [("QUORATE_STATE", state.path()), ("cd", state.path())];
     let args = ["up", file.to_str().unwrap()];
     let mut screen = Session::start_with_env(&cargo_bin("quorate"), &args, (80, 24), &environment);
+    screen.timeout = super::client::TIMEOUT;
     type_secret(&mut screen, "Passphrase", MISTYPED);
     type_secret(&mut screen, "Passphrase", PASSPHRASE);
     type_secret(&mut screen, "Password", PASSWORD);
     type_secret(&mut screen, "sudo", PASSWORD);
-    // This computer is none of the three: the run is refused, and its page says so.
+    // This computer has none of the members' addresses, so the run is refused.
     screen.wait_for("Only read-only commands ran");
     screen.press("q");
     screen.wait_for_exit();
@@ -113,8 +113,8 @@ fn promise_6_nothing_that_was_typed_is_in_anything_that_is_kept() {
     let log = log(state.path());
     let text = fs::read_to_string(&log).unwrap();
     assert!(text.contains("\"is\":\"connected\""), "the secrets let it in: {text}");
-    let mut kept = vec![("log".to_owned(), text)];
-    kept.push(("terminal".to_owned(), screen.raw_text()));
+    let mut artifacts = vec![("log".to_owned(), text)];
+    artifacts.push(("terminal".to_owned(), screen.raw_text()));
     for name in ["a.cast", "a.html", "a.svg", "moving.svg", "a.md"] {
         let out = state.path().join(name);
         let mut export = Command::new(cargo_bin("quorate"));
@@ -122,18 +122,18 @@ fn promise_6_nothing_that_was_typed_is_in_anything_that_is_kept() {
         if name.starts_with("moving") {
             export.arg("--animate");
         }
-        let done = export.output().unwrap();
-        assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-        kept.push((name.to_owned(), fs::read_to_string(&out).unwrap()));
+        let output = export.output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        artifacts.push((name.to_owned(), fs::read_to_string(&out).unwrap()));
     }
     let report = Command::new(cargo_bin("quorate")).arg("report").arg(&log).output().unwrap();
     assert!(report.status.success());
-    kept.push(("report".to_owned(), String::from_utf8(report.stdout).unwrap()));
-    let cast = kept.iter().find(|(name, _)| name == "a.cast").unwrap().1.clone();
-    let films = screens(&cast);
-    assert!(films.len() > 2, "{}", films.len());
-    kept.extend(films.into_iter().map(|screen| ("a screen of the cast".to_owned(), screen)));
-    for (what, text) in kept {
+    artifacts.push(("report".to_owned(), String::from_utf8(report.stdout).unwrap()));
+    let cast = artifacts.iter().find(|(name, _)| name == "a.cast").unwrap().1.clone();
+    let frames = screens(&cast);
+    assert!(frames.len() > 2, "{}", frames.len());
+    artifacts.extend(frames.into_iter().map(|screen| ("a screen of the cast".to_owned(), screen)));
+    for (what, text) in artifacts {
         assert!(!text.is_empty(), "{what}");
         let found: Vec<_> = secrets.iter().filter(|secret| text.contains(*secret)).collect();
         assert!(found.is_empty(), "{what} has {found:?}");

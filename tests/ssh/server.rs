@@ -1,6 +1,6 @@
-//! An sshd of our own, on a free port of 127.0.0.1, with users that exist only for it.
+//! A test sshd on a free loopback port, with its own users.
 //!
-//! It runs in a mount namespace with a changed copy of /etc, so that nothing stays behind.
+//! It runs in a mount namespace with an overlay on /etc, so it leaves nothing behind.
 
 use std::{
     fs,
@@ -15,14 +15,13 @@ use std::{
 use quorate::ssh::connect::HostSpec;
 use tempfile::TempDir;
 
-/// alice: sudo with this password. It also logs her in, and erin, if she knows the next code.
+/// alice's login and sudo password. erin logs in with it too, plus a one-time code.
 pub(crate) const PASSWORD: &str = "correct horse";
-/// The secret of erin's codes and the first of them (RFC 4226, appendix D).
+/// erin's HOTP secret, and below it her first code (RFC 4226, appendix D).
 const CODES: &str = "3132333435363738393031323334353637383930";
 pub(crate) const CODE: &str = "755224";
 
-/// Makes the users, then becomes sshd. `$1` is the folder, `$2` the password, `$3` what makes
-/// erin's codes.
+/// Creates the users, then execs sshd. `$1` is the folder, `$2` the password, `$3` the HOTP secret.
 const SETUP: &str = r#"
 set -eu
 mount -t tmpfs tmpfs /run; mkdir /run/sshd
@@ -60,7 +59,7 @@ echo 'echo a chatty login; echo on both >&2' >/home/bob/.bashrc
 exec setpriv --pdeathsig KILL /usr/sbin/sshd -D -e -f "$1/sshd_config"
 "#;
 
-/// A running sshd; ended when dropped.
+/// A running sshd. Killed when dropped.
 pub(crate) struct Server {
     pub(crate) folder: TempDir,
     pub(crate) address: SocketAddr,
@@ -72,36 +71,36 @@ impl Server {
         Self::with("")
     }
 
-    /// Starts one with these lines added to its configuration.
+    /// Starts sshd with extra configuration lines.
     pub(crate) fn with(config: &str) -> Self {
         Self::at("127.0.0.1", config)
     }
 
-    /// Starts one on another of this computer's own addresses.
+    /// Starts sshd on the given loopback address.
     pub(crate) fn at(ip: &str, config: &str) -> Self {
         assert!(rustix::process::geteuid().is_root(), "a test sshd needs root");
         let folder = tempfile::tempdir().unwrap();
-        // sshd's users must get at their authorized keys.
+        // The test users must be able to read their authorized keys.
         fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).unwrap();
-        let at = |name: &str| folder.path().join(name);
-        keygen(&at("host_key"), "ed25519", "");
-        keygen(&at("key"), "ed25519", "");
-        keygen(&at("locked"), "ed25519", "open sesame");
-        let text = |name: &str| fs::read_to_string(at(name)).unwrap();
-        fs::write(at("authorized"), text("key.pub") + &text("locked.pub")).unwrap();
+        let path = |name: &str| folder.path().join(name);
+        keygen(&path("host_key"), "ed25519", "");
+        keygen(&path("key"), "ed25519", "");
+        keygen(&path("locked"), "ed25519", "open sesame");
+        let text = |name: &str| fs::read_to_string(path(name)).unwrap();
+        fs::write(path("authorized"), text("key.pub") + &text("locked.pub")).unwrap();
         let address = TcpListener::bind((ip, 0)).unwrap().local_addr().unwrap();
-        let (port, here) = (address.port(), folder.path().display());
+        let (port, dir) = (address.port(), folder.path().display());
         let config = format!(
-            "{config}\nListenAddress {address}\nHostKey {here}/host_key\nPidFile none\n\
-             UsePAM yes\nAuthorizedKeysFile {here}/authorized\nStrictModes no\n\
+            "{config}\nListenAddress {address}\nHostKey {dir}/host_key\nPidFile none\n\
+             UsePAM yes\nAuthorizedKeysFile {dir}/authorized\nStrictModes no\n\
              PermitRootLogin yes\nPasswordAuthentication yes\nMaxStartups 100\n\
              LogLevel VERBOSE\nMatch User dave\nForceCommand echo backups only\n"
         );
-        fs::write(at("sshd_config"), config).unwrap();
+        fs::write(path("sshd_config"), config).unwrap();
         let known = format!("[{ip}]:{port} {}", text("host_key.pub"));
-        fs::write(at("known_hosts"), known).unwrap();
-        fs::write(at("sudoers"), "").unwrap();
-        // Who runs tests in the background may ignore Ctrl-C, and that would be handed down.
+        fs::write(path("known_hosts"), known).unwrap();
+        fs::write(path("sudoers"), "").unwrap();
+        // A background job may ignore SIGINT, and sshd's shells would inherit that.
         let mut child = Command::new("env")
             .args(["--default-signal=INT", "unshare", "-m", "sh", "-c", SETUP, "sh"])
             .arg(folder.path())
@@ -116,7 +115,7 @@ impl Server {
         Self { folder, address, child }
     }
 
-    /// How to log in there as `user` with the key that needs no passphrase.
+    /// The spec for logging in as `user` with the unencrypted key.
     pub(crate) fn spec(&self, user: &str) -> HostSpec {
         HostSpec {
             name: "n1".parse().unwrap(),
@@ -130,7 +129,7 @@ impl Server {
         }
     }
 
-    /// From now on sudo has this line, too.
+    /// Sets an extra sudoers line.
     pub(crate) fn sudoers(&self, line: &str) {
         fs::write(self.file("sudoers"), format!("{line}\n")).unwrap();
     }
@@ -141,13 +140,13 @@ impl Server {
 
     /// The sshd processes that serve connections.
     pub(crate) fn sessions(&self) -> Vec<rustix::process::Pid> {
-        let of = |parent: u32| -> Vec<u32> {
+        let children_of = |parent: u32| -> Vec<u32> {
             let children = format!("/proc/{parent}/task/{parent}/children");
             let text = fs::read_to_string(children).unwrap_or_default();
             text.split_whitespace().map(|pid| pid.parse().unwrap()).collect()
         };
-        let first = of(self.child.id());
-        let second: Vec<_> = first.iter().flat_map(|pid| of(*pid)).collect();
+        let first = children_of(self.child.id());
+        let second: Vec<_> = first.iter().flat_map(|pid| children_of(*pid)).collect();
         let pid = |pid: u32| rustix::process::Pid::from_raw(pid.try_into().unwrap()).unwrap();
         first.into_iter().chain(second).map(pid).collect()
     }
@@ -168,26 +167,26 @@ impl Drop for Server {
     }
 }
 
-/// Waits until sshd says that it listens, and keeps reading, so that it can go on talking.
+/// Waits until sshd is listening, then drains its log so that it never blocks.
 fn listening(log: ChildStderr) {
     let mut lines = BufReader::new(log).lines().map_while(Result::ok);
-    let mut said = String::new();
+    let mut output = String::new();
     for line in lines.by_ref() {
-        said.push_str(&line);
-        said.push('\n');
+        output.push_str(&line);
+        output.push('\n');
         if line.contains("Server listening") {
-            // Ends with sshd.
+            // The thread exits with sshd.
             thread::spawn(move || lines.for_each(drop));
             return;
         }
     }
-    panic!("sshd did not start:\n{said}");
+    panic!("sshd did not start:\n{output}");
 }
 
 pub(crate) fn keygen(file: &Path, kind: &str, passphrase: &str) {
-    let made = Command::new("ssh-keygen")
+    let status = Command::new("ssh-keygen")
         .args(["-q", "-t", kind, "-N", passphrase, "-C", "test", "-f"])
         .arg(file)
         .status();
-    assert!(made.unwrap().success());
+    assert!(status.unwrap().success());
 }

@@ -1,4 +1,4 @@
-//! A person's shell: a real terminal on a real sshd.
+//! Interactive shells on a real sshd.
 
 use std::{
     sync::mpsc::{self, Receiver},
@@ -9,7 +9,7 @@ use quorate::ssh::shell::{self, Exit, ShellEnd, ShellEvent, ShellHandle, ShellIn
 use rustix::process::{Signal, kill_process};
 
 use super::{
-    person::{LONG, Person, connect, secret},
+    client::{FakePrompter, TIMEOUT, connect, secret},
     proxy::{self, Link},
     server::{PASSWORD, Server},
 };
@@ -25,22 +25,22 @@ struct Screen {
 }
 
 impl Screen {
-    /// A shell there; so many chunks may wait for us.
-    fn open(spec: HostSpec, person: Person, waiting: usize) -> Self {
-        let (tx, events) = mpsc::sync_channel(waiting);
+    /// Opens a shell whose channel buffers `capacity` chunks of output.
+    fn open(spec: HostSpec, prompter: FakePrompter, capacity: usize) -> Self {
+        let (tx, events) = mpsc::sync_channel(capacity);
         let open = move |_: &_| {
-            let ssh = connect(&spec, &person).map_err(|e| e.to_string())?;
+            let ssh = connect(&spec, &prompter).map_err(|e| e.to_string())?;
             ssh.open_shell(SIZE).map_err(|e| e.to_string())
         };
         let handle = shell::spawn("n1", open, move |event| tx.send(event).is_ok()).unwrap();
-        let screen = Self { handle, events, seen: String::new() };
-        assert_eq!(screen.event(), ShellEvent::Opened);
-        screen
+        let remote = Self { handle, events, seen: String::new() };
+        assert_eq!(remote.event(), ShellEvent::Opened);
+        remote
     }
 
     #[track_caller]
     fn event(&self) -> ShellEvent {
-        let event = self.events.recv_timeout(LONG);
+        let event = self.events.recv_timeout(TIMEOUT);
         event.unwrap_or_else(|error| panic!("{error} after {:?}", self.seen))
     }
 
@@ -48,13 +48,13 @@ impl Screen {
         self.handle.send(ShellInput::Keys(keys.as_bytes().to_vec()));
     }
 
-    /// Reads on until that has been written.
+    /// Reads until the output contains `text`.
     #[track_caller]
-    fn until(&mut self, words: &str) {
-        while !self.seen.contains(words) {
+    fn until(&mut self, text: &str) {
+        while !self.seen.contains(text) {
             match self.event() {
                 ShellEvent::Output(bytes) => self.seen.push_str(&String::from_utf8_lossy(&bytes)),
-                other => panic!("{words}: {other:?} after {:?}", self.seen),
+                other => panic!("{text}: {other:?} after {:?}", self.seen),
             }
         }
     }
@@ -74,28 +74,30 @@ impl Screen {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn keys_go_in_and_the_echo_comes_back_and_a_new_size_is_seen() {
     let server = Server::start();
-    let mut screen = Screen::open(server.spec("root"), Person::default(), 16);
-    screen.types("echo $((6*7))-$TERM-$(id -un); stty size\r");
-    screen.until("42-xterm-256color-root");
-    screen.until("24 80");
-    screen.handle.send(ShellInput::Resize(Size { cols: 101, rows: 37 }));
-    screen.types("stty size\r");
-    screen.until("37 101");
-    screen.types("exit 7\r");
-    assert_eq!(screen.end(), ShellEnd::Exit(Exit::Status(7)));
+    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 16);
+    remote.types("echo $((6*7))-$TERM-$(id -un); stty size\r");
+    remote.until("42-xterm-256color-root");
+    remote.until("24 80");
+    remote.handle.send(ShellInput::Resize(Size { cols: 101, rows: 37 }));
+    remote.types("stty size\r");
+    remote.until("37 101");
+    remote.types("exit 7\r");
+    assert_eq!(remote.end(), ShellEnd::Exit(Exit::Status(7)));
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn another_user_becomes_root_through_sudo_and_the_password_is_not_seen() {
     let server = Server::start();
-    for (user, person) in [("bob", Person::default()), ("alice", Person::with([secret(PASSWORD)]))]
-    {
-        let mut screen = Screen::open(server.spec(user), person, 16);
-        screen.types("echo $((6*7))-$(id -un)-$HOME; exit 0\r");
-        screen.until("42-root-/root");
-        assert_eq!(screen.end(), ShellEnd::Exit(Exit::Status(0)));
-        assert!(!screen.seen.contains(PASSWORD) && !screen.seen.contains("[[password"));
+    for (user, prompter) in [
+        ("bob", FakePrompter::default()),
+        ("alice", FakePrompter::with_replies([secret(PASSWORD)])),
+    ] {
+        let mut remote = Screen::open(server.spec(user), prompter, 16);
+        remote.types("echo $((6*7))-$(id -un)-$HOME; exit 0\r");
+        remote.until("42-root-/root");
+        assert_eq!(remote.end(), ShellEnd::Exit(Exit::Status(0)));
+        assert!(!remote.seen.contains(PASSWORD) && !remote.seen.contains("[[password"));
     }
 }
 
@@ -107,45 +109,45 @@ fn ctrl_c_reaches_the_program_there() {
     quickest(Duration::from_secs(1), || stopped_and_closed(&server).1);
 }
 
-/// How long Ctrl-C takes to end what runs in a shell, and how long the shell to be closed.
+/// Returns how long it takes to interrupt a command, and to close the shell.
 fn stopped_and_closed(server: &Server) -> (Duration, Duration) {
-    let mut screen = Screen::open(server.spec("root"), Person::default(), 16);
-    // It speaks for itself: Ctrl-C before it runs would be bash's own, and the list would go on.
+    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 16);
+    // The child prints the marker itself. An earlier Ctrl-C would reach bash, which would continue.
     let sleeps = "sh -c 'echo a$((1))b; exec sleep 60'; echo \"ended with $?\"";
-    screen.types(&format!("PS1=\"ready$((1))>\"; {sleeps}\r"));
-    screen.until("a1b");
-    let began = Instant::now();
-    screen.types("\x03");
-    // An interactive bash drops the rest of the line. What is typed before it asks anew may be lost.
-    screen.until("ready1>");
-    screen.types("echo \"ended $((100+30))\"\r");
-    screen.until("ended 130");
-    let stopped = began.elapsed();
-    let (closing, handle) = (Instant::now(), screen.handle);
+    remote.types(&format!("PS1=\"ready$((1))>\"; {sleeps}\r"));
+    remote.until("a1b");
+    let started_at = Instant::now();
+    remote.types("\x03");
+    // An interactive bash drops the rest of the line. Input before the next prompt may be lost.
+    remote.until("ready1>");
+    remote.types("echo \"ended $((100+30))\"\r");
+    remote.until("ended 130");
+    let stopped = started_at.elapsed();
+    let (closing, handle) = (Instant::now(), remote.handle);
     handle.join();
     let closed = closing.elapsed();
-    let mut ended = screen.events.iter().filter(|e| matches!(e, ShellEvent::Ended(_)));
+    let mut ended = remote.events.iter().filter(|e| matches!(e, ShellEvent::Ended(_)));
     assert_eq!(ended.next(), Some(ShellEvent::Ended(ShellEnd::Closed)));
     (stopped, closed)
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn a_flood_waits_for_us_and_nothing_is_lost_at_the_end() {
+fn a_flood_gets_backpressure_and_loses_no_output() {
     let server = Server::start();
-    let mut screen = Screen::open(server.spec("root"), Person::default(), 2);
+    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 2);
     let done = server.file("all-written");
     let then = format!("touch {}; exit 3", done.display());
-    screen.types(&format!("stty -opost; PS1=; yes 0123456789abcde | head -c 50000000; {then}\r"));
-    screen.until("0123456789abcde\n");
-    let mut bytes = screen.seen.len();
+    remote.types(&format!("stty -opost; PS1=; yes 0123456789abcde | head -c 50000000; {then}\r"));
+    remote.until("0123456789abcde\n");
+    let mut bytes = remote.seen.len();
     let end = loop {
-        match screen.event() {
+        match remote.event() {
             ShellEvent::Output(chunk) => bytes += chunk.len(),
             ShellEvent::Ended(end) => break end,
             ShellEvent::Opened => panic!("opened twice"),
         }
-        // What is under way is a window of SSH and the buffers of the network.
+        // The SSH window and the socket buffers bound the data in flight.
         assert!(bytes > 25_000_000 || !done.exists(), "all was written, {bytes} bytes were read");
     };
     assert_eq!(end, ShellEnd::Exit(Exit::Status(3)));
@@ -154,20 +156,20 @@ fn a_flood_waits_for_us_and_nothing_is_lost_at_the_end() {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn a_connection_that_is_cut_is_told_and_a_shell_that_is_killed_too() {
+fn a_lost_connection_and_a_killed_shell_are_reported() {
     let server = Server::start();
     let cut_down = Some(200_000);
     let spec = proxy::before(&server, Link { cut_down, ..Link::default() });
-    let mut screen = Screen::open(spec, Person::default(), 16);
-    screen.types("yes\r");
-    assert!(matches!(screen.end(), ShellEnd::Lost(_)));
+    let mut remote = Screen::open(spec, FakePrompter::default(), 16);
+    remote.types("yes\r");
+    assert!(matches!(remote.end(), ShellEnd::Lost(_)));
 
-    let mut screen = Screen::open(server.spec("root"), Person::default(), 16);
-    screen.types("echo p''id-$$-${#TMPDIR}-ends\r");
-    screen.until("pid-");
-    screen.until("-0-ends\r\n");
-    let at = screen.seen.rfind("pid-").unwrap();
-    let pid: i32 = screen.seen[at + 4..].split('-').next().unwrap().parse().unwrap();
+    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 16);
+    remote.types("echo p''id-$$-${#TMPDIR}-ends\r");
+    remote.until("pid-");
+    remote.until("-0-ends\r\n");
+    let at = remote.seen.rfind("pid-").unwrap();
+    let pid: i32 = remote.seen[at + 4..].split('-').next().unwrap().parse().unwrap();
     kill_process(rustix::process::Pid::from_raw(pid).unwrap(), Signal::KILL).unwrap();
-    assert_eq!(screen.end(), ShellEnd::Exit(Exit::Signal("KILL".to_owned())));
+    assert_eq!(remote.end(), ShellEnd::Exit(Exit::Signal("KILL".to_owned())));
 }

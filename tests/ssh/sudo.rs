@@ -12,7 +12,7 @@ use quorate::ssh::{
 };
 
 use super::{
-    person::{Person, connect, run, secret},
+    client::{FakePrompter, connect, run, secret},
     server::{PASSWORD, Server},
 };
 
@@ -24,10 +24,10 @@ fn password(again: bool) -> Prompt {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_wrong_password_is_asked_again_and_never_tried_twice() {
     let server = Server::start();
-    let person = Person::with([secret("wrong"), secret(PASSWORD)]);
-    let mut ssh = connect(&server.spec("alice"), &person).unwrap();
+    let prompter = FakePrompter::with_replies([secret("wrong"), secret(PASSWORD)]);
+    let mut ssh = connect(&server.spec("alice"), &prompter).unwrap();
     assert_eq!(ssh.connected.root, RootBy::SudoPassword);
-    assert_eq!(person.asked(), [password(false), password(true)]);
+    assert_eq!(prompter.prompts(), [password(false), password(true)]);
     let answer = run(&mut ssh, "cat; id -un; ps -ef | grep '[s]udo'").unwrap();
     assert!(answer.stdout.starts_with("root\n"), "{}", answer.stdout);
     assert!(answer.stdout.contains("sudo -S -p"), "{}", answer.stdout);
@@ -38,21 +38,21 @@ fn a_wrong_password_is_asked_again_and_never_tried_twice() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn sudo_that_gives_no_root_says_why() {
     let server = Server::start();
-    let sudo = |user: &str, person: &Person| match connect(&server.spec(user), person) {
+    let sudo = |user: &str, prompter: &FakePrompter| match connect(&server.spec(user), prompter) {
         Err(ConnectError::Sudo(error)) => error,
         Err(other) => panic!("{other}"),
         Ok(_) => panic!("{user} became root"),
     };
-    let nobody = Person::default();
+    let nobody = FakePrompter::default();
     assert_eq!(sudo("alice", &nobody), SudoError::NobodyToAsk { user: "alice".into() });
-    let declines = Person::with([Reply::No]);
+    let declines = FakePrompter::with_replies([Reply::No]);
     assert_eq!(sudo("alice", &declines), SudoError::Declined);
-    let wrong = Person::with([secret("a"), secret("b"), secret("c")]);
+    let wrong = FakePrompter::with_replies([secret("a"), secret("b"), secret("c")]);
     assert_eq!(sudo("alice", &wrong), SudoError::Wrong { user: "alice".into() });
 }
 
-/// Answers sudo only after sudo has given up, the first time.
-struct Slow(Person);
+/// Delays its first reply until sudo has timed out.
+struct Slow(FakePrompter);
 
 impl Prompter for Slow {
     fn ask(&self, ask: &Prompt) -> Option<Reply> {
@@ -61,7 +61,7 @@ impl Prompter for Slow {
             let mut lines = all.filter_map(|of| fs::read_to_string(of.path().join("cmdline")).ok());
             lines.any(|line| line.starts_with("sudo\0-S\0-p\0[[password-"))
         };
-        while self.0.asked().is_empty() && waits() {
+        while self.0.prompts().is_empty() && waits() {
             thread::yield_now();
         }
         self.0.ask(ask)
@@ -72,10 +72,10 @@ impl Prompter for Slow {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_password_that_came_too_late_for_sudo_is_given_to_a_new_one() {
     let server = Server::start();
-    // In minutes: a second, and sudo knows no less.
+    // The unit is minutes. One second is sudo's minimum.
     server.sudoers("Defaults passwd_timeout=0.02");
-    let slow = Slow(Person::with([secret(PASSWORD)]));
+    let slow = Slow(FakePrompter::with_replies([secret(PASSWORD)]));
     let ssh = SshHost::connect(&server.spec("alice"), &Keys::default(), &slow, &Cancel::default());
     assert_eq!(ssh.unwrap().connected.root, RootBy::SudoPassword);
-    assert_eq!(slow.0.asked(), [password(false)]);
+    assert_eq!(slow.0.prompts(), [password(false)]);
 }

@@ -1,4 +1,4 @@
-//! HTTPS through a node, with certificates on both sides.
+//! HTTPS with mutual TLS, tunneled through a node.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -23,7 +23,7 @@ use rustix::net::{AddressFamily, SocketType};
 
 use super::{
     authority::Authority,
-    person::{LONG, Person, connect, run},
+    client::{FakePrompter, TIMEOUT, connect, run},
     proxy::{ROUND_TRIP, connect_with_latency},
     server::Server,
 };
@@ -35,7 +35,7 @@ fn get(path: &str) -> Request {
     Request { method: "GET", path: path.to_owned(), body: None }
 }
 
-/// A server that answers with the path it was asked for: by length, or in chunks.
+/// Starts a server that echoes the request path. `/metrics` is chunked, and `/silent` hangs.
 fn serve(authority: &Authority, ip: [u8; 4], version: SslVersion) -> SocketAddr {
     let (cert, key) = authority.issue(ip);
     let mut tls = SslAcceptor::mozilla_intermediate_v5(SslMethod::tls_server()).unwrap();
@@ -50,7 +50,7 @@ fn serve(authority: &Authority, ip: [u8; 4], version: SslVersion) -> SocketAddr 
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {
         while let Ok((peer, _)) = listener.accept() {
-            // A client that is refused is a case of the tests.
+            // Some tests expect the handshake to fail.
             if let Ok(stream) = tls.accept(peer) {
                 drop(answer(stream));
             }
@@ -84,8 +84,8 @@ fn answer(stream: impl std::io::Read + Write) -> std::io::Result<()> {
     }
 }
 
-fn client(authority: &Authority, shows: &Authority) -> TlsClient {
-    let (cert, key) = shows.issue(HERE);
+fn client(authority: &Authority, issuer: &Authority) -> TlsClient {
+    let (cert, key) = issuer.issue(HERE);
     let key = Secret::new(key.private_key_to_pem_pkcs8().unwrap());
     TlsClient::new(&authority.cert.to_pem().unwrap(), &cert.to_pem().unwrap(), &key).unwrap()
 }
@@ -106,19 +106,19 @@ fn ask(
 #[ignore = "needs root and sshd: run scripts/test"]
 fn requests_go_through_a_node_with_certificates_on_both_sides() {
     let server = Server::start();
-    let mut ssh = connect(&server.spec("bob"), &Person::default()).unwrap();
+    let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
         let to = serve(&authority, HERE, version);
         quickest(Duration::from_secs(2), || {
-            let began = Instant::now();
+            let started_at = Instant::now();
             for i in 0..20 {
                 assert_eq!(ask(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
             }
-            began.elapsed()
+            started_at.elapsed()
         });
-        let wire = ssh.dial(to, LONG).unwrap();
+        let wire = ssh.dial(to, TIMEOUT).unwrap();
         let mut connection = client.open(wire, to.ip()).unwrap();
         for (path, body) in [("/version", "/version"), ("/metrics", "abcdef"), ("/x", "/x")] {
             assert_eq!(connection.send(&get(path)).unwrap().body, body.as_bytes());
@@ -134,7 +134,7 @@ fn requests_go_through_a_node_with_certificates_on_both_sides() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_ca_file_without_its_root_is_enough() {
     let server = Server::start();
-    let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
+    let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     let issuing = Authority::new("root").intermediate("issuing");
     for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
         let to = serve(&issuing, HERE, version);
@@ -149,7 +149,7 @@ fn request_all(
     servers: &[SocketAddr],
 ) -> (Vec<Option<String>>, Duration) {
     let start = Instant::now();
-    let wires = ssh.dial_all(servers, LONG);
+    let wires = ssh.dial_all(servers, TIMEOUT);
     let handshakes: Vec<_> =
         wires.into_iter().map(|wire| Some(client.greet(wire.ok()?, HERE.into()))).collect();
     let connections = handshakes.into_iter().enumerate().map(|(i, handshake)| {
@@ -170,13 +170,13 @@ fn request_all(
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn several_are_asked_in_little_more_time_than_one() {
+fn requests_to_several_servers_share_round_trips() {
     let server = Server::start();
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
-    let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let mut to = [(); 5].map(|()| serve(&authority, HERE, SslVersion::TLS1_3));
-    to[1] = nobody;
+    to[1] = closed_port;
     let single = [serve(&authority, HERE, SslVersion::TLS1_3)];
     let [first, second] = [(); 2].map(|()| connect_with_latency(&server));
     // Measured side by side, so that both run under the same load.
@@ -202,16 +202,16 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     let to = serve(&authority, HERE, SslVersion::TLS1_3);
-    let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     for setting in ["AllowTcpForwarding no", "DisableForwarding yes"] {
         let server = Server::with(setting);
-        let mut ssh = connect(&server.spec("bob"), &Person::default()).unwrap();
+        let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
         for i in 0..20 {
             assert_eq!(ask(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
         }
         assert_eq!(ask(&mut ssh, &client, to, "/silent"), Err(PathError::TimedOut));
-        let error = ssh.dial(nobody, LONG).err().unwrap();
-        assert!(matches!(error, HostError::Unreachable { to, .. } if to == nobody), "{error}");
+        let error = ssh.dial(closed_port, TIMEOUT).err().unwrap();
+        assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed_port), "{error}");
         let HostError::Unreachable { reason, .. } = &error else { panic!("{error}") };
         assert!(reason.contains("Connection refused"), "at once, not after a while: {reason}");
         assert_eq!(run(&mut ssh, "echo still here").unwrap().stdout, "still here\n");
@@ -220,9 +220,9 @@ fn where_nothing_is_forwarded_bash_on_the_node_connects() {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn who_refuses_whom_is_told_apart() {
+fn a_tls_error_names_the_side_that_refused() {
     let server = Server::start();
-    let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
+    let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     let (authority, stranger) = (Authority::new("ours"), Authority::new("theirs"));
     let mut refused = |client: &TlsClient, to| match ask(&mut ssh, client, to, "/") {
         Err(PathError::Tls { from_peer, reason, .. }) => (from_peer, reason),
@@ -242,32 +242,32 @@ fn who_refuses_whom_is_told_apart() {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn a_tunnel_that_does_not_come_about_says_why() {
-    let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+fn a_tunnel_to_a_closed_port_is_unreachable() {
+    let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let server = Server::with("");
-    let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
-    let error = ssh.dial(nobody, LONG).err().unwrap();
-    assert!(matches!(error, HostError::Unreachable { to, .. } if to == nobody), "{error}");
+    let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+    let error = ssh.dial(closed_port, TIMEOUT).err().unwrap();
+    assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed_port), "{error}");
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
-fn a_tunnel_nobody_answers_is_given_up_and_the_session_goes_on() {
-    // A listener whose queue is full answers no more: as a firewall that drops packets.
+fn the_session_survives_a_tunnel_timeout() {
+    // A listener with a full backlog drops packets, like a firewall.
     let full = rustix::net::socket(AddressFamily::INET, SocketType::STREAM, None).unwrap();
     rustix::net::bind(&full, &SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).unwrap();
     rustix::net::listen(&full, 0).unwrap();
     let full = TcpListener::from(full);
     let silent = full.local_addr().unwrap();
-    let moment = Duration::from_millis(200);
+    let timeout = Duration::from_millis(200);
     let mut waiting = Vec::new();
-    while let Ok(socket) = TcpStream::connect_timeout(&silent, moment) {
+    while let Ok(socket) = TcpStream::connect_timeout(&silent, timeout) {
         waiting.push(socket);
     }
     let server = Server::with("");
-    let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
+    let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     for _ in 0..2 {
-        let error = ssh.dial(silent, moment).err().unwrap();
+        let error = ssh.dial(silent, timeout).err().unwrap();
         assert!(matches!(error, HostError::Unreachable { to, .. } if to == silent), "{error}");
         assert_eq!(run(&mut ssh, "echo on").unwrap().stdout, "on\n");
     }
@@ -276,7 +276,7 @@ fn a_tunnel_nobody_answers_is_given_up_and_the_session_goes_on() {
     }
     let authority = Authority::new("ours");
     let to = serve(&authority, HERE, SslVersion::TLS1_3);
-    let wire = ssh.dial(to, LONG).unwrap();
+    let wire = ssh.dial(to, TIMEOUT).unwrap();
     let response = client(&authority, &authority).send(wire, to.ip(), &get("/after")).unwrap();
     assert_eq!(response.body, b"/after");
 }

@@ -1,4 +1,4 @@
-//! A file of this computer on its way to a node.
+//! Uploading a file to a node.
 
 use std::{
     fs,
@@ -15,14 +15,14 @@ use quorate::{
 use rustix::process::{Signal, kill_process};
 
 use super::{
-    inside,
-    person::{Person, connect, run, secret},
+    client::{FakePrompter, connect, run, secret},
     proxy::{self, Link},
     server::{PASSWORD, Server},
+    subprocess,
 };
 use crate::support::quickest::quickest;
 
-/// More than the window of a channel, which is 2 MiB, and no multiple of anything.
+/// Larger than the 2 MiB channel window, and not a multiple of any buffer size.
 const BYTES: usize = 5_000_001;
 const TO: &str = "/run/quorate/sent/a release.tar.gz";
 
@@ -46,7 +46,7 @@ fn send(ssh: &mut SshHost, from: &PathBuf, to: &str) -> (Result<(), HostError>, 
     (came, progress)
 }
 
-/// Its SHA-256, owner and mode there, and those of its folder.
+/// Returns the remote file's SHA-256, owner and mode, and its folder's owner and mode.
 fn arrived(ssh: &mut SshHost) -> String {
     let text = format!(
         "sha256sum <'{TO}'; stat -c '%U %a' '{TO}' \"$(dirname '{TO}')\"; ls \"$(dirname '{TO}')\""
@@ -64,14 +64,14 @@ fn a_file_arrives_as_it_is_where_only_root_can_read_it() {
     let server = Server::start();
     let (from, digest) = file(&server, "release", 1);
     for (user, replies) in [("root", vec![]), ("bob", vec![]), ("alice", vec![secret(PASSWORD)])] {
-        let mut ssh = connect(&server.spec(user), &Person::with(replies)).unwrap();
+        let mut ssh = connect(&server.spec(user), &FakePrompter::with_replies(replies)).unwrap();
         run(&mut ssh, "rm -rf /run/quorate").unwrap();
         let (came, progress) = send(&mut ssh, &from, TO);
         assert_eq!(came, Ok(()), "{user}");
         assert_eq!(arrived(&mut ssh), whole(&digest), "{user}");
         assert!(progress.is_sorted() && progress.len() > 10, "{progress:?}");
         assert_eq!(progress.last(), Some(&(BYTES as u64)));
-        // Again: nothing of it is sent.
+        // A second upload sends nothing.
         assert_eq!(send(&mut ssh, &from, TO), (Ok(()), vec![]));
         assert_eq!(arrived(&mut ssh), whole(&digest), "{user}");
     }
@@ -87,7 +87,7 @@ fn a_file_goes_through_a_jump_host() {
          Host *\nPort {port}\nIdentityFile {}\nIdentitiesOnly yes\n",
         key.display()
     );
-    inside::with_config("ssh::upload::subprocess_to_the_target", &server, &config);
+    subprocess::with_config("ssh::upload::subprocess_to_the_target", &server, &config);
 }
 
 #[test]
@@ -97,10 +97,10 @@ fn subprocess_to_the_target() {
     let from = folder.path().join("release");
     let bytes: Vec<u8> = (0..=250).cycle().take(BYTES).collect();
     fs::write(&from, &bytes).unwrap();
-    let mut spec = inside::spec("bob");
+    let mut spec = subprocess::spec("bob");
     spec.host = "target".to_owned();
     spec.port = None;
-    let mut ssh = connect(&spec, &Person::default()).unwrap();
+    let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
     assert_eq!(send(&mut ssh, &from, TO).0, Ok(()));
     assert_eq!(arrived(&mut ssh), whole(&Digest::of(&bytes)));
 }
@@ -114,15 +114,15 @@ fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
     for (second, digest, continues) in [(&from, digest, true), (&other, other_digest, false)] {
         let cut_up = Some(3_000_000);
         let spec = proxy::before(&server, Link { cut_up, ..Link::default() });
-        let mut ssh = connect(&spec, &Person::default()).unwrap();
+        let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
         let (came, _) = send(&mut ssh, &from, TO);
         assert!(matches!(came, Err(HostError::Lost { .. })), "{came:?}");
         drop(ssh);
-        // What was sent is on the disk there once nothing serves the connection any more.
+        // The partial file is on disk once sshd has no sessions.
         while !server.sessions().is_empty() {
             thread::yield_now();
         }
-        let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
+        let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
         assert_ne!(run(&mut ssh, &format!("[ -e '{TO}' ]")).unwrap().status, 0, "not whole");
         let (came, progress) = send(&mut ssh, second, TO);
         assert_eq!(came, Ok(()));
@@ -138,8 +138,8 @@ fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
     let server = Server::start();
     let (from, _) = file(&server, "release", 1);
     quickest(Duration::from_secs(1), || {
-        let mut ssh = connect(&server.spec("root"), &Person::default()).unwrap();
-        let (stop, (tell, told)) = (Cancel::default(), mpsc::channel());
+        let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
+        let (stop, (progress_tx, progress_rx)) = (Cancel::default(), mpsc::channel());
         let upload = Upload { from: &from, bytes: BYTES as u64, to: TO, stop: &stop };
         thread::scope(|scope| {
             let upload = scope.spawn(|| {
@@ -148,15 +148,15 @@ fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
                     for pid in sessions.drain(..) {
                         kill_process(pid, Signal::STOP).unwrap();
                     }
-                    tell.send(sent).unwrap();
+                    progress_tx.send(sent).unwrap();
                 })
             });
             let quiet = Duration::from_millis(200);
-            while told.recv_timeout(quiet) != Err(RecvTimeoutError::Timeout) {}
-            let began = Instant::now();
+            while progress_rx.recv_timeout(quiet) != Err(RecvTimeoutError::Timeout) {}
+            let started_at = Instant::now();
             stop.cancel();
             assert_eq!(upload.join().unwrap(), Err(HostError::Cancelled));
-            began.elapsed()
+            started_at.elapsed()
         })
     });
 }
@@ -166,7 +166,7 @@ fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
 fn a_file_that_has_no_place_there_says_why_and_leaves_nothing() {
     let server = Server::start();
     let (from, _) = file(&server, "release", 1);
-    let mut ssh = connect(&server.spec("bob"), &Person::default()).unwrap();
+    let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
     run(&mut ssh, "mkdir /run/small; mount -t tmpfs -o size=1m,mode=755 tmpfs /run/small").unwrap();
     for (to, why) in [
         ("/run/small/release", "No space left on device"),

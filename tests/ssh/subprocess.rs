@@ -1,4 +1,4 @@
-//! A test inside another mount namespace, where ssh has the configuration that we give it.
+//! Runs a test in a subprocess whose mount namespace has its own ssh configuration.
 
 use std::{env, fs, process::Command};
 
@@ -26,13 +26,13 @@ pub(crate) fn with_config(test: &str, server: &Server, config: &str) {
         .env("TEST_SSHD_PORT", server.address.port().to_string())
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stdout);
-    let complaint = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "with {config}\n{said}\n{complaint}");
-    assert!(said.contains("1 passed"), "no such test: {test}");
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "with {config}\n{stdout}\n{stderr}");
+    assert!(stdout.contains("1 passed"), "no such test: {test}");
 }
 
-/// How to log in to that test's server; the key comes from ssh's configuration.
+/// The spec for the parent test's server. The key comes from the ssh configuration.
 pub(crate) fn spec(user: &str) -> HostSpec {
     let folder = env::var("TEST_SSHD").expect("run by another test");
     HostSpec {

@@ -1,0 +1,60 @@
+//! A scripted prompter, and shortcuts for logging in and running scripts.
+
+use std::{
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+use quorate::{
+    cluster::Secret,
+    ssh::{
+        Answer, Call, Cancel, Host, HostError,
+        connect::{ConnectError, HostSpec},
+        keys::Keys,
+        prompt::{Prompt, Prompter, Reply},
+        ssh_host::SshHost,
+    },
+};
+
+/// The limit for any wait in the SSH tests.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+
+#[derive(Default)]
+pub(crate) struct FakePrompter {
+    replies: Mutex<Vec<Reply>>,
+    prompts: Mutex<Vec<Prompt>>,
+}
+
+impl FakePrompter {
+    /// Gives these replies in order, and then none.
+    pub(crate) fn with_replies(replies: impl IntoIterator<Item = Reply>) -> Self {
+        let mut replies: Vec<_> = replies.into_iter().collect();
+        replies.reverse();
+        Self { replies: Mutex::new(replies), prompts: Mutex::default() }
+    }
+
+    pub(crate) fn prompts(&self) -> Vec<Prompt> {
+        self.prompts.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+impl Prompter for FakePrompter {
+    fn ask(&self, ask: &Prompt) -> Option<Reply> {
+        self.prompts.lock().unwrap_or_else(PoisonError::into_inner).push(ask.clone());
+        self.replies.lock().unwrap_or_else(PoisonError::into_inner).pop()
+    }
+}
+
+pub(crate) fn secret(text: &str) -> Reply {
+    Reply::Secret(Secret::from(text.to_owned()))
+}
+
+pub(crate) fn connect(spec: &HostSpec, prompter: &FakePrompter) -> Result<SshHost, ConnectError> {
+    SshHost::connect(spec, &Keys::default(), prompter, &Cancel::default())
+}
+
+/// Runs a script as root.
+pub(crate) fn run(host: &mut dyn Host, text: &str) -> Result<Answer, HostError> {
+    let call = Call { text: text.as_bytes(), root: true, limit: TIMEOUT };
+    host.run(&[call], &mut |_, _, _| {}).map(|mut answers| answers.remove(0))
+}
