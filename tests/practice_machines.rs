@@ -1,8 +1,8 @@
-//! Five real machines, from nothing to nothing.
+//! The life cycle of practice machines, from building the image to deleting them.
 #![expect(
     clippy::expect_used,
     clippy::print_stdout,
-    reason = "helpers of tests, which clippy does not see as tests"
+    reason = "clippy does not treat test helpers as tests"
 )]
 
 use std::{
@@ -20,7 +20,7 @@ use quorate::{
 const SUBNET: &str = "198.18.31";
 const FIRST: &str = "icc-etcd-1";
 
-/// Deletes the machines also when a test fails.
+/// Deletes the machines even if the test fails.
 struct Lab(Options);
 
 impl Drop for Lab {
@@ -56,7 +56,7 @@ impl Lab {
         all.iter().find(|s| s.name.as_str() == name).expect("that machine").state
     }
 
-    /// What this computer has of the lab: processes, mounts, links and routes, files.
+    /// Lists the lab's processes, mounts, links, routes and files on this computer.
     fn traces(&self) -> Vec<String> {
         let mut traces: Vec<_> =
             pids_with(&self.0.dir).iter().map(|p| format!("process {p}")).collect();
@@ -93,18 +93,18 @@ fn pids_with(dir: &Path) -> Vec<i32> {
     .collect()
 }
 
-/// Tries until it holds; a machine that reboots takes a few seconds.
-fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + Duration::from_mins(1);
-    while !holds() {
-        assert!(Instant::now() < end, "{what}: not within a minute");
+/// Polls `condition`, and panics if it is still false after a minute.
+fn until(what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + Duration::from_mins(1);
+    while !condition() {
+        assert!(Instant::now() < deadline, "{what}: not within a minute");
         std::thread::sleep(Duration::from_millis(100));
     }
 }
 
 #[test]
 #[ignore = "needs root: run scripts/test --all"]
-fn machines_live_like_machines_and_leave_nothing() {
+fn machines_survive_restarts_and_are_deleted_without_a_trace() {
     let options = Options {
         dir: "/var/lib/quorate-test-machines".into(),
         subnet: Some(format!("{SUBNET}.0").parse().expect("a subnet")),
@@ -122,9 +122,9 @@ fn machines_live_like_machines_and_leave_nothing() {
     .expect("an image");
     assert_eq!(last, 100);
 
-    let begin = Instant::now();
+    let started_at = Instant::now();
     assert_eq!(lab.up(), 5);
-    println!("up: {:?}", begin.elapsed());
+    println!("up: {:?}", started_at.elapsed());
     assert_eq!(lab.up(), 0, "up again boots nothing");
     assert_eq!(lab.says(36, "hostname -s"), "icc-etcd-5");
     assert!(lab.says(32, "getent hosts icc-etcd-5").starts_with(&format!("{SUBNET}.36 ")));
@@ -144,7 +144,7 @@ fn machines_live_like_machines_and_leave_nothing() {
     });
     assert_eq!(lab.says(32, "cat /root/disk"), "kept");
 
-    // kill -9 of a machine's nspawn and keeper: seen, and healed by up.
+    // After kill -9 of its nspawn and keeper, a machine is reported as broken, and `up` repairs it.
     let machine = options.dir.join("machines").join(FIRST);
     for pid in pids_with(&machine) {
         let killed = Command::new("kill").args(["-9", &pid.to_string()]).status();
@@ -169,9 +169,9 @@ fn machines_live_like_machines_and_leave_nothing() {
     for pid in pids_with(&machine) {
         let _ = Command::new("kill").args(["-9", &pid.to_string()]).status();
     }
-    let begin = Instant::now();
+    let started_at = Instant::now();
     assert!(practice::delete(&options).expect("a delete"));
-    println!("delete: {:?}", begin.elapsed());
+    println!("delete: {:?}", started_at.elapsed());
     assert_eq!(lab.traces(), Vec::<String>::new());
     assert!(!practice::delete(&options).expect("a second delete"));
 }
@@ -188,7 +188,7 @@ fn subprocess_builds_until_killed() {
 
 #[test]
 #[ignore = "needs root: run scripts/test --all"]
-fn a_build_that_is_killed_leaves_nothing_at_work_and_nothing_that_looks_finished() {
+fn a_killed_build_leaves_no_process_and_no_image() {
     let lab = Lab(half_built());
     let _ = practice::delete(&lab.0);
     let mut builder = Command::new(std::env::current_exe().expect("this test"))
@@ -211,23 +211,23 @@ const NOWHERE: &str = "/var/lib/quorate-test-nowhere";
 
 #[test]
 #[ignore = "needs root: run scripts/test --all"]
-fn what_cannot_be_asked_for_is_a_wrong_command_line() {
+fn invalid_options_are_usage_errors() {
     // `up` first checks that the subnet is free, and the user's own lab may have the default one.
-    for (words, says) in [
+    for (args, expected) in [
         (&["delete", "--dir", "/nope"][..], "such as /var/lib/mine"),
         (&["up", "--yes", "--dir", "mine", "--subnet", "198.18.27.0"], "such as /var/lib/mine"),
         (&["up", "--yes", "--dir", NOWHERE, "--subnet", "198.18.27.1"], "198.18.30.0"),
     ] {
         let mut program = Command::new(env!("CARGO_BIN_EXE_quorate"));
-        let output = program.arg("practice").args(words).output().expect("quorate starts");
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(2), "{words:?}: {said}");
-        assert!(said.contains(says), "{words:?}: {said}");
+        let output = program.arg("practice").args(args).output().expect("quorate starts");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{args:?}: {stderr}");
+        assert!(stderr.contains(expected), "{args:?}: {stderr}");
         assert!(!Path::new(NOWHERE).exists(), "nothing is made");
     }
 }
 
-/// `quorate up practice` needs no further word.
+/// Asserts that the lab has a valid cluster file and certificates.
 fn a_lab_is_ready(options: &Options) {
     let path = options.dir.join("cluster.toml");
     let text = fs::read_to_string(path).expect("a cluster file");
@@ -243,7 +243,7 @@ fn what_else_is_asked_is_refused(options: &Options) {
     let other = Options { release: Some(Release::Trixie), ..options.clone() };
     let error = practice::up(&other, &mut |_| ()).expect_err("another release");
     assert!(matches!(error, Error::Different { .. }), "{error}");
-    // A second call at once, as the lock of a first one that is still at work.
+    // Hold the lock, as a concurrent command would.
     let dir = fs::File::open(&options.dir).expect("the folder");
     rustix::fs::flock(&dir, rustix::fs::FlockOperation::LockExclusive).expect("a lock");
     let error = practice::delete(options).expect_err("two at once");

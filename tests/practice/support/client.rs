@@ -21,8 +21,8 @@ use quorate::{
 
 use super::lab::{Lab, until};
 
-/// How long an answer may take before the client asks the next member. etcd drops what reaches a leader
-/// that is handing over, and says nothing: that is no time without a quorum.
+/// The time after which the client tries the next member. etcd silently drops requests during a
+/// leadership transfer, which must not count as a loss of quorum.
 const PATIENCE: Duration = Duration::from_millis(400);
 const FAST: Pace = Pace { pause: Duration::from_millis(25), timeout: PATIENCE };
 const SLOW: Pace = Pace { pause: Duration::from_millis(100), timeout: Duration::from_secs(2) };
@@ -39,7 +39,7 @@ pub(crate) struct Client {
     thread: JoinHandle<Writes>,
 }
 
-/// What a client wrote.
+/// The record of a client's writes.
 pub(crate) struct Writes {
     prefix: String,
     acknowledged: BTreeSet<u32>,
@@ -53,13 +53,13 @@ impl Client {
         Self::with(lab, prefix, nodes, &[lab.dir()])
     }
 
-    /// The same with several certificates, one in each folder. All their CAs are trusted.
+    /// Uses one certificate from each folder, and trusts all their CAs.
     pub(crate) fn with(lab: &Lab, prefix: &str, nodes: &[&str], folders: &[&Path]) -> Self {
         let members: Vec<_> = nodes.iter().map(|node| lab.address(node)).collect();
         Self::at(&members, prefix, folders)
     }
 
-    /// The same at these addresses.
+    /// Takes the members' IP addresses instead of their names.
     pub(crate) fn at(members: &[String], prefix: &str, folders: &[&Path]) -> Self {
         Self::paced(members, prefix, folders, FAST)
     }
@@ -90,7 +90,7 @@ impl Client {
         until("the client writes", || self.count.load(Ordering::Relaxed) > before + 10);
     }
 
-    /// All that was acknowledged must be there; how long nothing was.
+    /// Stops writing, and asserts that `node` has every acknowledged write.
     #[track_caller]
     pub(crate) fn end(self, lab: &Lab, node: &str) -> Writes {
         drop(self.count);
@@ -99,10 +99,10 @@ impl Client {
             ". /etc/profile.d/etcdctl.sh; etcdctl get {}/ --prefix --keys-only\n",
             writes.prefix
         );
-        let there = lab.on(node, &command);
+        let stored = lab.on(node, &command);
         let number = |key: &str| key.rsplit('/').next()?.parse().ok();
-        let there: BTreeSet<u32> = there.lines().filter_map(number).collect();
-        let lost: Vec<_> = writes.acknowledged.difference(&there).collect();
+        let stored: BTreeSet<u32> = stored.lines().filter_map(number).collect();
+        let lost: Vec<_> = writes.acknowledged.difference(&stored).collect();
         assert!(lost.is_empty(), "lost writes: {lost:?}");
         assert!(writes.acknowledged.len() > 10, "it wrote next to nothing");
         writes
@@ -117,35 +117,35 @@ fn write(
     count: &Weak<AtomicUsize>,
 ) -> Writes {
     let mut writes = Writes { prefix, acknowledged: BTreeSet::new(), gap: Duration::ZERO };
-    // After silence, the next member comes first, then the next certificate.
-    let ways = tls.iter().flat_map(|tls| members.iter().map(move |member| (tls, *member)));
-    let (mut open, mut next) = (None, ways.cycle());
-    let mut last = Instant::now();
+    // After a failure, try the next member. After the last member, try the next certificate.
+    let routes = tls.iter().flat_map(|tls| members.iter().map(move |member| (tls, *member)));
+    let (mut connection, mut next) = (None, routes.cycle());
+    let mut last_success = Instant::now();
     for number in 0.. {
         let Some(count) = count.upgrade() else { break };
-        if open.is_none() {
-            open = next.next().and_then(|(tls, member)| connect(tls, member, pace.timeout));
+        if connection.is_none() {
+            connection = next.next().and_then(|(tls, member)| connect(tls, member, pace.timeout));
         }
         let key = encode_block(format!("{}/{number}", writes.prefix).as_bytes());
         let body = Some(format!(r#"{{"key":"{key}","value":"{key}"}}"#));
         let request = Request { method: "POST", path: "/v3/kv/put".to_owned(), body };
-        let answer = open.as_mut().and_then(|open| open.send(&request).ok());
-        if answer.is_some_and(|answer| answer.status == 200) {
+        let response = connection.as_mut().and_then(|connection| connection.send(&request).ok());
+        if response.is_some_and(|response| response.status == 200) {
             writes.acknowledged.insert(number);
-            writes.gap = writes.gap.max(last.elapsed());
-            last = Instant::now();
+            writes.gap = writes.gap.max(last_success.elapsed());
+            last_success = Instant::now();
             count.fetch_add(1, Ordering::Relaxed);
         } else {
-            open = None;
+            connection = None;
         }
         thread::sleep(pace.pause);
     }
-    writes.gap = writes.gap.max(last.elapsed());
+    writes.gap = writes.gap.max(last_success.elapsed());
     writes
 }
 
 fn connect(tls: &TlsClient, member: IpAddr, timeout: Duration) -> Option<Connection<TcpStream>> {
-    let wire = TcpStream::connect_timeout(&SocketAddr::new(member, CLIENT_PORT), timeout).ok()?;
-    wire.set_read_timeout(Some(timeout)).ok()?;
-    tls.open(wire, member).ok()
+    let socket = TcpStream::connect_timeout(&SocketAddr::new(member, CLIENT_PORT), timeout).ok()?;
+    socket.set_read_timeout(Some(timeout)).ok()?;
+    tls.open(socket, member).ok()
 }

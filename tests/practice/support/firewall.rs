@@ -2,7 +2,7 @@
 
 use super::lab::Lab;
 
-/// Rules for what comes to one machine from the others, until dropped.
+/// nftables rules for a machine's incoming traffic. Removed when dropped.
 pub(crate) struct Firewall<'a> {
     lab: &'a Lab,
     node: &'a str,

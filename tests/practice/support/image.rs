@@ -13,7 +13,7 @@ use quorate::{
 };
 
 const CACHE: &str = "/var/cache/quorate-test";
-/// quorate refuses a folder that has files, but not this one.
+/// quorate refuses a non-empty folder that lacks this file.
 const MARKER: &str = ".quorate-practice";
 /// A change to any of these sources makes the cached images obsolete.
 const RECIPE: &str = concat!(

@@ -38,7 +38,7 @@ pub(crate) fn program() -> PathBuf {
     std::env::var_os("QUORATE_BIN").unwrap_or_else(|| env!("CARGO_BIN_EXE_quorate").into()).into()
 }
 
-/// The files that `up` makes, with the reset that moves them aside.
+/// The files that `up` creates and `reset` moves aside.
 pub(crate) const MADE: &str = "/etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
      /etc/etcd/kubernetes-key.pem /etc/profile.d/etcdctl.sh /etc/default/etcd";
 
@@ -81,22 +81,21 @@ impl Lab {
         self.network
     }
 
-    /// Where image, keys and cluster file are.
+    /// The directory with the image, the keys and the cluster file.
     pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// Their network.
     pub(crate) fn subnet(&self) -> String {
         format!("198.18.{}.0", self.network)
     }
 
-    /// Where the runs leave their logs.
+    /// The state directory, which contains the run logs.
     pub(crate) fn state(&self) -> &Path {
         self.state.path()
     }
 
-    /// The cluster file of the machines.
+    /// The path of the lab's cluster file.
     pub(crate) fn file(&self) -> String {
         self.dir().join("cluster.toml").display().to_string()
     }
@@ -122,16 +121,20 @@ impl Lab {
         self.quorate(&args).exits(0);
     }
 
-    /// `quorate practice` on these machines, with these words.
+    /// Runs `quorate practice` on this lab.
     pub(crate) fn practice(&self, args: &[&str]) -> Ran {
-        let which = self.which();
-        let which = which.iter().map(String::as_str);
+        let lab_args = self.which();
+        let lab_args = lab_args.iter().map(String::as_str);
         self.quorate(
-            &["practice"].into_iter().chain(which).chain(args.iter().copied()).collect::<Vec<_>>(),
+            &["practice"]
+                .into_iter()
+                .chain(lab_args)
+                .chain(args.iter().copied())
+                .collect::<Vec<_>>(),
         )
     }
 
-    /// Which machines, in the program's words.
+    /// The options of `quorate practice` that select this lab.
     fn which(&self) -> [String; 8] {
         let dir = self.dir().display().to_string();
         let machines = self.fixture.machines.to_string();
@@ -140,32 +143,31 @@ impl Lab {
             .map(str::to_owned)
     }
 
-    /// Bare `quorate practice` in a network of its own, where nothing is but what it makes; in there
-    /// the machines are stopped again.
+    /// Runs `quorate practice` in an empty network namespace, and then stops the machines.
     pub(crate) fn cut_off(&self) -> Ran {
         let script = "ip link set lo up; trap '\"$0\" practice stop \"$@\" >&2' EXIT\n\
                       \"$0\" practice --plain --yes \"$@\"";
         let mut program = Command::new("setsid");
         program.args(["unshare", "--net", "sh", "-c", script]).arg(self::program());
         program.args(self.which()).env("QUORATE_STATE", self.state()).stdin(Stdio::null());
-        let began = Instant::now();
-        Ran::new(&program.output().expect("unshare starts"), began.elapsed())
+        let started_at = Instant::now();
+        Ran::new(&program.output().expect("unshare starts"), started_at.elapsed())
     }
 
-    /// The program with these words, to its end; without a terminal.
+    /// Runs quorate to completion, without a terminal.
     pub(crate) fn quorate(&self, args: &[&str]) -> Ran {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let output = self.program(args).output().expect("quorate starts");
-        Ran::new(&output, began.elapsed())
+        Ran::new(&output, started_at.elapsed())
     }
 
-    /// `up` with events, under way.
+    /// Starts `up --json` in the background.
     pub(crate) fn going(&self) -> Going {
         let mut program = self.program(&["up", &self.file(), "--json", "--yes"]);
         Going::new(program.stdout(Stdio::piped()).spawn().expect("quorate starts"))
     }
 
-    /// The same from another computer: another state folder, user and cluster file.
+    /// Starts `up --json` as if on another computer, with its own state, user and cluster file.
     pub(crate) fn going_from(&self, state: &Path, user: &str, file: &str) -> Going {
         let mut program = self.program(&["up", file, "--json", "--yes"]);
         program.env("QUORATE_STATE", state).env("USER", user).stdout(Stdio::piped());
@@ -173,28 +175,29 @@ impl Lab {
     }
 
     pub(super) fn program(&self, args: &[&str]) -> Command {
-        // A session of its own has no terminal to ask on; the process keeps its ID.
+        // A new session has no terminal to prompt on. `setsid` keeps the process ID.
         let mut program = Command::new("setsid");
         program.arg(self::program()).args(args);
         program.env("QUORATE_STATE", self.state()).stdin(Stdio::null());
+        // A command without a cluster must never fall back to the user's own practice machines.
+        program.env("QUORATE_PRACTICE_DIR", self.state().join("practice"));
         program.env("USER", "jo").env_remove("SUDO_USER");
         program
     }
 
-    /// That machine's address.
     pub(crate) fn address(&self, node: &str) -> String {
         let number: usize = node.trim_start_matches("icc-etcd-").parse().expect("a machine");
         format!("198.18.{}.{}", self.network, 31 + number)
     }
 
-    /// Another address in its network that no machine has.
+    /// An unused address in the lab's subnet, unique to `node`.
     pub(crate) fn other_address(&self, node: &str) -> String {
         let address = self.address(node);
         let (net, host) = address.rsplit_once('.').expect("an address");
         format!("{net}.1{host}")
     }
 
-    /// OpenSSH to that machine, as a person would use it.
+    /// An OpenSSH command that logs in to `node` as root.
     pub(crate) fn ssh(&self, node: &str) -> Command {
         let dir = self.dir().display();
         let mut ssh = Command::new("ssh");
@@ -210,19 +213,19 @@ impl Lab {
         ssh
     }
 
-    /// A script on that machine, whatever comes of it.
+    /// Runs a script on `node`. The script may fail.
     pub(crate) fn tries(&self, node: &str, script: &str) -> Output {
         runs(self.ssh(node), script)
     }
 
-    /// What a script on that machine says; it must end well.
+    /// Runs a script on `node`, asserts that it succeeds, and returns its trimmed stdout.
     pub(crate) fn on(&self, node: &str, script: &str) -> String {
         let output = self.tries(node, script);
         assert!(output.status.success(), "{node}: {script}: {output:?}");
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
-    /// What a script says on each machine.
+    /// Runs a script on all machines in parallel, and returns the stdout of each.
     pub(crate) fn on_all(&self, script: &str) -> BTreeMap<&'static str, String> {
         thread::scope(|scope| {
             let spawn = |node| (node, scope.spawn(move || self.on(node, script)));
@@ -234,7 +237,7 @@ impl Lab {
         })
     }
 
-    /// Runs a script on each machine, however it ends.
+    /// Runs a script on all machines in parallel, ignoring failures.
     pub(crate) fn everywhere(&self, script: &str) {
         thread::scope(|scope| {
             for node in self.nodes() {
@@ -247,8 +250,8 @@ impl Lab {
     fn init_pid(&self, node: &str) -> String {
         let root = self.dir().join("machines").join(node).join("root");
         let find = "pgrep -P \"$(pgrep -f \"^systemd-nspawn .*-D $0 \")\"";
-        let found = Command::new("sh").args(["-c", find]).arg(root).output().expect("pgrep");
-        String::from_utf8_lossy(&found.stdout).trim().to_owned()
+        let output = Command::new("sh").args(["-c", find]).arg(root).output().expect("pgrep");
+        String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
     /// Ends all of the machine's processes at once. [`Lab::up`] boots it again.
@@ -258,15 +261,15 @@ impl Lab {
         until("the machine is off", || !Path::new("/proc").join(&pid).exists());
     }
 
-    /// Runs a program of this computer in that machine's network, whatever address it has.
+    /// Runs a local program in the network namespace of `node`.
     pub(crate) fn in_network_of(&self, node: &str, command: &[&str]) {
         let pid = self.init_pid(node);
-        let done = Command::new("nsenter").args(["-t", &pid, "-n"]).args(command).output();
-        let done = done.expect("nsenter starts");
-        assert!(done.status.success(), "{command:?}: {done:?}");
+        let output = Command::new("nsenter").args(["-t", &pid, "-n"]).args(command).output();
+        let output = output.expect("nsenter starts");
+        assert!(output.status.success(), "{command:?}: {output:?}");
     }
 
-    /// That machine gets another address instead of this one.
+    /// Changes the IP address of `node`, and waits until sshd answers at the new one.
     pub(crate) fn moves(&self, node: &str, from: &str, to: &str) {
         for (verb, address) in [("del", from), ("add", to)] {
             let address = format!("{address}/24");
@@ -275,8 +278,8 @@ impl Lab {
         until("it has moved", || TcpStream::connect((to, 22)).is_ok());
     }
 
-    /// Everything on the machines that a change would change: files with owner, mode and content,
-    /// packages, units. The content of a running etcd's data is its own.
+    /// Captures each machine's files (owner, mode, content), packages and units, to detect changes.
+    /// Skips the content of etcd's data while etcd is running.
     pub(crate) fn everything(&self) -> BTreeMap<&'static str, String> {
         self.on_all(
             "find /etc /root /var/lib/etcd* /tmp -xdev ! -type f -printf '%y %m %u:%g %p %l\\n' | sort\n\
@@ -305,11 +308,11 @@ fn runs(mut ssh: Command, script: &str) -> Output {
     child.wait_with_output().expect("its output")
 }
 
-/// Tries until it holds.
-pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + Duration::from_mins(1);
-    while !holds() {
-        assert!(Instant::now() < end, "{what}: not within a minute");
+/// Polls `condition`, and panics if it is still false after a minute.
+pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + Duration::from_mins(1);
+    while !condition() {
+        assert!(Instant::now() < deadline, "{what}: not within a minute");
         thread::sleep(Duration::from_millis(100));
     }
 }

@@ -50,12 +50,12 @@ impl Members {
         &self.file
     }
 
-    /// The same file gets other members.
+    /// Rewrites the file with these members.
     pub(crate) fn change_to(&self, lab: &Lab, nodes: &[&str]) {
         self.write(lab, &nodes.iter().map(|&node| node.to_owned()).collect::<Vec<_>>(), "");
     }
 
-    /// The same file gets these members, and these lines before them.
+    /// Rewrites the file with these members, preceded by `lines`.
     pub(crate) fn write(&self, lab: &Lab, nodes: &[String], lines: &str) {
         let text =
             Self::text(lab, nodes).replacen("[[members]]", &format!("{lines}\n[[members]]"), 1);
@@ -70,14 +70,14 @@ impl Members {
         format!("{head}[[members]]{}", members.join("[[members]]"))
     }
 
-    /// These lines, and no others, are under `[etcd]` beside the data directory.
+    /// Replaces the extra lines in the `[etcd]` table.
     pub(crate) fn set(&self, lines: &str) {
         let data_dir = self.text.lines().find(|line| line.starts_with("data_dir")).expect("a line");
         let text = self.text.replace(data_dir, &format!("{data_dir}\n{lines}"));
         fs::write(&self.file, text).expect("a file");
     }
 
-    /// From now on, its certificates are the ones in that folder.
+    /// Points the file at the certificates in `folder`.
     pub(crate) fn certify(&self, lab: &Lab, folder: &Path) {
         let text = fs::read_to_string(&self.file).expect("the file");
         let old = |name: &str| lab.dir().join(name).display().to_string();
@@ -87,20 +87,20 @@ impl Members {
         fs::write(&self.file, text).expect("a file");
     }
 
-    /// All members have other names in the file.
+    /// Removes the prefix `icc-` from all member names.
     pub(crate) fn rename(&self) {
         let text = fs::read_to_string(&self.file).expect("the file");
         fs::write(&self.file, text.replace("name = \"icc-", "name = \"")).expect("a file");
     }
 
-    /// That member has another address in the file.
+    /// Changes a member's address in the file.
     pub(crate) fn place(&self, lab: &Lab, node: &str, address: &str) {
         let text = fs::read_to_string(&self.file).expect("the file");
         let text = text.replace(&format!("\"{}\"", lab.address(node)), &format!("\"{address}\""));
         fs::write(&self.file, text).expect("a file");
     }
 
-    /// Issues certificates for them.
+    /// Issues certificates for the members into a new directory.
     pub(crate) fn issue(&self, lab: &Lab, options: &[&str]) -> TempDir {
         let folder = TempDir::new().expect("a directory");
         let into = folder.path().display().to_string();
@@ -121,7 +121,7 @@ impl Members {
         lab.quorate(&["restart", &self.file, "--plain", "--yes"]).exits(0);
     }
 
-    /// Stops them, and moves their data aside.
+    /// Stops the members, and moves their data aside.
     pub(crate) fn reset(&self, lab: &Lab) {
         lab.quorate(&["reset", &self.file, "--plain", "--confirm", "practice"]).exits(0);
     }

@@ -1,5 +1,5 @@
-//! A small HTTP proxy at the machines' end of nothing: the one way from them to a package mirror.
-//! It wants a login, and has the machines' own repository behind it.
+//! An HTTP proxy that is the machines' only route to a package mirror. It requires a login, and
+//! serves the lab's own repository.
 
 use std::{
     fs,
@@ -14,10 +14,10 @@ use std::{
     time::Duration,
 };
 
-/// The mirror; no name service knows it but this proxy.
+/// The mirror's host name, which only this proxy resolves.
 pub(crate) const MIRROR: &str = "mirror.practice.test";
 
-/// Ends when dropped.
+/// A running proxy. Stops when dropped.
 pub(crate) struct Proxy {
     pub(crate) address: SocketAddr,
     served: Arc<Mutex<Vec<String>>>,
@@ -26,27 +26,30 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// On that address of this computer; lets in whoever logs in so, to the files of that folder.
-    pub(crate) fn start(at: Ipv4Addr, login: &str, folder: PathBuf) -> Self {
-        let listener = TcpListener::bind((at, 0)).expect("an address of the bridge");
+    /// Listens on `ip`, and serves `folder` to clients that log in with `login` (`user:password`).
+    pub(crate) fn start(ip: Ipv4Addr, login: &str, folder: PathBuf) -> Self {
+        let listener = TcpListener::bind((ip, 0)).expect("an address of the bridge");
         let address = listener.local_addr().expect("an address");
-        let (served, over) = (Arc::default(), Arc::new(AtomicBool::new(false)));
-        let (told, ends) = (Arc::clone(&served), Arc::clone(&over));
+        let (served, stopped) = (Arc::default(), Arc::new(AtomicBool::new(false)));
+        let (access_log, should_stop) = (Arc::clone(&served), Arc::clone(&stopped));
         let login = format!("Basic {}", openssl::base64::encode_block(login.as_bytes()));
         let thread = thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                if ends.load(Ordering::SeqCst) {
+                if should_stop.load(Ordering::SeqCst) {
                     return;
                 }
-                let (login, folder, told) = (login.clone(), folder.clone(), Arc::clone(&told));
-                // A client that goes away is its own business.
-                thread::spawn(move || serve(stream, &login, &folder, &told).unwrap_or_default());
+                let (login, folder, access_log) =
+                    (login.clone(), folder.clone(), Arc::clone(&access_log));
+                // A client may disconnect at any time.
+                thread::spawn(move || {
+                    serve(stream, &login, &folder, &access_log).unwrap_or_default()
+                });
             }
         });
-        Self { address, served, over, thread: Some(thread) }
+        Self { address, served, over: stopped, thread: Some(thread) }
     }
 
-    /// What was served: to whom, and what.
+    /// The successful requests, each as client address and file name.
     pub(crate) fn served(&self) -> Vec<String> {
         self.served.lock().expect("nobody panicked").clone()
     }
@@ -60,7 +63,7 @@ impl Drop for Proxy {
     }
 }
 
-/// Requests of one client, until it hangs up.
+/// Handles one client's requests until it disconnects.
 fn serve(
     mut stream: TcpStream,
     login: &str,
@@ -70,18 +73,20 @@ fn serve(
     stream.set_read_timeout(Some(Duration::from_secs(20)))?;
     let from = stream.peer_addr()?.ip();
     let mut lines = BufReader::new(stream.try_clone()?).lines();
-    while let Some(first) = lines.next().transpose()? {
-        let mut head = Vec::new();
+    while let Some(request_line) = lines.next().transpose()? {
+        let mut headers = Vec::new();
         for line in lines.by_ref() {
             match line? {
                 line if line.is_empty() => break,
-                line => head.push(line),
+                line => headers.push(line),
             }
         }
-        let wanted = first.strip_prefix(&format!("GET http://{MIRROR}/")).unwrap_or_default();
-        let name = wanted.split(' ').next().unwrap_or_default().replace("%2b", "+");
+        let target =
+            request_line.strip_prefix(&format!("GET http://{MIRROR}/")).unwrap_or_default();
+        let name = target.split(' ').next().unwrap_or_default().replace("%2b", "+");
         let name = name.rsplit('/').next().unwrap_or_default();
-        let logged_in = head.iter().any(|l| l.strip_prefix("Proxy-Authorization: ") == Some(login));
+        let logged_in =
+            headers.iter().any(|l| l.strip_prefix("Proxy-Authorization: ") == Some(login));
         let (status, body) = match fs::read(folder.join(name)) {
             _ if !logged_in => ("407 Proxy Authentication Required", Vec::new()),
             Ok(body) if !name.is_empty() => ("200 OK", body),

@@ -6,7 +6,7 @@ use std::{
     sync::LazyLock,
 };
 
-/// The release that every run has.
+/// The release that tests install by default.
 pub(crate) const VERSION: &str = "3.6.17";
 /// The minor version before it, in a patch release that etcd supports upgrading from.
 pub(crate) const PREVIOUS: &str = "3.5.36";

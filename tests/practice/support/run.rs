@@ -1,4 +1,4 @@
-//! A run of the program: its end, or while it is under way.
+//! Finished and running quorate processes, and their events.
 
 use std::{
     fs,
@@ -16,9 +16,9 @@ use quorate::event::{RunEvent, Stamped, Step, TaskOutcome};
 /// Longer than any run takes on a busy computer.
 const LIMIT: Duration = Duration::from_mins(4);
 
-/// A run that has ended.
+/// The result of a finished quorate process.
 pub(crate) struct Ran {
-    /// The exit code; 128 and the signal, if it was killed.
+    /// The exit code, or 128 plus the signal number if the process was killed.
     pub(crate) code: i32,
     pub(crate) out: String,
     pub(crate) err: String,
@@ -36,14 +36,13 @@ impl Ran {
         }
     }
 
-    /// It must have ended so.
     #[track_caller]
     pub(crate) fn exits(&self, code: i32) -> &Self {
         assert_eq!(self.code, code, "{}\n{}", self.out, self.err);
         self
     }
 
-    /// A check that finds nothing, except that machines which share a disk are slow.
+    /// Asserts that `check` found nothing but a slow disk, which is normal when machines share one.
     #[track_caller]
     pub(crate) fn is_fine(&self) {
         let slow = self.all().contains("writes to the log takes longer than");
@@ -51,35 +50,35 @@ impl Ran {
         assert!(!self.all().contains("differs"), "{}", self.all());
     }
 
-    /// It must have said this.
+    /// Asserts that stdout or stderr contains `text`.
     #[track_caller]
-    pub(crate) fn says(&self, words: &str) -> &Self {
-        assert!(self.out.contains(words) || self.err.contains(words), "{words}: {}", self.all());
+    pub(crate) fn says(&self, text: &str) -> &Self {
+        assert!(self.out.contains(text) || self.err.contains(text), "{text}: {}", self.all());
         self
     }
 
-    /// All it said.
+    /// Returns stdout followed by stderr.
     pub(crate) fn all(&self) -> String {
         format!("{}\n{}", self.out, self.err)
     }
 
-    /// Its events, if it was asked for them.
+    /// Parses the output of a run with `--json`.
     pub(crate) fn events(&self) -> Vec<RunEvent> {
         events(&self.out)
     }
 }
 
-/// The events of a log.
+/// Parses a run log.
 pub(crate) fn stamped(log: &str) -> Vec<Stamped> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 
-/// What happened, without the times.
+/// Parses a run log, and drops the timestamps.
 pub(crate) fn events(log: &str) -> Vec<RunEvent> {
     stamped(log).into_iter().map(|stamped| stamped.event).collect()
 }
 
-/// The one run log in that folder.
+/// Reads the only run log in a state directory.
 #[track_caller]
 pub(crate) fn log(state: &Path) -> String {
     let runs = fs::read_dir(state.join("runs/practice")).expect("runs").flatten().map(|e| e.path());
@@ -88,7 +87,7 @@ pub(crate) fn log(state: &Path) -> String {
     fs::read_to_string(log).expect("a log")
 }
 
-/// How the tasks of a run ended, by node, step and task.
+/// Returns each task's outcome, labeled with its node and task ID.
 pub(crate) fn tasks(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
     let ended = |event: &RunEvent| match event {
         RunEvent::TaskEnded { node, task, outcome, .. } => {
@@ -99,12 +98,12 @@ pub(crate) fn tasks(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
     events.iter().filter_map(ended).collect()
 }
 
-/// Whether that task has ended on some node.
+/// Whether `event` is the end of the given task, on any node.
 pub(crate) fn ended(event: &RunEvent, step: Step, name: &str) -> bool {
     matches!(event, RunEvent::TaskEnded { task, .. } if task.step == step && task.name == name)
 }
 
-/// An `up` that is under way. Killed when dropped.
+/// A running `up --json`. Killed when dropped.
 pub(crate) struct Going {
     child: Child,
     events: Receiver<String>,
@@ -127,14 +126,14 @@ impl Going {
         Self { child, events, seen: Vec::new() }
     }
 
-    /// Reads on until an event like that happens; the run must not end before.
+    /// Reads events until one matches. Panics if the run ends first.
     #[track_caller]
-    pub(crate) fn until(&mut self, what: &str, holds: impl Fn(&RunEvent) -> bool) {
+    pub(crate) fn until(&mut self, what: &str, predicate: impl Fn(&RunEvent) -> bool) {
         loop {
             let line = self.events.recv_timeout(LIMIT);
             let Ok(line) = line else { panic!("{what}: {line:?}, after {:?}", self.seen.last()) };
             let stamped: Stamped = serde_json::from_str(&line).expect("an event");
-            let found = holds(&stamped.event);
+            let found = predicate(&stamped.event);
             self.seen.push(stamped.event);
             if found {
                 return;
@@ -142,13 +141,13 @@ impl Going {
         }
     }
 
-    /// Kills it as nothing can prevent.
+    /// Sends SIGKILL, and waits for the process to exit.
     pub(crate) fn kill(mut self) {
         self.child.kill().expect("a kill");
         self.child.wait().expect("its end");
     }
 
-    /// Ctrl-C.
+    /// Sends SIGINT, as Ctrl-C does.
     pub(crate) fn interrupt(&self) {
         self.signal("-INT");
     }
@@ -158,14 +157,14 @@ impl Going {
         assert!(Command::new("kill").args([signal, &pid]).status().is_ok_and(|s| s.success()));
     }
 
-    /// Reads on to its end: the exit code.
+    /// Reads the remaining events, and returns the exit code.
     pub(crate) fn end(&mut self) -> i32 {
         self.until("its end", |event| matches!(event, RunEvent::RunEnded { .. }));
         let status = self.child.wait().expect("its end");
         status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or_default())
     }
 
-    /// What it said last: enough to see why it failed.
+    /// The last 20 events, for failure messages.
     pub(crate) fn last(&self) -> &[RunEvent] {
         &self.seen[self.seen.len().saturating_sub(20)..]
     }

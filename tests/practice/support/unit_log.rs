@@ -83,7 +83,7 @@ impl Outage {
 }
 
 pub(crate) struct UnitLog {
-    /// All of them served when the record began.
+    /// The members, all of which were serving when recording began.
     nodes: Vec<&'static str>,
     pub(crate) entries: Vec<Entry>,
 }

@@ -1,5 +1,5 @@
-//! The screen on real machines, in a pty, as a new user would: with one node done by hand, helped and
-//! taken back; in a small window, and in lines.
+//! Steps done by hand on practice machines: with hints and undo, in a small window, and in plain
+//! mode.
 
 use std::{
     fs,
@@ -20,17 +20,17 @@ use crate::{
     support::session::{Session, TIMEOUT},
 };
 
-/// Longer than any step takes on a busy computer, as often as a page.
+/// The timeout factor for a whole step on a busy computer.
 pub(super) const STEP: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 const DOWN: &str = "\x1b[B";
 
-/// The screen, its logs in that folder.
+/// Starts `up` in guided mode, and continues to the Certificates step.
 pub(super) fn screen(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let state = state.display().to_string();
-    let words = ["up", &lab.file()];
-    let mut session = Session::start_with_env(program, &words, size, &[("QUORATE_STATE", &state)]);
+    let args = ["up", &lab.file()];
+    let mut session = Session::start_with_env(program, &args, size, &[("QUORATE_STATE", &state)]);
     session.wait_longer("Enter guided", STEP);
     session.press("\r");
     session.wait_for("▸ Next: Certificates");
@@ -38,7 +38,7 @@ pub(super) fn screen(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
     session
 }
 
-/// Enter, until that step is proved on all and the next one's lesson is shown.
+/// Runs the current step on the remaining nodes, and opens the lesson of step `next`.
 pub(super) fn by_enter(session: &mut Session, next: &str) {
     session.wait_longer("▸ Run it on ", STEP);
     session.press("\r");
@@ -46,7 +46,7 @@ pub(super) fn by_enter(session: &mut Session, next: &str) {
     session.press("\r");
 }
 
-/// The last step, the table, and out.
+/// Runs the last step, checks the result, and quits.
 pub(super) fn to_the_table(mut session: Session) {
     session.wait_longer("▸ Run it on ", STEP);
     session.press("\r");
@@ -59,7 +59,7 @@ pub(super) fn to_the_table(mut session: Session) {
     session.assert_terminal_restored();
 }
 
-/// Takes the shell pane, from the guided page.
+/// Opens the shell pane from the guided page.
 pub(super) fn type_it_myself(session: &mut Session) {
     session.wait_longer("Do it by hand on ", STEP);
     session.choose(DOWN, "Enter open a shell");
@@ -67,15 +67,15 @@ pub(super) fn type_it_myself(session: &mut Session) {
     session.wait_longer("root@icc-etcd-1:~#", STEP);
 }
 
-/// Waits until the shell reads lines again: what is typed ahead may be thrown away before.
+/// Waits until the shell reads input again. Earlier type-ahead may be discarded.
 pub(super) fn at_the_prompt(session: &mut Session) {
-    let end = Instant::now() + TIMEOUT;
+    let deadline = Instant::now() + TIMEOUT;
     while !session.text().contains("at-prompt") {
-        assert!(Instant::now() < end, "no prompt on\n{}", session.text());
-        // What is typed is not what is waited for.
+        assert!(Instant::now() < deadline, "no prompt on\n{}", session.text());
+        // The quotes keep the echoed command from matching.
         session.press("clear; echo at-pro''mpt\r");
-        let soon = Instant::now() + Duration::from_secs(1);
-        while !session.text().contains("at-prompt") && Instant::now() < soon {
+        let retry_at = Instant::now() + Duration::from_secs(1);
+        while !session.text().contains("at-prompt") && Instant::now() < retry_at {
             session.read(Duration::from_millis(50));
         }
     }
@@ -87,7 +87,7 @@ pub(super) fn back_to_the_lesson(session: &mut Session) {
     session.press("\r");
 }
 
-/// The line that page 9 would help with, for each of these tasks, as one.
+/// Joins the hint commands of the named tasks into one line.
 pub(super) fn lines(lab: &Lab, step: Step, names: &[&str]) -> String {
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
     let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
@@ -104,17 +104,18 @@ pub(super) fn lines(lab: &Lab, step: Step, names: &[&str]) -> String {
     names.iter().map(line).collect::<Vec<_>>().join("; ")
 }
 
-/// What `cat` is told to write: the plan's own file, as `x` shows it.
+/// Returns the planned content of `path`, as `x` shows it.
 fn file(lab: &Lab, path: &str) -> String {
-    let ran = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
-    let text = ran.exits(0).out.clone();
+    let run = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
+    let text = run.exits(0).out.clone();
     let name = Path::new(path).file_name().expect("a name").to_string_lossy().into_owned();
-    let at = text.find(&format!(".{name}.new")).expect("the file is written");
-    let doc = text.get(at..).and_then(|t| t.split_once("<<'EOF'\n")).expect("a here-document").1;
+    let offset = text.find(&format!(".{name}.new")).expect("the file is written");
+    let doc =
+        text.get(offset..).and_then(|t| t.split_once("<<'EOF'\n")).expect("a here-document").1;
     doc.split_once("\nEOF\n").expect("its end").0.to_owned()
 }
 
-/// Pasted, as a terminal does it.
+/// Writes a file with a here-document, sent as a bracketed paste.
 fn paste(session: &mut Session, path: &str, content: &str) {
     session.press(&format!("\x1b[200~cat >{path} <<'EOF'\n{content}\nEOF\x1b[201~\r"));
 }
@@ -125,7 +126,7 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
     type_it_myself(&mut session);
     session.wait_longer("✗ key copied, private", STEP);
     helped_and_taken_back(&mut session);
-    // What is typed where a password is asked for is nobody's.
+    // Input at a password prompt must not be logged.
     session.press("stty -echo; echo go''on; read secret; stty echo\r");
     session.wait_for("goon");
     session.press("hunter2-is-typed\r");
@@ -191,18 +192,17 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
     }
 }
 
-/// A hint, the line, done by the program: once each. Then it is taken back, once, and the ticks go
-/// back; what was looked at is there to be read.
+/// Uses each of the three hint levels once, undoes the step, and inspects the checks.
 fn helped_and_taken_back(session: &mut Session) {
     session.press(F2);
-    for (offered, told) in [
+    for (offered, expected) in [
         ("h hint", "Hint: mkdir creates a directory"),
         ("h the whole line", "Line: mkdir -p /etc/etcd"),
         ("h do it for you", "✓ key copied, private"),
     ] {
         session.wait_for(offered);
         session.press("h");
-        session.wait_longer(told, STEP);
+        session.wait_longer(expected, STEP);
     }
     session.wait_for("All done.");
     session.press("v");
@@ -227,7 +227,7 @@ fn helped_and_taken_back(session: &mut Session) {
     at_the_prompt(session);
 }
 
-/// The settings by hand, with the two files as `x` shows them.
+/// Does the Configure step by hand, pasting the two files as `x` shows them.
 pub(super) fn configured(lab: &Lab, session: &mut Session) {
     session.press(&format!("clear; {}\r", lines(lab, Step::Configure, &["key", "data-dir"])));
     session.wait_longer("2 of 4 done", STEP);
@@ -238,14 +238,11 @@ pub(super) fn configured(lab: &Lab, session: &mut Session) {
     session.wait_longer("All done.", STEP);
 }
 
-/// Which row shows that.
+/// Returns the index of the first row that contains `text`.
 #[track_caller]
-fn row(session: &Session, words: &str) -> usize {
+fn row(session: &Session, text: &str) -> usize {
     let shows = session.text();
-    shows
-        .lines()
-        .position(|line| line.contains(words))
-        .unwrap_or_else(|| panic!("{words}:\n{shows}"))
+    shows.lines().position(|line| line.contains(text)).unwrap_or_else(|| panic!("{text}:\n{shows}"))
 }
 
 pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab: &Lab) {
@@ -260,14 +257,14 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
     back_to_the_lesson(&mut session);
     session.wait_for("✓ by you");
 
-    // The same in lines: on the next machine, then where that is done.
+    // Plain mode: first on a node that still needs the step, then on one that has finished it.
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     for (node, title, tick) in [
         ("icc-etcd-2", "Step 2 of 6: Certificates, on icc-etcd-2", "✗ key copied, private"),
         ("icc-etcd-1", "Step 3 of 6: Install, on icc-etcd-1", "✗ etcd is installed"),
     ] {
-        let words = ["shell", node, &lab.file(), "--plain"];
-        let mut shell = Session::start(program, &words, (80, 24));
+        let args = ["shell", node, &lab.file(), "--plain"];
+        let mut shell = Session::start(program, &args, (80, 24));
         shell.wait_longer(&format!("root@{node}:~#"), STEP);
         assert!(row(&shell, title) < row(&shell, tick));
         assert!(row(&shell, tick) < row(&shell, &format!("root@{node}:~#")));

@@ -1,4 +1,5 @@
-//! The lab's own lines, typed word for word on a real machine: what is wrong with each is told in words.
+//! Types the lab's original commands on a practice machine. quorate must explain each mistake in
+//! them.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -17,12 +18,12 @@ use crate::{
     support::session::Session,
 };
 
-/// Within that a slip is told in words, from the end of its command on.
+/// The time limit from the end of a command to the explanation of its mistake.
 const TOLD: Duration = Duration::from_secs(3);
-/// Where a node notes when a command has ended.
+/// The file in which the node records when a command ended.
 const ENDED: &str = "/run/has-ended";
 
-/// The lab's own lines, word for word.
+/// Returns the lab's original commands for `step`, verbatim.
 fn labs_own(step: Step) -> String {
     let code = lesson(step).lab.into_iter().find_map(|block| match block {
         Block::Code(lines) => Some(lines),
@@ -31,41 +32,40 @@ fn labs_own(step: Step) -> String {
     code.expect("what the lab says").replace('\n', "\r")
 }
 
-/// A slip, and what a person does so that it is told no more, so that it can be made again.
+/// A mistake, and how to undo it so that it can be repeated.
 struct Slip<'a> {
-    /// Typed, and ended by Enter.
+    /// The command, without the final Enter.
     typed: &'a str,
-    /// It ends; a start that waits for company does not, and is told while it waits.
+    /// Whether the command exits. A start that waits for a quorum is diagnosed while it runs.
     ends: bool,
-    /// Typed after it, each with what is shown then.
+    /// Inputs that undo the mistake, each with the text to wait for.
     mend: &'a [(&'a str, &'a str)],
-    /// What it is told with.
+    /// The expected explanation.
     words: &'a str,
 }
 
-/// Makes a slip, and waits until it is told: from the end of the command on the node, by the clock
-/// that it shares with us, to the words on the screen. It is made three times at most, since what a
-/// busy computer takes is not what the program takes.
+/// Makes a mistake, and measures the time from the end of the command to the explanation. The node
+/// shares this computer's clock. Takes the best of three, to tolerate load.
 #[track_caller]
-fn told(lab: &Lab, session: &mut Session, slip: &Slip<'_>) {
+fn told(lab: &Lab, session: &mut Session, mistake: &Slip<'_>) {
     let node = "icc-etcd-1";
     let mut best = Duration::MAX;
     for again in [false, true, true] {
         if again {
-            for (line, shows) in slip.mend {
+            for (line, screen) in mistake.mend {
                 session.press(&format!("{line}\r"));
-                session.wait_longer(shows, STEP);
+                session.wait_longer(screen, STEP);
             }
-            session.wait_until("what was mended", 1, |shows| !shows.contains(slip.words));
+            session.wait_until("what was mended", 1, |screen| !screen.contains(mistake.words));
         }
         lab.on(node, &format!("rm -f {ENDED}"));
-        // On the same line: what is typed ahead of a prompt may be thrown away.
-        let then = if slip.ends { format!("; date +%s%3N >{ENDED}") } else { String::new() };
-        session.press(&format!("{}{then}\r", slip.typed));
+        // Use one line, because type-ahead may be discarded.
+        let then = if mistake.ends { format!("; date +%s%3N >{ENDED}") } else { String::new() };
+        session.press(&format!("{}{then}\r", mistake.typed));
         let mut from = now();
-        session.wait_longer(slip.words, STEP);
+        session.wait_longer(mistake.words, STEP);
         let seen = now();
-        if slip.ends {
+        if mistake.ends {
             until("the end of the command", || {
                 let noted = lab.tries(node, &format!("cat {ENDED}")).stdout;
                 let ms = String::from_utf8_lossy(&noted).trim().parse().ok();
@@ -77,7 +77,7 @@ fn told(lab: &Lab, session: &mut Session, slip: &Slip<'_>) {
             return;
         }
     }
-    panic!("{:?} took {best:?}", slip.words);
+    panic!("{:?} took {best:?}", mistake.words);
 }
 
 fn now() -> Duration {
@@ -131,7 +131,7 @@ pub(crate) fn the_labs_own_lines_are_each_told_in_words_within_3_s(lab: &Lab) {
         words: &format!("cannot read {key}"),
     };
     told(lab, &mut session, &closed);
-    // The rest of it is right, so that the start alone is what is wrong then.
+    // Configure the node correctly, so that only the start is wrong.
     configured(lab, &mut session);
     back_to_the_lesson(&mut session);
     by_enter(&mut session, "Start");
@@ -139,7 +139,7 @@ pub(crate) fn the_labs_own_lines_are_each_told_in_words_within_3_s(lab: &Lab) {
     type_it_myself(&mut session);
     session.wait_longer("· has a leader", STEP);
     let alone = Slip {
-        // As one line: sudo reads what is typed ahead, and gives it to its command.
+        // Use one line, because sudo would pass type-ahead to its command.
         typed: &labs_own(Step::Start).replace('\r', "; "),
         ends: false,
         mend: &[("\x03systemctl stop etcd", "✗ running")],

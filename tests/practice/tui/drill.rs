@@ -1,5 +1,5 @@
-//! Members lost on purpose, on real machines: how long no write counts, that none is lost, and that
-//! everybody comes back, also if the program dies meanwhile.
+//! Drills on practice machines. The write gap is measured, no write is lost, and all members
+//! restart even if quorate is killed.
 
 use std::path::Path;
 
@@ -15,13 +15,13 @@ use crate::{
     support::session::Session,
 };
 
-/// Longer than an election, a start or a timer takes on a busy computer, as often as a page.
+/// The timeout factor for an election, a start or a timer on a busy computer.
 const STEP: u32 = 12;
 const RIGHT: &str = "\x1b[C";
 const ACTIVE: &str = "systemctl is-active etcd || :\n";
 const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
 
-/// The result page of a cluster that stands, its logs in that folder.
+/// Opens the result page of a running cluster, with its logs in `state`.
 fn stands(lab: &Lab, state: &Path) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let words = ["up", &lab.file()];
@@ -34,7 +34,7 @@ fn stands(lab: &Lab, state: &Path) -> Session {
     session
 }
 
-/// The drill's page, and its first stop.
+/// Opens the drill, and stops the first member.
 fn first_stop(session: &mut Session) {
     session.wait_for("Enter drill");
     session.press("\r");
@@ -44,7 +44,7 @@ fn first_stop(session: &mut Session) {
     session.wait_longer("without a leader:", STEP);
 }
 
-/// All that happened in the drill, from the one run log there.
+/// Returns the drill events of the only run log in `state`.
 fn happened(state: &Path) -> Vec<(u64, Drilled)> {
     let drilled = stamped(&log(state)).into_iter().filter_map(|stamped| match stamped.event {
         RunEvent::Drill { what } => Some((stamped.ms, what)),
@@ -53,7 +53,7 @@ fn happened(state: &Path) -> Vec<(u64, Drilled)> {
     drilled.collect()
 }
 
-/// How many writes were acknowledged, if all of them were found at the end.
+/// Asserts that no acknowledged write was lost, and returns their number.
 #[track_caller]
 fn none_lost(happened: &[(u64, Drilled)]) -> u64 {
     let checked = happened.iter().find_map(|(_, what)| match what {
@@ -73,7 +73,6 @@ fn everybody_is_there(lab: &Lab) {
     lab.quorate(&["check", &lab.file(), "--plain"]).says("practice is up");
 }
 
-/// The scene of every talk: a gap with its seconds, no write lost, and everybody as before.
 pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = stands(lab, state.path());
@@ -105,7 +104,7 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
         _ => None,
     });
     let (took, waited) = gap.max().expect("a gap");
-    // An election timeout is 1 to 2 s; a busy computer takes longer, but nobody elects at once.
+    // The election timeout is 1 to 2 s. Load can only lengthen the gap.
     assert!(took >= 500, "{took} ms");
     assert!(waited >= took / 100 / 2, "{waited} waited in {took} ms");
     let written = none_lost(&happened);
@@ -120,7 +119,6 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     assert_eq!(keys, "", "the keys are taken away");
 }
 
-/// The program dies in the middle: the timer on the node does it.
 pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = stands(lab, state.path());
@@ -131,8 +129,8 @@ pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
     everybody_is_there(lab);
 }
 
-/// On practice machines more than a quorum allows may go, once the name is typed; then no write
-/// counts and plain reads go on, until they are brought back.
+/// On practice machines, typing the member's name allows losing the quorum. Writes then fail until
+/// the members are back, but serializable reads still work.
 pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = stands(lab, state.path());
@@ -159,13 +157,13 @@ pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
     session.press(&format!("{}\r", name.trim_start_matches("icc-etcd")));
     session.wait_longer("3 stopped by you", STEP);
     session.wait_until("ten local reads, and no write", STEP, |shows| {
-        let said = shows.split_once("Local reads still work: ").map(|(_, said)| said);
-        said.and_then(|s| s.split(' ').next()?.parse::<u32>().ok()).is_some_and(|n| n >= 10)
+        let output = shows.split_once("Local reads still work: ").map(|(_, output)| output);
+        output.and_then(|s| s.split(' ').next()?.parse::<u32>().ok()).is_some_and(|n| n >= 10)
     });
     session.wait_longer("no majority, so no leader", STEP);
     session.choose("\x1b[D", "Enter restart");
     session.press("\r");
-    // With a quorum, or without one that asked: everybody is there again.
+    // All members are back, with or without a prompt.
     session.wait_longer("Enter end the drill", STEP);
     session.press("\r");
     session.wait_longer("None was lost", STEP);
@@ -182,11 +180,11 @@ pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
     let back = |what: &Drilled| matches!(what, Drilled::Starting { .. } | Drilled::Back { .. });
     let back = told(back).find(|ms| *ms > third).expect("brought back");
     let pulses = happened.iter().filter_map(|(ms, what)| match what {
-        // What was on its way when the third one stopped may still be told.
+        // Requests in flight when the third member stopped may still be reported.
         Drilled::Pulse(pulse) if *ms > third + 500 && *ms < back => Some(pulse),
         _ => None,
     });
-    // On a slow computer the first one's timer may come before, and with it a quorum.
+    // On a slow computer, the first member's timer may restore the quorum earlier.
     let without = pulses.take_while(|pulse| (pulse.written, pulse.read) == (0, 0));
     let (tenths, plain) = without.fold((0, 0), |(n, plain), pulse| {
         assert_eq!(pulse.wrong, 0, "no quorum, no answer");

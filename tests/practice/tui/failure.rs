@@ -1,4 +1,4 @@
-//! The failure page on real machines, in a pty: donations from other nodes, and undo.
+//! The failure page on practice machines: copying from other nodes, and undo.
 
 use std::{
     collections::HashSet,
@@ -19,22 +19,22 @@ use crate::{
     support::session::Session,
 };
 
-/// Longer than any step takes on a busy computer, as often as a page.
+/// The timeout factor for a whole step on a busy computer.
 const STEP: u32 = 12;
 const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
-/// The one of five that is unlike the others.
+/// The node that the tests break.
 const ODD: &str = "icc-etcd-4";
 
-/// A mirror to which there is no way.
+/// Points apt at an unreachable mirror.
 const NO_MIRROR: &str = "\
 echo 'deb http://127.0.0.1/debian bookworm main' >/etc/apt/sources.list
 rm -rf /var/lib/apt/lists/*
 ";
-/// The machines' own repository, as they came.
+/// Restores the machines' original apt source.
 const MEND: &str = "echo 'deb [trusted=yes] file:/srv/quorate/repo ./' >/etc/apt/sources.list\n";
 
-/// All at once, until a node has failed; logs and what is kept lie in that folder.
+/// Runs all steps until a node fails. Logs and saved files go to `folder`.
 fn failed(lab: &Lab, folder: &Path) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let folder = folder.display().to_string();
@@ -49,7 +49,7 @@ fn failed(lab: &Lab, folder: &Path) -> Session {
     session
 }
 
-/// The run goes on by itself, to its end; all events of it.
+/// Waits for the run to finish, and returns its events.
 fn stands(mut session: Session, folder: &Path) -> Vec<RunEvent> {
     session.wait_longer("Your cluster is up.", STEP);
     session.press("q");
@@ -59,14 +59,13 @@ fn stands(mut session: Session, folder: &Path) -> Vec<RunEvent> {
     events(&log(folder))
 }
 
-/// Every file below that folder.
+/// Lists the files in `folder` recursively.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
-/// No part of a private key is in any file there: neither its bytes, nor those in hexadecimal, nor a
-/// line of its file.
+/// Asserts that no file in `folder` contains part of a private key, in raw, hex or PEM form.
 fn no_key_in(lab: &Lab, folder: &Path) {
     let files = files(folder);
     assert!(!files.is_empty());
@@ -134,7 +133,7 @@ fn on_net(lab: &Lab, host: u8) -> Ipv4Addr {
     Ipv4Addr::new(a, b, c, host)
 }
 
-/// Whoever logs in at the proxy.
+/// The proxy's user name.
 const USER: &str = "ops";
 const PASSWORD: &str = "sesame/0pen@all";
 
@@ -212,7 +211,7 @@ pub(crate) fn everything_is_taken_back_and_whoever_helps_gets_no_key(lab: &Lab) 
     session.press("practise\r");
     session.wait_for("That is not practice.");
     session.press("\x7f\x7fce\r");
-    // All was taken back, and what was wanted is reviewed anew.
+    // After the undo, the review opens again.
     session.wait_longer("PRACTICE · no changes yet", STEP);
     session.wait_longer("Enter guided", STEP);
     session.press("q");

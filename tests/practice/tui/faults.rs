@@ -1,4 +1,4 @@
-//! What people break to practise on: each mishap shows, is named, and can be repaired.
+//! Faults injected for practice. Each must be detected, explained and repairable.
 
 use std::fs;
 

@@ -1,5 +1,4 @@
-//! Replay and film equal life: the last screen of a real run, cell by cell, is the last one of its
-//! replay, and the last picture of its film.
+//! The last screen of a live run must equal that of its replay and its export, cell by cell.
 
 use std::{path::Path, time::Duration};
 
@@ -14,23 +13,23 @@ use crate::{
     support::session::Session,
 };
 
-/// As often as a page may take: longer than a whole run does on a busy computer.
+/// The timeout factor for a whole run on a busy computer.
 const RUN: u32 = 12;
-/// Nothing more comes if nothing came for so long.
+/// The screen counts as settled after this much silence.
 const SETTLED: Duration = Duration::from_secs(1);
 /// From this row on the page is as wide as the window.
 const BODY: usize = 21;
 
-/// How much of a row is the page. The side of a wide window has a replay's chapters; and live, it names
-/// the cluster's folder, which a log does not know.
+/// Returns the width of a row without the sidebar. The sidebar differs: a replay lists chapters,
+/// and a live run names the cluster's folder.
 fn width(row: usize, columns: usize) -> usize {
     if columns > 107 && row < BODY { columns - 40 } else { columns }
 }
 
-/// The cells of the page, each with its character and its look, row by row: not the header with its
-/// clock; not the line with the bar, what is said and the hints, which are of the replay.
+/// Returns the page's cells with their styles. Skips the header, progress bar, status line and key
+/// hints, which differ in a replay.
 fn page(session: &mut Session, (columns, rows): (usize, usize)) -> Vec<Vec<String>> {
-    // A frame is there when nothing more comes: neither of the two writes anything by itself now.
+    // Nothing is animated at this point, so silence means that the frame is complete.
     while session.read(SETTLED) {}
     let cell = |cell: &avt::Cell| format!("{:?} {:?}", cell.char(), cell.pen());
     let row = |(row, line): (usize, &avt::Line)| {
@@ -49,7 +48,7 @@ fn text(session: &Session, columns: usize) -> Vec<String> {
     lines.map(row).collect()
 }
 
-/// The same of the last picture that a film of the one log there has.
+/// Returns the page and key hints of the last exported frame of the only log in `state`.
 fn filmed(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
     let events = stamped(&log(state));
     let picture =
@@ -62,18 +61,18 @@ fn filmed(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
     rows.map(row).collect()
 }
 
-fn open(words: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
+fn open(args: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let state = state.display().to_string();
     Session::start_with_env(
         program,
-        words,
+        args,
         (columns, rows),
-        &[("QUORATE_STATE", &state), ("TZ", "UTC")],
+        &[("QUORATE_STATE", state.as_str()), ("TZ", "UTC")],
     )
 }
 
-/// A run that makes a cluster, and one that only asks it; in a small window and in a large one.
+/// Covers a setup and a read-only run, in a small and a large window.
 pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
     for size @ (columns, rows) in [(80, 24), (120, 40)] {
         lab.reset(false);

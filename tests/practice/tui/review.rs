@@ -1,4 +1,4 @@
-//! The review of somebody's own machines: it never rests on Go, and nothing is changed before.
+//! On the user's own servers, the review never preselects running, and nothing changes before it.
 
 use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
@@ -13,12 +13,12 @@ const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
 const RIGHT: &str = "\x1b[C";
 
-/// A home whose ssh knows the machines by name, as it would know any servers.
+/// Creates a home directory whose ssh configuration has an alias for each machine.
 fn home(lab: &Lab) -> TempDir {
     let home = TempDir::new().expect("a home");
-    let at = |name: &str| home.path().join(name);
-    fs::create_dir(at(".ssh")).expect("a folder");
-    fs::create_dir(at("bin")).expect("a folder");
+    let path = |name: &str| home.path().join(name);
+    fs::create_dir(path(".ssh")).expect("a folder");
+    fs::create_dir(path("bin")).expect("a folder");
     let login = format!(
         "Host icc-etcd-*\n  User root\n  IdentityFile {}\n  IdentitiesOnly yes\n  \
          UserKnownHostsFile {}\n",
@@ -27,9 +27,9 @@ fn home(lab: &Lab) -> TempDir {
     );
     let host = |node| format!("Host {node}\n  HostName {}\n", lab.address(node));
     let config = login + &NODES.map(host).concat();
-    fs::write(at(".ssh/config"), config).expect("a file");
-    // ssh itself goes by the password database, not by HOME.
-    let ssh = at("bin/ssh");
+    fs::write(path(".ssh/config"), config).expect("a file");
+    // ssh finds its configuration through the password database, and ignores HOME.
+    let ssh = path("bin/ssh");
     let script = "#!/bin/sh\nexec /usr/bin/ssh -F \"$HOME/.ssh/config\" \"$@\"\n";
     fs::write(&ssh, script).expect("a file");
     fs::set_permissions(&ssh, fs::Permissions::from_mode(0o755)).expect("a mode");
@@ -49,9 +49,9 @@ fn wizard(home: &Path) -> Session {
     Session::start_with_env(Path::new(env!("CARGO_BIN_EXE_quorate")), &[], (80, 24), &environment)
 }
 
-/// Goes on to that page.
+/// Selects Continue, and waits for the text `page`.
 fn on_to(session: &mut Session, page: &str) {
-    // What is marked further down than the last stays the last.
+    // The selection stops at the last item.
     for _ in 0..8 {
         session.press(DOWN);
     }
@@ -61,8 +61,8 @@ fn on_to(session: &mut Session, page: &str) {
 }
 
 /// The proposed token has the cluster's new name and the year; what was typed comes after it.
-fn own_token(shows: &str) -> bool {
-    let mut words = shows.split_whitespace();
+fn own_token(screen: &str) -> bool {
+    let mut words = screen.split_whitespace();
     words.any(|word| word.starts_with("icc-etcdx-2") && word.ends_with("-mine"))
 }
 
@@ -76,11 +76,11 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     for node in NODES {
         session.wait_for(&lab.address(node));
     }
-    session.wait_until("five machines that were tried", 3, |shows| {
+    session.wait_until("five machines that were tried", 3, |screen| {
         let words = |row: &str| row.split_whitespace().collect::<Vec<_>>().join(" ");
-        shows.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12")).count() == NODES.len()
+        screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12")).count() == NODES.len()
     });
-    // Answers that are nobody's default.
+    // Enter values that differ from the defaults.
     on_to(&mut session, "Without a folder, quorate creates");
     on_to(&mut session, "Data directory");
     session.press("\rx\r");
@@ -90,19 +90,19 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     on_to(&mut session, "▸ Save the plan");
     assert!(session.text().contains("LIVE · no changes yet"), "{}", session.text());
 
-    // Go asks once more, and whoever does not say it is led away from it.
-    for no in ["\r", "\x1b"] {
+    // Running needs a confirmation. Canceling it moves the selection away again.
+    for cancel_key in ["\r", "\x1b"] {
         session.press(RIGHT);
         session.wait_for("▸ Run all steps");
         session.press("\r");
         session.wait_for("Change these machines now?");
         session.wait_for("▸ Cancel");
-        session.press(no);
+        session.press(cancel_key);
         session.wait_for("▸ Save the plan");
         assert!(!session.text().contains("Change these machines now?"));
     }
 
-    // "Not yet" leads back, with all that was answered.
+    // Going back keeps all answers.
     session.press(LEFT);
     session.wait_for("▸ Back");
     session.press("\r");
