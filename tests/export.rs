@@ -1,11 +1,14 @@
-//! A run as a file: played by other people's players, opened in a browser, and searched.
+//! Tests of exported runs, also in third-party players and a browser.
 
-#![expect(clippy::expect_used, reason = "helpers of tests, which clippy does not see as tests")]
+#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 
 #[path = "export/browser.rs"]
 mod browser;
 #[path = "export/players.rs"]
 mod players;
+#[expect(dead_code, reason = "each test program uses a part of the driver")]
+#[path = "support/session.rs"]
+mod session;
 
 use std::{
     path::{Path, PathBuf},
@@ -26,21 +29,21 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Runs quorate; gives its exit code and all that it said.
+/// Runs quorate, and returns its exit code and output.
 fn quorate(args: &[&str]) -> (Option<i32>, String) {
     let done = Command::new(cargo_bin("quorate")).args(args).current_dir(root()).output();
     let done = done.expect("quorate starts");
-    let said = [done.stdout, done.stderr].concat();
-    (done.status.code(), String::from_utf8_lossy(&said).into_owned())
+    let output = [done.stdout, done.stderr].concat();
+    (done.status.code(), String::from_utf8_lossy(&output).into_owned())
 }
 
-/// A run as that file, in a folder that goes away.
+/// Exports `log` to the file `name` in a temporary directory.
 fn exported(log: &str, name: &str, more: &[&str]) -> (tempfile::TempDir, PathBuf) {
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join(name);
     let args = [&["export", log, out.to_str().expect("a name")], more].concat();
-    let (code, said) = quorate(&args);
-    assert_eq!(code, Some(0), "{said}");
+    let (code, output) = quorate(&args);
+    assert_eq!(code, Some(0), "{output}");
     (dir, out)
 }
 
@@ -53,7 +56,7 @@ fn events(log: &str) -> Vec<Stamped> {
     lines.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 
-/// A picture's rows as text, without the spaces at their ends.
+/// Returns a frame's rows as text, without trailing spaces.
 fn rows(picture: &Buffer) -> Vec<String> {
     let width = usize::from(picture.area.width);
     let row = |cells: &[ratatui::buffer::Cell]| {
@@ -84,15 +87,15 @@ fn the_same_log_gives_the_same_bytes() {
 }
 
 #[test]
-fn nothing_that_is_there_is_replaced() {
+fn existing_files_are_not_overwritten() {
     let (_dir, out) = exported(HEALTHY, "a.svg", &[]);
     std::fs::write(&out, "mine").expect("written");
     let name = out.to_str().expect("a name");
-    let (code, said) = quorate(&["export", HEALTHY, name]);
-    assert_eq!((code, read(&out).as_str()), (Some(2), "mine"), "{said}");
-    assert!(said.contains("already exists"), "{said}");
-    let (code, said) = quorate(&["report", HEALTHY, "-o", name]);
-    assert_eq!((code, read(&out).as_str()), (Some(2), "mine"), "{said}");
+    let (code, output) = quorate(&["export", HEALTHY, name]);
+    assert_eq!((code, read(&out).as_str()), (Some(2), "mine"), "{output}");
+    assert!(output.contains("already exists"), "{output}");
+    let (code, output) = quorate(&["report", HEALTHY, "-o", name]);
+    assert_eq!((code, read(&out).as_str()), (Some(2), "mine"), "{output}");
     let (code, _) = quorate(&["export", HEALTHY, name, "--force"]);
     assert_eq!(code, Some(0));
     assert!(read(&out).starts_with("<svg"));
@@ -101,7 +104,7 @@ fn nothing_that_is_there_is_replaced() {
 }
 
 #[test]
-fn what_cannot_be_asked_for_is_said_in_a_sentence() {
+fn invalid_arguments_are_explained() {
     for (args, want) in [
         (&["export", HEALTHY, "a.gif"][..], "ends in .cast, .html, .svg or .md"),
         (&["export", HEALTHY, "/nowhere/a.cast"], "no folder /nowhere"),
@@ -116,16 +119,16 @@ fn what_cannot_be_asked_for_is_said_in_a_sentence() {
         (&["export", HEALTHY, "a.cast", "--size", "10x10"], "60x16"),
         (&["report", "--verify", "Cargo.toml"], "no row that begins with \"token\""),
     ] {
-        let (code, said) = quorate(args);
-        assert_eq!(code, Some(2), "{args:?}: {said}");
-        assert!(said.contains(want), "{args:?}: {said}");
+        let (code, output) = quorate(args);
+        assert_eq!(code, Some(2), "{args:?}: {output}");
+        assert!(output.contains(want), "{args:?}: {output}");
         assert!(!root().join("a.cast").exists());
     }
 }
 
-/// `head` has read enough: that is nobody's failure.
+/// A broken pipe, as with `head`, is not an error.
 #[test]
-fn a_reader_that_goes_away_is_no_failure() {
+fn a_broken_pipe_is_not_an_error() {
     for words in [
         &["report", HEALTHY][..],
         &["replay", HEALTHY, "-v"],
@@ -143,14 +146,14 @@ fn a_reader_that_goes_away_is_no_failure() {
             .expect("quorate starts");
         drop(child.stdout.take());
         let done = child.wait_with_output().expect("it ends");
-        let said = String::from_utf8_lossy(&done.stderr);
-        assert_eq!((done.status.code(), said.as_ref()), (Some(0), ""), "{words:?}");
+        let output = String::from_utf8_lossy(&done.stderr);
+        assert_eq!((done.status.code(), output.as_ref()), (Some(0), ""), "{words:?}");
     }
 }
 
-/// Names, addresses, the cluster's name, the IDs: nothing of them is left, in any form.
+/// No member name, address, cluster name or ID may remain in any format.
 #[test]
-fn nothing_is_left_of_names_that_are_left_out() {
+fn redacted_names_appear_nowhere() {
     let mut names = ["icc-etcd", "198.18.30.", "198.18.28."].map(str::to_owned).to_vec();
     for log in [HEALTHY, "assets/demo/run.ndjson"] {
         if let quorate::event::RunEvent::RunStarted(started) = &events(log)[0].event {
@@ -185,30 +188,29 @@ fn nothing_is_left_of_names_that_are_left_out() {
     assert!(names.iter().all(|old| !report.contains(old.as_str())), "{report}");
 }
 
-/// A log of many events is no reason to wait.
 #[test]
 fn a_hundred_thousand_events_are_filmed_in_seconds() {
     let mut events = events(HEALTHY);
     let end = events.pop().expect("an end");
-    let said = events.iter().find(|s| matches!(s.event, quorate::event::RunEvent::Output { .. }));
-    let mut said = said.expect("output").clone();
+    let output = events.iter().find(|s| matches!(s.event, quorate::event::RunEvent::Output { .. }));
+    let mut output = output.expect("output").clone();
     let from = end.ms;
     for nth in 0..100_000 {
-        said.ms = from + nth / 10;
-        events.push(said.clone());
+        output.ms = from + nth / 10;
+        events.push(output.clone());
     }
     events.push(Stamped { ms: from + 20_000, ..end });
-    let began = std::time::Instant::now();
+    let started_at = std::time::Instant::now();
     let mut pictures = 0;
     let Ok(()) = film(&events, &[], &RenderOptions::default(), |_| {
         pictures += 1;
         Ok::<(), std::convert::Infallible>(())
     });
     assert!(pictures > 60, "{pictures}");
-    assert!(began.elapsed().as_secs() < 30, "{:?}", began.elapsed());
+    assert!(started_at.elapsed().as_secs() < 30, "{:?}", started_at.elapsed());
 }
 
-/// The picture in the README is what its command makes of the recorded run; CONTRIBUTING.md has it.
+/// CONTRIBUTING.md has the command that regenerates the picture.
 #[test]
 fn the_readmes_picture_is_that_of_the_recorded_run() {
     let (_dir, made) = exported("demo", "quorate.svg", &["--animate"]);
@@ -217,7 +219,7 @@ fn the_readmes_picture_is_that_of_the_recorded_run() {
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));
 }
 
-/// Another program than a browser draws it, and it is no empty picture.
+/// The SVG must also render outside a browser, and must not be blank.
 #[test]
 #[ignore = "needs rsvg-convert: run scripts/test --all"]
 fn the_picture_is_drawn_by_librsvg() {
@@ -272,7 +274,7 @@ fn a_report_says_what_was_done_by_whom_and_what_went_wrong() {
     for words in ["| icc-etcd-4 |", "by quorate, failed", "## Problems", "To fix:", "Answer:"] {
         assert!(report.contains(words), "{words} in\n{report}");
     }
-    // Who does a step by hand is looked at anew; what was there before is told.
+    // A step done by hand surveys the node again. The report still shows the initial state.
     let (_, report) = quorate(&["report", "demo"]);
     assert!(report.contains("| icc-etcd-1 | Debian 12 | not available |"), "{report}");
     let (_, report) = quorate(&["report", HEALTHY]);
@@ -280,7 +282,7 @@ fn a_report_says_what_was_done_by_whom_and_what_went_wrong() {
     assert!(report.contains("systemctl mask etcd"), "{report}");
 }
 
-/// A log that names its token gives a report that can be verified, also after it was written in.
+/// If the log has the token, the report can be verified, even after notes were added to it.
 #[test]
 fn a_report_is_verified_by_its_token() {
     let dir = tempfile::tempdir().expect("a folder");
@@ -290,20 +292,20 @@ fn a_report_is_verified_by_its_token() {
     std::fs::write(&log, text).expect("written");
     let file = dir.path().join("report.md");
     let (log, file) = (log.to_str().expect("a name"), file.to_str().expect("a name"));
-    let (code, said) = quorate(&["report", log, "-o", file]);
-    assert_eq!(code, Some(0), "{said}");
-    let (code, said) = quorate(&["report", "--verify", file]);
-    assert_eq!(code, Some(0), "{said}");
-    assert!(said.contains("etcd-cluster-0"), "{said}");
+    let (code, output) = quorate(&["report", log, "-o", file]);
+    assert_eq!(code, Some(0), "{output}");
+    let (code, output) = quorate(&["report", "--verify", file]);
+    assert_eq!(code, Some(0), "{output}");
+    assert!(output.contains("etcd-cluster-0"), "{output}");
     let report = read(Path::new(file));
     let answered = report.replace("Answer:", "Answer: | because | of *it* |");
     std::fs::write(file, &answered).expect("written");
     assert_eq!(quorate(&["report", "--verify", file]).0, Some(0));
     std::fs::write(file, answered.replace("`etcd-cluster-0`", "`bob`")).expect("written");
-    let (code, said) = quorate(&["report", "--verify", file]);
-    assert_eq!(code, Some(1), "{said}");
+    let (code, output) = quorate(&["report", "--verify", file]);
+    assert_eq!(code, Some(1), "{output}");
     let (_, nameless) = quorate(&["report", log, "--anonymous"]);
     std::fs::write(file, nameless).expect("written");
-    let (code, said) = quorate(&["report", "--verify", file]);
-    assert_eq!(code, Some(0), "without names it still belongs together: {said}");
+    let (code, output) = quorate(&["report", "--verify", file]);
+    assert_eq!(code, Some(0), "without names it still belongs together: {output}");
 }

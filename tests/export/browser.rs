@@ -1,4 +1,4 @@
-//! The page in a real browser: headless Chromium, told what to do over its debugging pipe.
+//! Tests of the HTML export in headless Chromium, driven over its debugging pipe.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -13,7 +13,7 @@ use quorate::export::film::{RenderOptions, film};
 
 use super::{HEALTHY, events, exported, last_screen, read, rows};
 
-/// Longer than anything here takes on a machine that is busy with other things.
+/// The limit for a wait, generous enough for a busy computer.
 const LONG: Duration = Duration::from_mins(1);
 
 struct Browser {
@@ -33,7 +33,7 @@ impl Drop for Browser {
 }
 
 impl Browser {
-    /// Opens a page; the browser can reach no network at all.
+    /// Opens a page with the browser's network access disabled.
     fn open(page: &Path) -> Self {
         let profile = tempfile::tempdir().expect("a folder");
         let browser = "exec chromium --headless --no-sandbox --disable-gpu --disable-dev-shm-usage \
@@ -57,7 +57,7 @@ impl Browser {
         browser
     }
 
-    /// A command of the debugging protocol, and its answer.
+    /// Sends a command of the debugging protocol, and returns its result.
     fn tell(&mut self, method: &str, params: &Value) -> Value {
         self.number += 1;
         let mut message = json!({ "id": self.number, "method": method, "params": params });
@@ -77,7 +77,7 @@ impl Browser {
         }
     }
 
-    /// What that expression is, in the page.
+    /// Evaluates a JavaScript expression in the page.
     fn ask(&mut self, expression: &str) -> Value {
         let params = json!({ "expression": expression, "returnByValue": true });
         let answer = self.tell("Runtime.evaluate", &params);
@@ -85,18 +85,18 @@ impl Browser {
         answer["result"]["value"].clone()
     }
 
-    /// Waits until that holds.
+    /// Waits until a JavaScript expression is true.
     fn until(&mut self, expression: &str) {
-        let began = Instant::now();
+        let started_at = Instant::now();
         while self.ask(expression) != true {
             let state = "typeof film === 'object' && JSON.stringify([film.getState().status, \
                          film.getCurrentTime()])";
-            assert!(began.elapsed() < LONG, "{expression}: {}", self.ask(state));
+            assert!(started_at.elapsed() < LONG, "{expression}: {}", self.ask(state));
             std::thread::sleep(Duration::from_millis(20));
         }
     }
 
-    /// A click of the mouse in the middle of that element.
+    /// Clicks the center of an element.
     fn click(&mut self, selector: &str) {
         let middle = format!(
             "(() => {{ const e = document.querySelector({selector:?}); e.scrollIntoView(); \
@@ -120,14 +120,14 @@ impl Browser {
     }
 }
 
-/// Poster, play, stops at chapters, seek, the end, the text: as a person would, without a network.
+/// Covers the poster, playback, chapter stops, seeking and the transcript.
 #[test]
 #[ignore = "needs chromium: run scripts/test --all"]
 fn the_page_plays_offline_in_a_real_browser() {
     let (_dir, page) = exported(HEALTHY, "a.html", &[]);
     let mut browser = Browser::open(&page);
     browser.until("typeof film === 'object'");
-    // The player is there before what it draws into.
+    // The player creates its terminal element asynchronously.
     browser.until("document.querySelector('#player pre') !== null");
     let player = browser.ask("getComputedStyle(document.querySelector('#player pre')).border");
     assert!(
@@ -142,7 +142,7 @@ fn the_page_plays_offline_in_a_real_browser() {
     let times: Vec<f64> = serde_json::from_value(browser.ask(times)).expect("times");
     assert!(times.len() >= 7, "{times:?}");
 
-    // Play: the picture of the end goes away, and the film stops where the next chapter begins.
+    // Playing hides the poster, and pauses at the next chapter.
     browser.click("#poster");
     browser.until("film.getState().status === 'paused' && film.getCurrentTime() > 0");
     assert_eq!(browser.ask(&format!("{poster}.hidden")), true);
@@ -150,7 +150,7 @@ fn the_page_plays_offline_in_a_real_browser() {
     let now = browser.ask("film.getCurrentTime()").as_f64().expect("a time");
     assert!((now - first).abs() < 0.002, "stopped at {now}, not at {first}");
 
-    // A chapter by its button.
+    // Jump to a chapter with its button.
     browser.click("#chapters li:nth-child(5) button");
     let now = browser.ask("film.getCurrentTime()").as_f64().expect("a time");
     assert!((now - times[4]).abs() < 0.002, "{now}");
@@ -164,13 +164,13 @@ fn the_page_plays_offline_in_a_real_browser() {
     let screen = browser.screen().join("\n");
     assert!(screen.contains("▸ Install"), "{screen}");
 
-    // To the end without stops: the run's own last screen.
+    // With stops off, playback ends on the run's last screen.
     browser.click("#stops");
     browser.ask("film.setSpeed(4), film.play()");
     browser.until("film.getState().status === 'ended'");
     assert_eq!(browser.screen(), last_screen(HEALTHY));
 
-    // Nothing was fetched, and all of it is there as text.
+    // The page fetched nothing, and includes the run as text.
     assert_eq!(browser.ask("performance.getEntriesByType('resource').length"), 0);
     let text = browser.ask("document.getElementById('transcript').innerText");
     for words in ["systemctl mask etcd", "Fetched 13.1 MB", "IS LEARNER"] {
@@ -181,16 +181,16 @@ fn the_page_plays_offline_in_a_real_browser() {
     assert!(fetched.iter().all(|word| !page.contains(word)));
 }
 
-/// The words of a row: rules and bars are drawn, and spaces are no words.
+/// Returns a row's text without spaces, rules and bars. The last two are drawn as graphics.
 fn words(row: &str) -> String {
     let drawn = |c: char| ('\u{2500}'..='\u{259f}').contains(&c) || c.is_whitespace();
     row.chars().filter(|c| !drawn(*c)).collect()
 }
 
-/// At each moment, a picture that moves shows what the film shows.
+/// The animated SVG must match the recording at every frame.
 #[test]
 #[ignore = "needs chromium: run scripts/test --all"]
-fn a_moving_picture_moves_as_the_film_does() {
+fn the_animated_svg_matches_the_recording() {
     let (_dir, svg) = exported(HEALTHY, "a.svg", &["--animate"]);
     let mut browser = Browser::open(&svg);
     browser.until("document.getAnimations().length > 5");
@@ -204,7 +204,7 @@ fn a_moving_picture_moves_as_the_film_does() {
     for (nth, (at, picture)) in shots.iter().enumerate() {
         let next = shots.get(nth + 1).map_or(at + 2000, |(next, _)| *next);
         let now = u64::midpoint(*at, next);
-        // Each row's strip is moved so that one of its looks is in the window.
+        // Each row is a strip of variants, shifted so that one of them is visible.
         let shown = browser.ask(&format!(
             "document.getAnimations().forEach(a => {{ a.pause(); a.currentTime = {now}; }}); \
              Array.from({{ length: 24 }}, (_, y) => {{ \

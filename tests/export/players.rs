@@ -1,18 +1,17 @@
-//! Casts in other people's players: asciinema's own emulator, and Debian's asciinema in a pty.
+//! Tests of casts in third-party players: the `avt` emulator, and Debian's asciinema in a pty.
 
-use std::{io::Read, path::Path};
+use std::{path::Path, time::Duration};
 
-use portable_pty::{CommandBuilder, PtySize, native_pty_system};
 use quorate::export::film::{RenderOptions, film};
 
-use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows};
+use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows, session::Session};
 
 fn lines(screen: &avt::Terminal) -> Vec<String> {
     let lines = screen.screen().visible_lines();
     lines.map(|line| line.text().trim_end().to_owned()).collect()
 }
 
-/// The screen after each event of a cast that writes.
+/// Returns the screen after each output event of a cast.
 pub(crate) fn screens(cast: &str) -> Vec<Vec<String>> {
     let mut screen = avt::Terminal::new(80, 24).expect("a screen");
     let mut all = Vec::new();
@@ -26,9 +25,9 @@ pub(crate) fn screens(cast: &str) -> Vec<Vec<String>> {
     all
 }
 
-/// What another emulator shows is, picture by picture, what we drew.
+/// An independent emulator must show exactly the frames that quorate drew.
 #[test]
-fn every_picture_of_a_cast_is_ours() {
+fn a_cast_reproduces_every_frame() {
     for log in [HEALTHY, NO_PACKAGES] {
         let (_dir, cast) = exported(log, "a.cast", &[]);
         let mut ours = Vec::new();
@@ -36,7 +35,7 @@ fn every_picture_of_a_cast_is_ours() {
             ours.push(rows(shot.picture));
             Ok::<(), std::convert::Infallible>(())
         });
-        // A chapter at which nothing moves writes nothing.
+        // A chapter that does not change the screen has no output event.
         ours.dedup();
         let mut theirs = screens(&read(&cast));
         theirs.dedup();
@@ -71,27 +70,19 @@ fn a_cast_is_what_the_format_says() {
     assert!(marks.iter().any(|m| m == "Start"), "{marks:?}");
 }
 
-/// All that a program writes on a terminal of 80×24.
-fn in_a_terminal(words: &[&str]) -> Vec<u8> {
-    let size = PtySize { rows: 24, cols: 80, pixel_width: 0, pixel_height: 0 };
-    let pair = native_pty_system().openpty(size).expect("a terminal");
-    let mut command = CommandBuilder::new(words[0]);
-    command.args(&words[1..]);
-    command.env("TERM", "xterm-256color");
-    command.env("LC_ALL", "C.UTF-8");
-    command.env("ASCIINEMA_CONFIG_HOME", "/nonexistent");
-    let mut child = pair.slave.spawn_command(command).expect("it starts");
-    drop(pair.slave);
-    let mut reader = pair.master.try_clone_reader().expect("a reader");
-    let mut all = Vec::new();
-    // A terminal whose other side is gone ends with an error (EIO).
-    let _ = reader.read_to_end(&mut all);
-    let status = child.wait().expect("it ends");
-    assert!(status.success(), "{words:?}: {status:?}\n{}", String::from_utf8_lossy(&all));
-    all
+/// Runs a command in an 80×24 pty, and returns its raw output.
+fn in_a_terminal(args: &[&str]) -> Vec<u8> {
+    let environment = [("LC_ALL", "C.UTF-8"), ("ASCIINEMA_CONFIG_HOME", "/nonexistent")];
+    let mut session =
+        Session::start_with_env(Path::new(args[0]), &args[1..], (80, 24), &environment);
+    session.timeout = Duration::from_mins(2);
+    assert_eq!(session.wait_for_exit().0, 0, "{args:?}: {}", session.raw_text());
+    // Returns early once the pty is closed.
+    session.wait_for_silence();
+    session.raw.clone()
 }
 
-/// The last screen that it shows is the run's; the cursor's place is the shell's affair.
+/// Compares the last screen, but not the cursor position.
 #[test]
 #[ignore = "needs asciinema: run scripts/test --all"]
 fn debians_asciinema_plays_it_to_the_end() {
