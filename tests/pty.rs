@@ -1,6 +1,6 @@
-//! Every way out leaves a sane terminal: the real screen in a real pty, read by an emulator.
+//! Tests of the screen in a real pty. However the program exits, it must restore the terminal.
 
-#![expect(clippy::expect_used, reason = "helpers of tests, which clippy does not see as tests")]
+#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 
 mod pty {
     mod hostile;
@@ -29,7 +29,7 @@ use support::{
     session::{Session, TIMEOUT},
 };
 
-/// Built once, as cargo would for examples.
+/// Returns the path of an example program. Builds the examples on first use.
 fn program(name: &str) -> PathBuf {
     static BUILT: OnceLock<()> = OnceLock::new();
     BUILT.get_or_init(|| {
@@ -41,9 +41,9 @@ fn program(name: &str) -> PathBuf {
     target.join("examples").join(name)
 }
 
-fn open(log: &str, then: &str) -> Session {
+fn open(log: &str, mode: &str) -> Session {
     let log = format!("{}/tests/screens/{log}", env!("CARGO_MANIFEST_DIR"));
-    Session::start(&program("screen"), &[&log, then], (80, 24))
+    Session::start(&program("screen"), &[&log, mode], (80, 24))
 }
 
 #[test]
@@ -132,10 +132,10 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
     session.press("\x1a");
     session.wait_for_raw("?1049l", 1);
     let stat = format!("/proc/{}/stat", session.pid.as_raw_nonzero());
-    let until = Instant::now() + TIMEOUT;
-    // The state stands behind the name: T is stopped.
+    let deadline = Instant::now() + TIMEOUT;
+    // The process state follows the name. T means stopped.
     while !std::fs::read_to_string(&stat).expect("it lives").contains(") T ") {
-        assert!(Instant::now() < until, "it does not stop");
+        assert!(Instant::now() < deadline, "it does not stop");
         session.read(Duration::from_millis(10));
     }
     session.assert_terminal_restored();
@@ -157,7 +157,7 @@ fn an_idle_screen_writes_nothing() {
     session.wait_for_silence();
 }
 
-/// Own servers: the lab's list pasted, its typo mended by Enter, rows tried live, a field undone.
+/// Pastes the lab's member list, corrects its typo with Enter, and cancels an edit.
 #[test]
 fn the_wizard_makes_a_cluster_file() {
     let mut session = Session::start(&program("wizard"), &[], (80, 24));
@@ -177,9 +177,9 @@ fn the_wizard_makes_a_cluster_file() {
     session.wait_for("Debian 12  3.4.23");
     session.press("\x1b[B\x1b[B\rxyz");
     session.wait_for("xyz ");
-    // Alone: with bytes behind it an escape is Alt and a key.
+    // Send Esc by itself. Followed by more bytes, it would be parsed as Alt plus a key.
     session.press("\x1b");
-    session.wait_until("the token as it was", 1, |shows| !shows.contains("xyz"));
+    session.wait_until("the token as it was", 1, |text| !text.contains("xyz"));
     session.choose("\x1b[B", "then checks the machines");
     session.press("\r");
     let (code, screen) = session.wait_for_exit();
@@ -188,9 +188,9 @@ fn the_wizard_makes_a_cluster_file() {
     session.assert_terminal_restored();
 }
 
-/// A paste, or a key that is held: what comes in one piece is longer than what is read at a time.
+/// A paste or a held key can deliver more bytes than one read returns.
 #[test]
-fn of_a_burst_of_keys_none_is_left_lying() {
+fn a_burst_of_keys_is_handled_completely() {
     let mut session = open("healthy.ndjson", "hold");
     session.wait_for("Enter log");
     session.press(&("\x1b[B".repeat(700) + "q"));
@@ -201,9 +201,9 @@ fn of_a_burst_of_keys_none_is_left_lying() {
     assert_eq!(session.wait_for_exit().0, 0);
 }
 
-/// No root, no network, no machines: any Unix. It plays, pauses without a byte, and ends on the proof.
+/// The demo needs no root, network or machines. It pauses on the result, and then writes nothing.
 #[test]
-fn the_recorded_run_plays_to_its_proof() {
+fn the_demo_plays_to_its_result() {
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_quorate"));
     let mut session = Session::start(program, &["demo", "--speed", "16"], (80, 24));
     session.wait_for("REPLAY of");

@@ -1,6 +1,6 @@
-//! Whole screens, from a run log to characters: what a person sees, at the sizes they have.
+//! Snapshots of whole screens, rendered from run logs at common terminal sizes.
 
-#![expect(clippy::expect_used, reason = "helpers of tests, which clippy does not see as tests")]
+#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 
 #[path = "screens/access.rs"]
 mod access;
@@ -44,12 +44,12 @@ const NO_PACKAGES: &str = include_str!("screens/no-packages.ndjson");
 const FOREIGN_DATA: &str = include_str!("screens/foreign-data.ndjson");
 const AGREES: &str = include_str!("screens/agrees.ndjson");
 
-/// The screen a run log leaves behind at that moment of the run.
+/// Returns the model after the first `ms` milliseconds of a run log.
 fn at(log: &str, ms: u64) -> Model {
     play(log, &[], ms)
 }
 
-/// The same, with keys pressed at moments of the run.
+/// Plays a run log up to `ms`, pressing `keys` at the given times.
 fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
     let mut model = Model::default();
     let mut keys = keys.iter().peekable();
@@ -78,7 +78,7 @@ fn draw(model: &Model, width: u16, height: u16) -> Terminal<TestBackend> {
     screen
 }
 
-/// At 80×24, at 120×40, and at 80×24 without colour and with ASCII alone.
+/// Takes snapshots at 80×24, at 120×40, and at 80×24 in ASCII without color.
 fn snapshot(name: &str, mut model: Model) {
     for (size, width, height, look) in [
         ("80x24", 80, 24, Look::default()),
@@ -112,10 +112,10 @@ fn pages() {
     }
 }
 
-/// From the review, which practice machines leave for Guided, past preflight's lesson.
+/// The keys that lead from the review, past the Preflight lesson, to Certificates.
 const TO_CERTIFICATES: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter, KeyCode::Enter])];
 
-/// Guided: the lesson of what has run already, a step before, while and after it runs.
+/// Guided mode: the lesson of a finished step, and a step before, during and after its run.
 #[test]
 fn step_by_step() {
     let then: &[(u64, &[KeyCode])] =
@@ -144,7 +144,7 @@ fn in_the_smallest_window_every_way_on_is_shown() {
     }
 }
 
-/// What threads ask: a key to compare, and a password that is never shown.
+/// Prompts from worker threads: a host key to compare, and a masked password.
 #[test]
 fn questions() {
     let mut model = at(NO_PACKAGES, 100);

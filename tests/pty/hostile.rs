@@ -1,5 +1,4 @@
-//! Text of strangers, fed into each place where it enters; looked at are the bytes that reach the
-//! terminal.
+//! Feeds untrusted text into each input, and checks the bytes that reach the terminal.
 
 use std::{
     ffi::OsString,
@@ -11,9 +10,9 @@ use std::{
 use quorate::pki::{Authority, Subject};
 use tempfile::TempDir;
 
-/// Writes to the clipboard, names the window, turns the text around.
+/// Sequences that set the clipboard and the window title, and reverse the text direction.
 const HARM: &str = "x\u{1b}]52;c;aGk=\u{7}\u{1b}]0;owned\u{7}\u{9b}2J\u{202e}y";
-/// The same in JSON and TOML.
+/// The control sequences above, escaped for JSON and TOML.
 const ESCAPED: &str = r"x\u001b]52;c;aGk=\u0007\u001b]0;owned\u0007\u009b2J\u202ey";
 
 /// `QUORATE_BIN` names another build, such as an older release that these tests must fail on.
@@ -36,12 +35,12 @@ fn harmless(what: &str, bytes: &[u8]) {
 }
 
 #[track_caller]
-fn says_no_harm(what: &str, ran: &Output) {
-    harmless(what, &ran.stdout);
-    harmless(what, &ran.stderr);
+fn says_no_harm(what: &str, run: &Output) {
+    harmless(what, &run.stdout);
+    harmless(what, &run.stderr);
 }
 
-/// A cluster in a folder, with certificates whose names are somebody's joke.
+/// Creates a cluster whose certificates have control sequences in their names.
 fn cluster(folder: &Path) {
     fs::write(folder.join("cluster.toml"), include_str!("../../assets/cluster.toml"))
         .expect("a cluster file");
@@ -73,11 +72,11 @@ fn somebody_elses_run_log_cannot_reach_the_terminal() {
     for arguments in
         [&["replay", &name, "--plain", "-v"][..], &["replay", &name, "--json"], &["report", &name]]
     {
-        let ran = quorate(dir.path(), arguments);
-        assert!(String::from_utf8_lossy(&ran.stdout).contains("xy"), "{arguments:?}: {ran:?}");
-        says_no_harm(&arguments.join(" "), &ran);
+        let run = quorate(dir.path(), arguments);
+        assert!(String::from_utf8_lossy(&run.stdout).contains("xy"), "{arguments:?}: {run:?}");
+        says_no_harm(&arguments.join(" "), &run);
     }
-    // What the file says is shown where it cannot be read.
+    // A parse error quotes the file's content.
     fs::write(log.with_extension("toml"), format!("{HARM} = 1\n")).expect("a narration");
     says_no_harm("a narration", &quorate(dir.path(), &["replay", &name, "--plain"]));
 }
@@ -110,15 +109,15 @@ fn what_is_noted_of_a_cluster_cannot_reach_the_terminal() {
 
 /// The same limits as for a folder of certificates: quorate neither waits nor fills its memory.
 #[test]
-fn certificates_without_an_end_are_refused_at_once() {
+fn endless_certificate_files_are_refused_at_once() {
     let dir = TempDir::new().expect("a folder");
     cluster(dir.path());
     let folder = dir.path().display().to_string();
     let ca = dir.path().join("ca.pem");
     let made = |maker: &str, arguments: &[&str]| {
         fs::remove_file(&ca).expect("gone");
-        let ran = Command::new(maker).args(arguments).arg(&ca).status();
-        assert!(ran.is_ok_and(|status| status.success()));
+        let run = Command::new(maker).args(arguments).arg(&ca).status();
+        assert!(run.is_ok_and(|status| status.success()));
     };
     for (maker, arguments, says) in [
         ("mkfifo", &[][..], "pipe"),
@@ -129,14 +128,14 @@ fn certificates_without_an_end_are_refused_at_once() {
         for command in [&["plan", &folder][..], &["certs", "inspect", &folder]] {
             let mut limited = Command::new("timeout");
             limited.arg("20").arg(program()).args(command);
-            let ran = limited.env("QUORATE_STATE", dir.path()).output().expect("timeout starts");
-            assert_eq!(ran.status.code(), Some(2), "{command:?} {maker}: {ran:?}");
-            assert!(String::from_utf8_lossy(&ran.stderr).contains(says), "{ran:?}");
+            let run = limited.env("QUORATE_STATE", dir.path()).output().expect("timeout starts");
+            assert_eq!(run.status.code(), Some(2), "{command:?} {maker}: {run:?}");
+            assert!(String::from_utf8_lossy(&run.stderr).contains(says), "{run:?}");
         }
     }
 }
 
-/// What `[tls]` names is what `certs issue` makes, and its keys stay out of git.
+/// `certs issue` creates the files that `[tls]` names, and keeps the keys out of git.
 #[test]
 fn issued_certificates_have_the_names_of_the_cluster_file() {
     let dir = TempDir::new().expect("a folder");

@@ -1,4 +1,4 @@
-//! A run again on a real terminal: the shipped one, a log, and one that is still being written.
+//! Replays in a pty: of the demo, of a finished log, and of a log that is still being written.
 
 use std::{fs, io::Write, path::Path};
 
@@ -57,10 +57,10 @@ fn it_plays_to_its_end_and_stops_at_chapters_if_asked() {
     assert_eq!(session.wait_for_exit().0, 0);
 }
 
-/// A verdict is not the end: whoever does the run may lose a member on purpose after it. At the end
-/// it is a replay as any other.
+/// A drill may follow the verdict, so following continues until the run ends. It then becomes a
+/// normal replay.
 #[test]
-fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
+fn a_live_run_is_followed_past_its_verdict() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("run.ndjson");
     let log = include_str!("../../assets/demo/run.ndjson");
@@ -93,15 +93,15 @@ fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
     session.assert_terminal_restored();
 }
 
-/// A long log is shown while the rest of it is read; its end is its end all the same.
+/// A long log is shown while it is still loading. End must still jump to its last event.
 #[test]
-fn the_end_of_a_long_log_is_its_end() {
+fn end_jumps_to_the_last_event_of_a_long_log() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("run.ndjson");
     let log = fs::read_to_string(HEALTHY).expect("a log");
     let lines: Vec<_> = log.split_inclusive('\n').collect();
-    let said = lines.iter().position(|line| line.contains(r#""is":"output""#)).expect("output");
-    let (before, after) = lines.split_at(said);
+    let output = lines.iter().position(|line| line.contains(r#""is":"output""#)).expect("output");
+    let (before, after) = lines.split_at(output);
     let more = after[0].repeat(60_000);
     fs::write(&path, [&before.concat(), &more, &after.concat(), "cut o"].concat()).expect("a file");
     let mut session = quorate(&["replay", path.to_str().expect("a name")]);
@@ -127,7 +127,7 @@ fn following_a_run_that_has_ended_is_a_replay_of_it() {
 }
 
 #[test]
-fn what_is_no_log_is_refused_in_words() {
+fn an_invalid_log_is_refused_with_a_message() {
     let mut session = quorate(&["replay", "/etc/passwd"]);
     let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 2);

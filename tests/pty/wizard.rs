@@ -1,4 +1,4 @@
-//! The wizard as a person meets it: the built program in a pty, without any machine.
+//! Tests of the wizard in a pty, without machines.
 
 use std::{
     fs,
@@ -25,14 +25,14 @@ use tempfile::TempDir;
 use crate::support::session::Session;
 
 const QUORATE: &str = env!("CARGO_BIN_EXE_quorate");
-/// What *Continue* does on the page etcd.
+/// The description of *Continue* on the etcd page.
 const CONTINUE: &str = "then checks the machines";
 
-/// A person's computer: a home with an ssh configuration, and a memory.
+/// A home directory with an ssh configuration and quorate's state.
 struct Home(TempDir);
 
 impl Home {
-    /// Three hosts with names, and nobody who answers at any.
+    /// Defines three host aliases, all of which refuse connections.
     fn new() -> Self {
         let home = Self(tempfile::tempdir().expect("a directory"));
         let ssh = home.path(".ssh");
@@ -41,7 +41,7 @@ impl Home {
         let host = |(name, last)| format!("Host {name}\n  HostName 127.0.9.{last}\n  Port 1\n");
         let config: String = [("etcd-a", 1), ("etcd-b", 2), ("etcd-c", 3)].map(host).concat();
         fs::write(home.path(".ssh/config"), config).expect("a file");
-        // ssh itself goes by the password database, not by HOME.
+        // ssh finds its configuration through the password database, and ignores HOME.
         let wrapper = home.path("bin/ssh");
         let script = "#!/bin/sh\nexec /usr/bin/ssh -F \"$HOME/.ssh/config\" \"$@\"\n";
         fs::write(&wrapper, script).expect("a file");
@@ -66,8 +66,8 @@ impl Home {
     }
 }
 
-/// Host aliases pasted, a file saved, the machines not reached, back with all answers, left, and
-/// offered again.
+/// Pastes host aliases, saves the file, and fails to connect. The answers must survive going back
+/// and quitting.
 #[test]
 fn from_nothing_to_a_cluster_file_and_back() {
     let home = Home::new();
@@ -85,7 +85,7 @@ fn from_nothing_to_a_cluster_file_and_back() {
     session.wait_for("Without a folder, quorate creates");
     session.press("\r");
     session.wait_for("The cluster ID will be");
-    // The name first: the folder follows it.
+    // Change the name first, because the folder is derived from it.
     session.press("\rx\r");
     session.wait_for("./icc-etcdx");
     session.choose("\x1b[B", CONTINUE);
@@ -176,9 +176,9 @@ fn a_killed_wizard_keeps_the_answers() {
     session.assert_terminal_restored();
 }
 
-/// Without a terminal, or where lines are wanted: a short help, and no crash.
+/// Without a terminal, or with `--plain` or `--json`, quorate prints a short usage message.
 #[test]
-fn without_a_terminal_it_says_what_it_wants() {
+fn without_a_terminal_the_usage_is_printed() {
     let state = tempfile::tempdir().expect("a directory");
     for arguments in [&[][..], &["--plain"], &["--json"]] {
         let output = Command::new(QUORATE)
@@ -194,22 +194,22 @@ fn without_a_terminal_it_says_what_it_wants() {
     }
 }
 
-/// The bench has the number; this only sees that nothing slow stands before the first frame.
+/// Only catches slow work before the first frame. The benchmark has the exact limit.
 #[test]
 fn the_first_frame_waits_for_nothing() {
     let home = Home::new();
     let took = (0..5)
         .map(|_| {
-            let began = Instant::now();
+            let started_at = Instant::now();
             let mut session = home.open(&[], (80, 24));
             session.wait_for_raw("Welcome", 1);
-            began.elapsed()
+            started_at.elapsed()
         })
         .min();
     assert!(took.is_some_and(|took| took < Duration::from_millis(600)), "{took:?}");
 }
 
-/// A certificate of the company's CA: with the names it should have, or with those of a template.
+/// Issues a certificate with the required names if `right`, or else with a template's names.
 fn certified(ca: &Authority, name: &str, last: u8, right: bool) -> Pair {
     let full = format!("{name}.icc.example");
     let loopback = Ipv4Addr::LOCALHOST;
@@ -223,8 +223,8 @@ fn certified(ca: &Authority, name: &str, last: u8, right: bool) -> Pair {
     ca.issue(&Subject { common_name: full, dns, ips }, now, 365).expect("a pair")
 }
 
-/// What the CA team sends for a signing request: one file with the certificate, the intermediate that
-/// signed it, and the root above that, which is a new one.
+/// Signs a CSR as a CA team would. Returns the certificate, its intermediate and a new root in one
+/// file.
 fn answer(request: &[u8]) -> Result<Vec<u8>, ErrorStack> {
     let named = |text: &str| {
         let mut name = X509Name::builder()?;
@@ -266,10 +266,10 @@ fn answer(request: &[u8]) -> Result<Vec<u8>, ErrorStack> {
     Ok([leaf.build().to_pem()?, between, root].concat())
 }
 
-/// A company's folder, its path completed: one file is locked, one certificate would not do. What lacks
-/// is asked for, and the answer is taken up with the key of its request.
+/// The folder has one encrypted file and one unusable certificate. The wizard writes a CSR, and
+/// pairs the signed certificate with the CSR's key.
 #[test]
-fn a_folder_of_certificates_is_sorted_and_what_lacks_is_asked_for() {
+fn certificates_are_imported_and_missing_ones_requested() {
     let home = Home::new();
     fs::create_dir(home.path("icc")).expect("a directory");
     let write = |name: &str, bytes: &[u8]| {
@@ -322,10 +322,10 @@ fn a_folder_of_certificates_is_sorted_and_what_lacks_is_asked_for() {
     let mut names: Vec<_> =
         requests.flatten().map(|file| file.file_name().to_string_lossy().into_owned()).collect();
     names.sort();
-    // The key is kept out of anybody's repository.
+    // The `.gitignore` keeps the key out of version control.
     assert_eq!(names, [".gitignore", "etcd-c-key.pem", "etcd-c.csr", "mail-to-the-CA-team.txt"]);
 
-    // The answer comes without a key: that lies where the request was made.
+    // The CA returns no key. The key is next to the CSR.
     let request = fs::read(home.path("icc-etcd/requests/etcd-c.csr")).expect("the request");
     write("answer.pem", &answer(&request).expect("a bundle"));
     session.press("r");
@@ -353,7 +353,7 @@ fn a_folder_of_certificates_is_sorted_and_what_lacks_is_asked_for() {
     session.assert_terminal_restored();
 }
 
-/// What release 0.1 stored: its clusters with their last runs, and a wizard that was left.
+/// Release 0.1 stored clusters, their last runs, and an unfinished wizard.
 #[test]
 fn what_an_older_release_stored_is_on_the_first_page() {
     let home = Home::new();
@@ -372,9 +372,9 @@ fn what_an_older_release_stored_is_on_the_first_page() {
     }
     let mut session = home.open(&[], (100, 30));
     let line = |words: [&'static str; 2]| {
-        move |shows: &str| shows.lines().any(|line| words.iter().all(|word| line.contains(word)))
+        move |screen: &str| screen.lines().any(|line| words.iter().all(|word| line.contains(word)))
     };
-    // Its machines are known, and off.
+    // The practice machines are recognized, and are off.
     session.wait_until("practice", 1, line(["practice ", "switched off"]));
     session.wait_until("the last run on a cluster", 1, line(["kubernetes ", "no changes yet"]));
     session.wait_until("the wizard's answers", 1, line(["icc-etcd ", "2 of 4"]));

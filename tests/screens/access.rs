@@ -1,4 +1,4 @@
-//! Page 3: keys of all machines in one table, and the field for what is secret.
+//! The Access page: the table of host keys, and the field for secrets.
 
 use std::{net::IpAddr, time::Duration};
 
@@ -68,7 +68,7 @@ fn known_hosts(line: usize) -> Place {
     Place { file: "/home/ops/.ssh/known_hosts".into(), line }
 }
 
-/// Two known, three new.
+/// The Access page with two known host keys and three new ones.
 pub(super) fn access() -> Model {
     let mut model = nodes();
     model.home = Some("/home/ops".into());
@@ -95,7 +95,7 @@ pub(super) fn access() -> Model {
     model
 }
 
-/// The keys are settled, and a password is asked for once more.
+/// The Access page with all host keys accepted, prompting for a password again.
 pub(super) fn password() -> Model {
     let mut model = access();
     update(&mut model, Msg::Paste(FINGERPRINTS.join("\n")));
@@ -153,7 +153,6 @@ fn secrets_are_asked_for_on_the_page_and_never_shown() {
     snapshot("access-done", model);
 }
 
-/// A window that is drawn smaller and larger in the middle of it loses nothing.
 #[test]
 fn what_is_typed_survives_a_resize() {
     let mut model = password();
@@ -171,7 +170,7 @@ fn machines_that_show_the_same_key_are_pointed_out() {
     snapshot("access-twins", model);
 }
 
-/// A computer that knows nothing of them: its own name for the person is refused.
+/// The Access page after the servers have rejected the local user name.
 fn refused() -> Model {
     let mut model = pasted("198.18.30.32 198.18.30.33 198.18.30.34");
     let refuse = |model: &mut Model| {
@@ -216,7 +215,7 @@ fn a_refused_name_is_answered_with_another_one() {
         tried(&mut model, last, within("sudo", 11, None));
     }
     snapshot("access-as-typed", model);
-    // Where not all reasons have room, that of the marked machine has.
+    // If not all errors fit, the selected machine's error is shown.
     let mut model = refused();
     (0..4).for_each(|_| key(&mut model, KeyCode::Up));
     (0..2).for_each(|_| key(&mut model, KeyCode::Down));

@@ -1,4 +1,4 @@
-//! Page 9, with what the run tells while a person types.
+//! The page for doing a step by hand.
 
 use crossterm::event::KeyCode;
 use quorate::{
@@ -9,7 +9,7 @@ use quorate::{
 
 use super::{HEALTHY, draw, key, play, snapshot};
 
-/// A step in the person's own hands: what holds, what does not, what is wrong, and their shell.
+/// Covers finished and open tasks, a diagnosed mistake, and the shell.
 #[test]
 #[expect(clippy::too_many_lines, reason = "one sitting, from the first look to the last")]
 fn a_step_in_the_persons_own_hands() {

@@ -1,4 +1,4 @@
-//! Page 4: what a folder holds, and what is wrong with it.
+//! The Certificates page: a folder's contents and their problems.
 
 use crossterm::event::KeyCode;
 use quorate::{
@@ -17,7 +17,7 @@ use quorate::{
 
 use super::{key, snapshot, ui_text, wizard::nodes};
 
-/// A moment within the certificates' time, seconds since 1970.
+/// A Unix time at which the certificates are valid.
 const NOW: i64 = 1_795_000_000;
 
 /// The page, with five members that have addresses.
@@ -28,14 +28,14 @@ pub(super) fn page() -> Model {
         key(&mut model, KeyCode::Tab);
         key(&mut model, KeyCode::Enter);
     }
-    // A key that is new there stays open.
+    // A new host key is left unconfirmed.
     assert_eq!(model.page, PageId::Access);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     model
 }
 
-/// Types a folder's name; what is asked of it.
+/// Types a folder's name, and returns the resulting request to read it.
 fn name(model: &mut Model, folder: &str) -> Wanted {
     let effects = update(model, Msg::Paste(folder.to_owned()));
     effects
@@ -47,7 +47,7 @@ fn name(model: &mut Model, folder: &str) -> Wanted {
         .expect("the folder is read")
 }
 
-/// A company's files: five pairs, the fourth from a template that knows full names alone.
+/// Five certificates with keys. The fourth has only fully qualified names.
 fn company(wanted: &Wanted) -> Vec<File> {
     let root = Authority::new("ICC root", NOW, 3650).expect("a CA");
     let mut files = vec![file("root.crt", root.cert_pem().expect("its certificate"))];
@@ -72,7 +72,7 @@ fn file(name: &str, bytes: Vec<u8>) -> File {
     File { name: name.to_owned(), bytes: Secret::new(bytes), open_to_others: false }
 }
 
-/// Does what the thread does that reads the folder.
+/// Stands in for the thread that reads the folder.
 fn read(wanted: &Wanted, files: &[File]) -> FolderContents {
     let sorted = Sorted::of(files, &[]);
     let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
@@ -101,7 +101,7 @@ pub(super) fn wrong() -> Model {
     model
 }
 
-/// The page once the CA answered: keys found where the requests were made, and odd files.
+/// The page after the CA's reply, with keys found next to the CSRs, and unrelated files.
 pub(super) fn answered() -> Model {
     let mut model = page();
     let wanted = name(&mut model, "~/from-the-ca-team/2026-11/icc-etcd");
@@ -155,7 +155,7 @@ fn other(model: &mut Model) {
     key(model, KeyCode::Enter);
 }
 
-/// Tab asks which folders are there; the answer goes on with the path, unless it is another by then.
+/// Tab requests completions. They are ignored if the path has changed in the meantime.
 #[test]
 fn a_path_is_completed_while_it_is_typed() {
     let mut model = wrong();
@@ -182,7 +182,7 @@ fn a_path_is_completed_while_it_is_typed() {
     assert_eq!(model.certificates.form.text(0), "~/icc-certs");
     assert!(matches!(model.certificates.folder, Folder::Read(..)), "nothing is read again");
 
-    // A name is no path: there Tab goes to the next field.
+    // In a name field, Tab moves to the next field.
     key(&mut model, KeyCode::Tab);
     model.page = PageId::Etcd;
     key(&mut model, KeyCode::Enter);
@@ -193,7 +193,7 @@ fn a_path_is_completed_while_it_is_typed() {
     assert_eq!(tab(&mut model), "./icc-etcd");
 }
 
-/// The wrong cell is marked and told in words, the way on is shut, and opens once all is right.
+/// The failed check is selected and explained. Continue is disabled until all checks pass.
 #[test]
 fn what_is_wrong_keeps_one_here() {
     let mut model = wrong();
@@ -206,7 +206,7 @@ fn what_is_wrong_keeps_one_here() {
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     assert!(
-        model.said.as_deref().is_some_and(|said| said.contains("✗ to fix")),
+        model.said.as_deref().is_some_and(|output| output.contains("✗ to fix")),
         "{:?}",
         model.said
     );
@@ -243,7 +243,7 @@ fn what_is_wrong_keeps_one_here() {
     assert!(matches!(model.certificates.folder, Folder::Read(..)), "Back loses nothing");
 }
 
-/// Requests are for those that lack one alone, and say what is wrong.
+/// CSRs are written only for members without a usable certificate, and give the reason.
 #[test]
 fn a_request_asks_for_what_lacks() {
     let mut model = wrong();
@@ -266,7 +266,7 @@ fn a_request_asks_for_what_lacks() {
     assert!(ui_text(&model).contains("./icc-etcd/requests"), "{}", ui_text(&model));
 }
 
-/// A folder that cannot be read is told; an answer to an older question is not taken.
+/// An unreadable folder is reported, and the result of an outdated request is ignored.
 #[test]
 fn what_cannot_be_read_is_told() {
     let mut model = page();

@@ -1,5 +1,5 @@
-//! Whatever became of a log on its way here, a word is said, and what can be read is played: the
-//! reader, the fold and what is drawn of it take any damage to the golden logs.
+//! Corrupts the golden logs at random. The reader, state and view must report the damage, and play
+//! whatever is readable.
 
 use std::{collections::HashSet, fs, io::Write, sync::LazyLock};
 
@@ -29,11 +29,11 @@ static LOGS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
     files.map(|path| fs::read(path).expect("a log")).collect()
 });
 
-/// Numbers that no run has.
+/// Out-of-range numbers.
 const ABSURD: [&str; 7] =
     ["18446744073709551615", "99999999999999999999999", "-1", "1e400", "0", "4294967296", "null"];
 
-/// What becomes of a log; places are taken modulo what is there.
+/// A corruption of a log. Positions are taken modulo the length.
 #[derive(Clone, Debug)]
 enum Damage {
     Flip(usize, u8),
@@ -67,7 +67,7 @@ fn damage() -> impl Strategy<Value = Damage> {
     ]
 }
 
-/// Where digits (or texts) begin and end in a line.
+/// Returns the spans of consecutive bytes that satisfy `within`.
 fn runs(line: &[u8], within: impl Fn(u8) -> bool) -> Vec<(usize, usize)> {
     let mut runs: Vec<(usize, usize)> = Vec::new();
     for (at, byte) in line.iter().enumerate().filter(|(_, byte)| within(**byte)) {
@@ -136,38 +136,39 @@ fn damaged(log: &[u8], damage: &Damage) -> Vec<u8> {
     lines.join(&b'\n')
 }
 
-/// All that is made of a log; gives how many events were read.
+/// Renders a log in every form, and returns the number of events read.
 fn shown(bytes: &[u8]) -> Result<usize, RunLogError> {
     let mut file = tempfile::NamedTempFile::new().expect("a file");
     file.write_all(bytes).expect("written");
-    let tape = RunLogReader::open(file.path()).inspect_err(|error| {
+    let reader = RunLogReader::open(file.path()).inspect_err(|error| {
         assert!(error.to_string().starts_with(&file.path().display().to_string()), "{error}");
     })?;
-    let (events, mut played) = (tape.events(0).collect::<Result<Vec<_>, _>>(), RunState::default());
+    let (events, mut played) =
+        (reader.events(0).collect::<Result<Vec<_>, _>>(), RunState::default());
     let events: Vec<Stamped> = events.expect("read");
     for stamped in &events {
         played.apply(stamped.ms, &stamped.event);
     }
-    assert!(tape.state_at(u64::MAX) == played, "seeking to the end is playing to it");
-    let timeline = Timeline::new(tape.gaps(), tape.end_ms(), Some(2000));
-    for run_ms in [tape.end_ms() / 2, tape.end_ms()] {
-        let chapters = Narration::default().told(tape.chapters());
+    assert!(reader.state_at(u64::MAX) == played, "seeking to the end is playing to it");
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
+    for run_ms in [reader.end_ms() / 2, reader.end_ms()] {
+        let chapters = Narration::default().told(reader.chapters());
         let (at, timeline) = (timeline.shown(run_ms), timeline.clone());
         let state = State { timeline, chapters, at, speed: 100, ..State::default() };
-        let model = replay::open(Model::default(), state, tape.state_at(run_ms), false);
+        let model = replay::open(Model::default(), state, reader.state_at(run_ms), false);
         draw(&model, 80, 24);
     }
-    // Of few pictures each, so that there is time for many.
+    // Render few frames per case, to leave time for many cases.
     let few = RenderOptions { every_ms: 3_600_000, ..RenderOptions::default() };
     let mut last = None;
-    let Ok(()) = film(&events, tape.chapters(), &few, |shot| {
+    let Ok(()) = film(&events, reader.chapters(), &few, |shot| {
         last = Some(shot.picture.clone());
         Ok::<(), std::convert::Infallible>(())
     });
     assert!(last == Some(still(&events, u64::MAX, &few)), "the last picture is that of the end");
     assert!(!transcript::markdown(&events).is_empty() && !report::markdown(&events).is_empty());
-    assert_eq!(events.len(), tape.len());
-    assert!(tape.notes().iter().all(|note| note.ends_with('.')), "{:?}", tape.notes());
+    assert_eq!(events.len(), reader.len());
+    assert!(reader.notes().iter().all(|note| note.ends_with('.')), "{:?}", reader.notes());
     Ok(events.len())
 }
 
@@ -181,7 +182,7 @@ proptest! {
     ) {
         let log = &LOGS[which % LOGS.len()];
         let bytes = damages.iter().fold(log.clone(), |bytes, damage| damaged(&bytes, damage));
-        // What is whole is played, up to where another run begins.
+        // Intact events are played, up to the start of another run.
         let begin = log.split(|b| *b == b'\n').next().unwrap_or_default();
         let starts = |bytes: &[u8]| bytes.windows(11).filter(|w| *w == b"run_started").count();
         let whole = |line: &&[u8]| serde_json::from_slice::<serde::de::IgnoredAny>(line).is_ok();

@@ -1,5 +1,5 @@
-//! Page 12, with a real drill: the leader stopped, a second one, a third one beyond the quorum, and
-//! all of them brought back by their timers. And what the result offers besides.
+//! The Drill page and the other actions of the result page. The recorded drill stops the leader and
+//! two more members, and their timers restart them.
 
 use crossterm::event::KeyCode;
 use quorate::{
@@ -20,7 +20,7 @@ use super::{NO_PACKAGES, at, draw, key, snapshot};
 
 pub(crate) const DRILL: &str = include_str!("drill.ndjson");
 
-/// The result, as soon as it was there.
+/// The result page when it first appears.
 fn result() -> Model {
     let mut model = at(DRILL, 8_000);
     (model.can.drill, model.can.archive, model.can.again) = (true, true, true);
@@ -29,7 +29,7 @@ fn result() -> Model {
     model
 }
 
-/// The drill's page at that moment of the run.
+/// The Drill page, `ms` milliseconds into the run.
 pub(crate) fn drill(ms: u64) -> Model {
     let mut model = result();
     key(&mut model, KeyCode::Enter);
@@ -54,7 +54,7 @@ fn enter(model: &mut Model) -> Vec<Effect> {
     update(model, Msg::Key(KeyCode::Enter.into()))
 }
 
-/// The dialog that wants the third one's name.
+/// The confirmation dialog for stopping a third member.
 fn beyond() -> Model {
     let mut model = drill(29_000);
     assert!(matches!(choices(&model).as_slice(), [Next::Back(two), Next::Beyond(_, 2), Next::End]
@@ -98,7 +98,7 @@ fn without_a_gap_it_is_told_that_nothing_was_lost() {
     assert!(screen.contains("All 53 writes were checked. None was lost."), "{screen}");
 }
 
-/// Every way on the page, and what it asks the engine for.
+/// Covers each action on the page, and the command that it sends to the engine.
 #[test]
 fn what_the_drill_asks_for() {
     let mut model = drill(8_000);
@@ -115,7 +115,7 @@ fn what_the_drill_asks_for() {
         let mut model = drill(12_000);
         let effects = update(&mut model, Msg::Key(code.into()));
         assert!(matches!(effects.as_slice(), [Effect::Order(Order::Drill(DrillStep::End))]));
-        // Nobody is left behind: the page stays until everybody is back.
+        // The page stays open until all members are back.
         assert_eq!(model.page, PageId::Drill);
         tell(&mut model, Drilled::Ended);
         assert_eq!(model.page, PageId::Cluster);
@@ -125,7 +125,7 @@ fn what_the_drill_asks_for() {
     assert_eq!(model.page, PageId::Cluster);
 }
 
-/// A third one: on practice machines, and only if its very name is typed.
+/// Stopping a third member needs practice machines, and its exact name as confirmation.
 #[test]
 fn a_third_one_wants_its_name() {
     let mut model = beyond();
@@ -146,7 +146,7 @@ fn a_third_one_wants_its_name() {
     key(&mut model, KeyCode::Char('q'));
     key(&mut model, KeyCode::Esc);
     assert!(model.dialogs.is_empty() && model.page == PageId::Drill);
-    // Somebody's own machines never lose their quorum.
+    // A drill never breaks the quorum of the user's own servers.
     let mut model = drill(29_000);
     model.setting = RunMode::Live;
     assert!(matches!(choices(&model).as_slice(), [Next::Back(_), Next::End]));
@@ -155,7 +155,7 @@ fn a_third_one_wants_its_name() {
     assert!(!cluster::choices(&model).contains(&cluster::Next::Break));
 }
 
-/// A stop that fails is told, and whoever began to stop is brought back.
+/// A failed stop is reported, and the member is restarted.
 #[test]
 fn a_stop_that_fails_is_told() {
     let mut model = drill(10_100);
@@ -169,15 +169,14 @@ fn a_stop_that_fails_is_told() {
         update(&mut model, Msg::Resized(size.0, size.1));
         draw(&model, size.0, size.1);
     }
-    // The run's end, in the middle of it.
+    // The run ends during the drill.
     let ended = RunEvent::RunEnded { ended: Ended::Well };
     update(&mut model, Msg::Run(Box::new(Stamped { ms: 20_000, event: ended })));
     update(&mut model, Msg::RunGone);
     draw(&model, 80, 24);
 }
 
-/// This run once more, on top of the screen: it leads back to where it was asked for, and what
-/// happens meanwhile is not missed.
+/// A replay of the current run returns to the page that opened it, and no live event is lost.
 #[test]
 fn the_run_once_more_and_back() {
     let mut model = result();
@@ -219,7 +218,7 @@ fn a_report_is_written_and_where_is_said() {
     );
 }
 
-/// Where it went wrong on practice machines, the recorded run from that step.
+/// After a failure on practice machines, the demo is offered from the failed step.
 #[test]
 fn how_it_goes_when_it_goes_well() {
     let mut model = at(NO_PACKAGES, u64::MAX);
@@ -242,7 +241,7 @@ fn ui_hint(model: &Model) -> String {
     draw(model, 80, 24).backend().to_string()
 }
 
-/// What stays in the terminal after a drill is what was proved before it.
+/// The exit summary shows the result from before the drill.
 #[test]
 fn the_farewell_after_a_drill() {
     let model = drill(u64::MAX);

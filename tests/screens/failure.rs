@@ -1,4 +1,4 @@
-//! What is broken, why, how it is known, what was changed, and the ways out.
+//! The failure page: the problem, its cause, the evidence, the changes so far, and the remedies.
 
 use crossterm::event::KeyCode;
 use quorate::{
@@ -13,17 +13,17 @@ use quorate::{
 
 use super::{NO_PACKAGES, draw, key, snapshot};
 
-/// As it is offered: its password is not in the event.
+/// The proxy setting as it appears in the event, with the password redacted.
 const PROXY: &str = "Acquire::http::Proxy \"http://…@proxy.example:3128/\";";
 
-/// One of five has no way to the packages; the run is open for more.
+/// A run that is still open, in which one of five nodes cannot reach the package mirror.
 pub(crate) fn failure() -> Model {
     let mut model = Model::default();
     (model.can.by_hand, model.can.keep, model.can.again) = (true, true, true);
     for line in NO_PACKAGES.lines().filter(|line| !line.contains("\"is\":\"run_ended\"")) {
         let mut stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
         if let RunEvent::Found { finding } = &mut stamped.event {
-            // As the catalogue tells it; what its sisters have comes by itself.
+            // Keep the catalog's evidence. The comparison with the other nodes is a separate event.
             finding.evidence.truncate(2);
         }
         update(&mut model, Msg::Run(Box::new(stamped)));
@@ -75,7 +75,7 @@ fn the_odd_one_out() {
     snapshot("failure-sisters", failure());
 }
 
-/// However much there is to tell, the ways out are all there, and what is odd is among the evidence.
+/// However long the finding is, all remedies and the node's differences stay visible.
 #[test]
 fn the_ways_out_always_have_their_rows() {
     let mut model = failure();
@@ -93,7 +93,7 @@ fn the_ways_out_always_have_their_rows() {
     }
 }
 
-/// Marks the way out of that kind; the hint line must name it.
+/// Selects the matching remedy, and asserts that the key hints name it.
 fn mark(model: &mut Model, wanted: impl Fn(&WayOut) -> bool, hint: &str) {
     let at =
         model.pages.cluster.trouble.ways(model).iter().position(wanted).expect("it is offered");
@@ -110,7 +110,7 @@ fn order(effects: &[Effect]) -> Option<&Remedy> {
     }
 }
 
-/// A sister's packages are taken at once, and the run goes on by itself.
+/// Copying packages from another node needs no confirmation, and the run continues.
 #[test]
 fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     let mut model = failure();
@@ -123,7 +123,7 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     let Some(Remedy::Packages { from, .. }) = order(&effects) else { panic!("no order") };
     assert_eq!((from.as_str(), model.page), ("icc-etcd-1", PageId::Run));
 
-    // Tried again, there is nothing to offer; and nothing is once the run is over.
+    // No remedy is offered during a retry, or after the run has ended.
     let node = "icc-etcd-4".parse().expect("a name");
     let event = RunEvent::Retried { node, with: None };
     let ms = model.run.ms;
@@ -136,7 +136,7 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     );
 }
 
-/// A file is shown before it is written; not yet is what the question rests on.
+/// A file is shown before it is written, and the dialog defaults to canceling.
 #[test]
 fn a_file_of_the_sisters_is_shown_and_written_after_a_yes() {
     let mut model = failure();
@@ -157,7 +157,7 @@ fn a_file_of_the_sisters_is_shown_and_written_after_a_yes() {
     assert_eq!(model.page, PageId::Run);
 }
 
-/// The harmless comes first; what takes all back is typed.
+/// Harmless remedies come first. Undoing everything needs a typed confirmation.
 #[test]
 fn everything_is_taken_back_once_the_clusters_name_is_typed() {
     let mut model = failure();
@@ -175,7 +175,7 @@ fn everything_is_taken_back_once_the_clusters_name_is_typed() {
     let effects = typed(&mut model, "-etcd");
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::TakeBack)]));
 
-    // Nothing to take back before anything was changed.
+    // There is nothing to undo before the first change.
     let refused = super::at(super::FOREIGN_DATA, u64::MAX);
     assert!(!refused.pages.cluster.trouble.ways(&refused).contains(&WayOut::TakeBack));
 }
@@ -193,7 +193,7 @@ fn a_bundle_is_written_and_said_where() {
     assert!(text(&model).contains("not saved: /home/ops: no space left."));
 }
 
-/// A mark has the person's own word; without one nothing is marked.
+/// A bookmark needs a name.
 #[test]
 fn a_mark_is_typed() {
     let mut model = failure();
@@ -208,7 +208,7 @@ fn a_mark_is_typed() {
     assert!(text(&model).contains("\"the mirror\" is now a chapter"));
 }
 
-/// Whoever has lost members of a running cluster is not told to take their time.
+/// The page must not tell the user to take their time while members are down.
 #[test]
 fn there_is_no_time_to_lose_while_members_are_down() {
     let running = |count| NO_PACKAGES.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", count);
@@ -218,7 +218,7 @@ fn there_is_no_time_to_lose_while_members_are_down() {
     assert_eq!(says(&running(4)), "4 of 5 members are up. Writes still work.");
 }
 
-/// A cluster that stands already, gone through again and stopped: nothing was changed on it.
+/// Stops a second run on a cluster that is already set up.
 #[test]
 fn what_was_there_already_is_not_told_as_changed_by_this_run() {
     let stands = super::HEALTHY
@@ -239,7 +239,7 @@ fn what_was_there_already_is_not_told_as_changed_by_this_run() {
 
 #[test]
 fn what_preflight_refuses_is_wrong_in_preflight() {
-    // No node failed to look; all of them together are refused.
+    // Preflight passes on each node, but the cross-node check fails.
     let log = super::FOREIGN_DATA.replace("\"failed\"", "\"unchanged\"");
     let refused = super::at(&log, u64::MAX);
     let way = refused.stations();

@@ -1,4 +1,4 @@
-//! A run as it is lived, shown again and filmed: one view of one state.
+//! A live run, its replay and its export must render the same state identically.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, drill::DRILL, replay::BY
 
 const SIZES: [(u16, u16); 2] = [(80, 24), (120, 40)];
 
-/// A window's rows, each cell with its looks.
+/// Renders the rows of a window, including each cell's style.
 fn rows(model: &Model, (columns, rows): (u16, u16)) -> Vec<String> {
     let mut screen = Terminal::new(TestBackend::new(columns, rows)).expect("test backend");
     screen.draw(|frame| view(model, frame)).expect("test backend");
@@ -33,7 +33,7 @@ fn cells(buffer: &ratatui::buffer::Buffer) -> Vec<String> {
     buffer.content.chunks(buffer.area.width.into()).map(row).collect()
 }
 
-/// Somebody at the screen of a run, and what is written down of it.
+/// The screen of a live run, and the log recorded from it.
 struct Life {
     model: Model,
     written: Vec<Stamped>,
@@ -57,7 +57,7 @@ impl Life {
         update(&mut self.model, Msg::Run(Box::new(stamped)));
     }
 
-    /// What the engine makes of the orders that are for the log alone.
+    /// Presses a key, and stands in for the engine on commands that only write to the log.
     fn presses(&mut self, code: KeyCode, ms: u64) {
         for effect in update(&mut self.model, Msg::Key(code.into())) {
             let event = match effect {
@@ -72,8 +72,8 @@ impl Life {
     }
 }
 
-/// Lives that run with those keys, and compares the whole picture with the film's, and its page
-/// with that of the replay, after every so many events. Gives the pages that were compared.
+/// Plays a run with `keys`. After each `every` events, compares the frame with the export's, and
+/// the page with the replay's. Returns the pages compared.
 fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u16)) -> Vec<PageId> {
     let mut life = Life::new(window);
     let mut keys = keys.iter().peekable();
@@ -92,12 +92,12 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         }
         let ms = stamped.ms;
         let page = life.model.page;
-        // Which page lies open before a drill begins is nobody's to tell.
+        // The log does not record which page is open before a drill begins.
         let begun = life.model.run.drill.as_ref().is_some_and(|drill| !drill.ended);
         if page == PageId::Drill && !begun {
             continue;
         }
-        // Of a shell nothing is written down.
+        // Shell output is not recorded.
         let most = if page == PageId::ByHand { 10 } else { usize::from(window.1) };
         let lived = rows(&life.model, window);
         let options =
@@ -110,7 +110,7 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         let again = rows(&open(again, State::default(), run, false), window);
         for (row, cells) in lived.iter().enumerate().take(most) {
             assert!(filmed.get(row) == Some(cells), "film, {ms} ms, row {row}: {page:?}");
-            // A replay has its own header, side, and last rows.
+            // A replay has its own header, sidebar and footer.
             let body = (1..usize::from(window.1) - 3).contains(&row) && window.0 < 108;
             assert!(!body || again.get(row) == Some(cells), "replay, {ms} ms, row {row}: {page:?}");
         }
@@ -135,10 +135,10 @@ fn a_run_at_once_is_shown_again_and_filmed_as_it_was() {
     }
 }
 
-/// The lesson with the ways on from it, a step in the person's own hands with a hint, the verdict.
+/// Covers a lesson with its choices, a step done by hand with a hint, and the verdict.
 #[test]
 fn a_run_step_by_step_is_shown_again_and_filmed_as_it_was() {
-    // By hand: the third way; F2 leads to the lesson.
+    // The third choice opens the shell, and F2 returns to the lesson.
     let by_hand: &[KeyCode] = &[Down, Down, Enter, F(2)];
     let keys: &[(u64, &[KeyCode])] = &[
         (800, &[Enter, Enter]),

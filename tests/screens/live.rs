@@ -1,4 +1,4 @@
-//! The result page goes on asking: a member that dies later is seen, and its repair is marked.
+//! The result page keeps polling. It shows a member that fails later, and preselects its repair.
 
 use std::time::Duration;
 
@@ -32,8 +32,8 @@ fn status(model: &Model, down: &[usize]) -> Status {
     let asked = model.run.nodes.iter().enumerate().map(|(at, node)| {
         let mut seen = node.member.clone().expect("a member");
         seen.reads = reads;
-        let said = if down.contains(&at) { Err(NoAnswer::NotListening(2379)) } else { Ok(seen) };
-        let why = said.is_err().then(|| WhyDown {
+        let output = if down.contains(&at) { Err(NoAnswer::NotListening(2379)) } else { Ok(seen) };
+        let why = output.is_err().then(|| WhyDown {
             says: "etcd is stopped; the data is still there".to_owned(),
             can_start: true,
             log: vec!["Stopping etcd - highly-available key value store...".to_owned()],
@@ -41,7 +41,7 @@ fn status(model: &Model, down: &[usize]) -> Status {
         Asked {
             name: node.plan.name.to_string(),
             address: node.plan.address,
-            said,
+            said: output,
             quota_bytes: None,
             why,
         }
@@ -74,7 +74,7 @@ fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Repair)]));
 
-    // It came back by itself.
+    // The member recovers without a repair.
     told(&mut model, &[]);
     let screen = draw(&model, 80, 24).backend().to_string();
     let lines = |screen: &str| screen.lines().skip(2).map(str::to_owned).collect::<Vec<_>>();
@@ -175,9 +175,9 @@ fn a_mishap_on_purpose_ends_when_the_cluster_is_healthy_again() {
 #[test]
 fn certificates_that_end_soon_are_renewed_with_enter() {
     let mut model = result();
-    let began: jiff::Timestamp =
+    let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
-    model.run.certificates_end = Some(began.as_second() + 10 * 86_400);
+    model.run.certificates_end = Some(started_at.as_second() + 10 * 86_400);
     assert!(!choices(&model).contains(&Next::Renew), "the CA's key is elsewhere");
     model.can.renew = true;
     assert_eq!(choices(&model).first(), Some(&Next::Renew));
@@ -193,9 +193,9 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
     let mut model = at(&failed, u64::MAX);
     (model.can.refresh, model.can.again, model.can.renew) = (true, true, true);
-    let began: jiff::Timestamp =
+    let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
-    model.run.certificates_end = Some(began.as_second() - 1);
+    model.run.certificates_end = Some(started_at.as_second() - 1);
     after(&mut model, 3);
     let mut status = status(&model, &[]);
     for member in &mut status.members {
@@ -210,7 +210,7 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
     assert!(matches!(effects.as_slice(), [Effect::Keep(Keep::Certificates)]));
 }
 
-/// A check has found a dead member. The page says what that means, and that it is over once it is.
+/// The page explains a dead member that a check found, and updates once the member is back.
 #[test]
 fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
@@ -227,7 +227,6 @@ fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
     assert!(screen.contains("▸ Check again") && !screen.contains("Repair"), "{screen}");
 }
 
-/// What else a check has found stays on the page while all members are up.
 #[test]
 fn a_difference_that_a_check_has_found_stays_although_all_members_are_up() {
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);

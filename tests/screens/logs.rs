@@ -1,5 +1,5 @@
-//! Logs of every version that has been written stay playable to their end: `tests/logs` is never
-//! edited, only added to. (No version has written the one of a later version yet.)
+//! Logs of every released version must stay playable. Add files to `tests/logs`, but never edit
+//! them. The log of a future version is synthetic.
 
 use std::{fs, path::Path};
 
@@ -15,36 +15,37 @@ use quorate::{
 
 use super::draw;
 
-/// What is left of a log: the words about it, the last page, and the member table.
+/// Renders a log's notes, its last page and its member table.
 fn last_of(path: &Path) -> String {
-    let tape = RunLogReader::open(path).expect("a run log");
-    let timeline = Timeline::new(tape.gaps(), tape.end_ms(), Some(2000));
-    let chapters = Narration::default().told(tape.chapters());
+    let reader = RunLogReader::open(path).expect("a run log");
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
+    let chapters = Narration::default().told(reader.chapters());
     let (at, speed) = (timeline.length(), 100);
     let state = State { timeline, chapters, at, speed, ..State::default() };
-    let (run, rest) = tape.seek(tape.end_ms());
+    let (run, rest) = reader.seek(reader.end_ms());
     assert_eq!(rest.count(), 0, "nothing comes after the end");
     let table = table::observed(&run).unwrap_or_default();
     let model = replay::open(Model::default(), state, run, false);
-    let notes = tape.notes().join("\n");
+    let notes = reader.notes().join("\n");
     let page = draw(&model, 80, 24).backend().to_string();
     format!("{notes}\n\n{page}\n{table}\n")
 }
 
-/// The run that comes with the program is the one that is told of: a node by hand through every
-/// step, a drill without a loss, and words for each chapter that fit under the smallest picture.
+/// The demo has one node done by hand through every step, a drill without lost writes, and for each
+/// chapter a caption that fits the smallest window.
 #[test]
 fn the_shipped_run_is_what_is_said_of_it() {
-    let tape = RunLogReader::of(include_bytes!("../../assets/demo/run.ndjson")).expect("a run log");
-    assert_eq!(tape.notes(), Vec::<String>::new());
-    let run = tape.state_at(u64::MAX);
+    let reader =
+        RunLogReader::of(include_bytes!("../../assets/demo/run.ndjson")).expect("a run log");
+    assert_eq!(reader.notes(), Vec::<String>::new());
+    let run = reader.state_at(u64::MAX);
     let done = cluster::done_by_you(&run).expect("somebody typed");
     assert!(done.starts_with("5 of 5 steps on icc-etcd-1, with one hint"), "{done}");
     assert!(
         run.drill.and_then(|drill| drill.checked).is_some_and(|(of, lost)| of > 0 && lost == 0)
     );
     let narration = include_str!("../../assets/demo/narration.toml");
-    let told = Narration::read(narration).expect("a narration").told(tape.chapters());
+    let told = Narration::read(narration).expect("a narration").told(reader.chapters());
     assert_eq!(told.len(), Narration::read(narration).expect("a narration").chapter.len());
     for (chapter, says) in told {
         let says = says.unwrap_or_default();

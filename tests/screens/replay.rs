@@ -1,4 +1,4 @@
-//! Page 13: a run shown again.
+//! The replay screen.
 
 use crossterm::event::KeyCode;
 use proptest::prelude::*;
@@ -17,12 +17,12 @@ use super::{AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES, key, snapshot, ui_text};
 pub(super) const BY_HAND: &str = include_str!("../logs/v1-by-hand.ndjson");
 const DRILL: &str = include_str!("../logs/v1-drill.ndjson");
 
-/// A real run, shown again from its log at that moment.
+/// A replay of `log`, at `ms` milliseconds.
 pub(super) fn replayed(log: &'static str, ms: u64) -> Model {
-    let tape = RunLogReader::of(log.as_bytes()).expect("a run log");
-    let timeline = Timeline::new(tape.gaps(), tape.end_ms(), Some(2000));
-    let chapters = Narration::default().told(tape.chapters());
-    let (run, mut events) = tape.seek(ms);
+    let reader = RunLogReader::of(log.as_bytes()).expect("a run log");
+    let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
+    let chapters = Narration::default().told(reader.chapters());
+    let (run, mut events) = reader.seek(ms);
     let next_ms = events.next_ms().expect("the log");
     let at = timeline.shown(ms);
     let state = State { timeline, chapters, at, speed: 100, next_ms, ..State::default() };
@@ -38,7 +38,7 @@ fn a_run_shown_again() {
     snapshot("replay-why", model);
 }
 
-/// What was looked at while somebody typed is in the log, and `v` shows it as on that day.
+/// The log records the checks of a step done by hand, and `v` shows them.
 #[test]
 fn what_was_looked_at_by_hand_can_be_looked_at_again() {
     let v = KeyCode::Char('v');
@@ -54,37 +54,37 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
     snapshot("replay-looked", model);
 }
 
-/// Does what the thread does that reads the log.
-fn read(tape: &RunLogReader, model: &mut Model, effects: Vec<Effect>) {
+/// Stands in for the thread that reads the log.
+fn read(reader: &RunLogReader, model: &mut Model, effects: Vec<Effect>) {
     for effect in effects {
         let Effect::Wind { to_ms } = effect else { continue };
-        let (run, mut events) = tape.seek(to_ms);
+        let (run, mut events) = reader.seek(to_ms);
         let next_ms = events.next_ms().expect("the log");
         let reel = SeekResult { to_ms, how: StateUpdate::Anew(Box::new(run)), next_ms };
         assert!(update(model, Msg::Sought(Box::new(reel))).is_empty());
     }
 }
 
-/// Played by the clock to a moment, or sought: the same screen. The keys of a presenter's remote.
+/// Playing and seeking must give the same screen. Uses the keys of a presentation remote.
 #[test]
 fn playing_to_a_moment_is_seeking_to_it() {
-    let tape = RunLogReader::of(HEALTHY.as_bytes()).expect("a run log");
+    let reader = RunLogReader::of(HEALTHY.as_bytes()).expect("a run log");
     let mut playing = replayed(HEALTHY, 0);
     let press = |model: &mut Model, code: KeyCode| {
         let effects = update(model, Msg::Key(code.into()));
-        read(&tape, model, effects);
+        read(&reader, model, effects);
     };
     press(&mut playing, KeyCode::Char(' '));
     for ms in (0..9000).step_by(170) {
         let effects = update(&mut playing, Msg::Tick(std::time::Duration::from_millis(ms)));
-        read(&tape, &mut playing, effects);
+        read(&reader, &mut playing, effects);
         let state = playing.replay.as_ref().expect("a replay");
         let (run_ms, done) = (state.run_ms(), state.plays.is_none());
-        assert!(playing.run == tape.state_at(run_ms), "at {ms}");
+        assert!(playing.run == reader.state_at(run_ms), "at {ms}");
         let mut sought = replayed(HEALTHY, run_ms);
         sought.replay.as_mut().expect("a replay").plays = state.plays;
         assert_eq!(ui_text(&playing), ui_text(&sought), "at {ms}");
-        assert_eq!(done, run_ms == tape.end_ms(), "at {ms}");
+        assert_eq!(done, run_ms == reader.end_ms(), "at {ms}");
     }
     assert_eq!(playing.page, PageId::Cluster);
     press(&mut playing, KeyCode::PageUp);
@@ -92,13 +92,13 @@ fn playing_to_a_moment_is_seeking_to_it() {
     assert!(ui_text(&playing).contains("▸ Start"), "{}", ui_text(&playing));
     assert_eq!(playing.page, PageId::Run);
     press(&mut playing, KeyCode::Home);
-    assert_eq!(playing.run, tape.state_at(0));
+    assert_eq!(playing.run, reader.state_at(0));
     press(&mut playing, KeyCode::End);
     assert_eq!(playing.page, PageId::Cluster);
     assert_eq!(playing.still_for(), None, "nothing is drawn while it is paused");
 }
 
-/// What a viewer does: nothing for so many milliseconds, or a key.
+/// A viewer's action: a wait in milliseconds, or a key.
 fn deed() -> impl Strategy<Value = (u64, Option<KeyCode>)> {
     let keys = [
         KeyCode::Char(' '),
@@ -117,8 +117,8 @@ fn deed() -> impl Strategy<Value = (u64, Option<KeyCode>)> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 12, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// However a viewer got to a moment of a real run, the state is that of all events until then,
-    /// and the screen that of one who went there at once.
+    /// After any sequence of actions, the state reflects all events so far, and the screen equals
+    /// that of a direct seek.
     #[test]
     fn any_way_to_a_moment_leads_to_the_same_screen(
         which in 0..6_usize,
@@ -152,21 +152,20 @@ proptest! {
     }
 }
 
-/// With stops it pauses where each chapter begins.
 #[test]
 fn a_talk_stops_at_every_chapter() {
-    let tape = RunLogReader::of(HEALTHY.as_bytes()).expect("a run log");
+    let reader = RunLogReader::of(HEALTHY.as_bytes()).expect("a run log");
     let mut model = replayed(HEALTHY, 0);
     model.replay.as_mut().expect("a replay").stops = true;
     let (mut stops, mut now) = (0, 0);
     while model.page != PageId::Cluster && now < 60_000 {
         let effects = update(&mut model, Msg::Key(KeyCode::Char(' ').into()));
-        read(&tape, &mut model, effects);
+        read(&reader, &mut model, effects);
         while model.replay.as_ref().is_some_and(|replay| replay.plays.is_some()) {
             now += 33;
             let tick = Msg::Tick(std::time::Duration::from_millis(now));
             let effects = update(&mut model, tick);
-            read(&tape, &mut model, effects);
+            read(&reader, &mut model, effects);
         }
         stops += 1;
     }

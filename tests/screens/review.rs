@@ -1,4 +1,4 @@
-//! The page that a colleague reads aloud and signs, and what is kept of it.
+//! The Review page, and saving its plan.
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
@@ -33,14 +33,14 @@ fn cluster() -> Cluster {
     file::read(&text, Path::new("/home/ops/icc-etcd"), None).expect("a cluster file").cluster
 }
 
-/// The plan for machines that are fresh, but for what `mend` makes of the third.
-fn numbered(mend: impl Fn(&mut Facts)) -> RunEvent {
+/// The plan for fresh machines, with `edit` applied to the third machine's facts.
+fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
     let cluster = cluster();
     let (mut materials, mut facts) = (BTreeMap::new(), BTreeMap::new());
     for (nth, member) in cluster.members.iter().enumerate() {
         let mut found = Facts::assumed(Release::Bookworm);
         if nth == 2 {
-            mend(&mut found);
+            edit(&mut found);
         }
         materials.insert(
             member.name.clone(),
@@ -52,7 +52,7 @@ fn numbered(mend: impl Fn(&mut Facts)) -> RunEvent {
     RunEvent::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }
 }
 
-/// The page of that run, where the plan can be kept.
+/// The Review page of a run whose plan can be saved.
 fn review(log: &str, numbered: RunEvent) -> Model {
     let mut model = super::at(log, 0);
     model.can.keep = true;
@@ -98,7 +98,7 @@ fn what_is_reviewed() {
     snapshot("review-diffs", review_diffs());
 }
 
-/// What becomes of the files, over the page.
+/// The Review page with the diff overlay open.
 pub(crate) fn review_diffs() -> Model {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     key(&mut model, KeyCode::Char('d'));
@@ -106,7 +106,7 @@ pub(crate) fn review_diffs() -> Model {
     model
 }
 
-/// The choice rests on what changes nothing; it ends in a file and in the words to begin with.
+/// The default choice changes nothing. It saves the plan, and shows the command that runs it.
 #[test]
 fn saved_for_the_ticket() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
@@ -117,7 +117,7 @@ fn saved_for_the_ticket() {
     assert!(text.contains(&format!("quorate up icc-etcd --plan {number}")), "{text}");
     insta::assert_snapshot!("ticket", text.replace(number, "7f3a-19c2"));
     let keep = Keep::Ticket { number: number.clone(), text: text.clone() };
-    // What is in the way is said, and the page stays.
+    // If saving fails, the page stays open and shows the error.
     let how = Err("there is another".to_owned());
     assert!(update(&mut model, Msg::Kept { keep: keep.clone(), how }).is_empty());
     let shown = draw(&model, 80, 24).backend().to_string();
@@ -128,15 +128,15 @@ fn saved_for_the_ticket() {
         effects.as_slice(),
         [Effect::Order(Order::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
     ));
-    let said = farewell::lines(&model).join("\n");
-    assert!(said.contains("/home/ops/icc-etcd/plan.txt"), "{said}");
-    assert!(said.contains(&format!("quorate up icc-etcd --plan {number}")), "{said}");
+    let output = farewell::lines(&model).join("\n");
+    assert!(output.contains("/home/ops/icc-etcd/plan.txt"), "{output}");
+    assert!(output.contains(&format!("quorate up icc-etcd --plan {number}")), "{output}");
 }
 
-/// What a colleague did meanwhile changes the number; what the run itself does, does not.
+/// The plan's number changes with outside changes to the machines, but not with the run's own.
 #[test]
 fn the_number_is_that_of_the_machines_too() {
-    let number = |mend: fn(&mut Facts)| match numbered(mend) {
+    let number = |edit: fn(&mut Facts)| match numbered(edit) {
         RunEvent::Numbered { plan, .. } => plan,
         _ => String::new(),
     };
@@ -166,12 +166,12 @@ fn members_that_run_are_not_said_to_be_started() {
     assert!(text(&runs_on(2)).contains("started on three members; already running on the others"));
 }
 
-/// Where each file for Kubernetes goes stays readable, whole, until the person closes it.
+/// The destination of each Kubernetes file stays fully visible until the user closes the overlay.
 #[test]
 fn the_result_hands_the_cluster_over_to_kubernetes() {
     let mut model = super::at(super::AGREES, u64::MAX);
     model.can.keep = true;
-    // This etcd is too old for kubeadm: it is not what comes first.
+    // This etcd is too old for kubeadm, so Kubernetes is not preselected.
     key(&mut model, KeyCode::Right);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::Keep(keep @ Keep::Kubernetes)] = effects.as_slice() else { panic!("no files") };

@@ -22,7 +22,7 @@ use super::{
     wizard::{building, etcd, nodes, welcome},
 };
 
-/// The page after that one: whoever adds a page is told here that it must be drawn as well.
+/// Returns the next page to test. The match is exhaustive, so a new page cannot be forgotten.
 fn next(page: PageId) -> Option<PageId> {
     match page {
         PageId::Welcome => Some(PageId::Building),
@@ -41,7 +41,7 @@ fn next(page: PageId) -> Option<PageId> {
     }
 }
 
-/// How that page can look, the fullest first.
+/// Returns the states of a page, the fullest first.
 fn looks(page: PageId) -> Vec<Model> {
     let end = u64::MAX;
     let enter: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter])];
@@ -76,7 +76,7 @@ fn looks(page: PageId) -> Vec<Model> {
     }
 }
 
-/// A step under way in a person's hands, with the keys in the shell or at the lesson.
+/// A step being done by hand, with the focus on the shell or on the lesson.
 fn by_hand(in_shell: bool) -> Model {
     let watched = BY_HAND.lines().find_map(|line| {
         let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
@@ -99,8 +99,8 @@ fn by_hand(in_shell: bool) -> Model {
     model
 }
 
-/// At every size that people have and that they do not have: each page, and at the sizes where
-/// something changes also its other looks and what can lie over it.
+/// Draws each page at common and extreme sizes. At layout breakpoints, also draws its other states
+/// and overlays.
 #[test]
 fn no_size_breaks_a_page() {
     let pages = std::iter::successors(Some(PageId::Welcome), |page| next(*page));
@@ -144,13 +144,13 @@ fn at_all_sizes(page: PageId) {
     }
 }
 
-/// As the terminal does it: first it says how large it is.
+/// Reports the window size first, as a terminal does.
 fn fit(model: &mut Model, width: u16, height: u16) {
     update(model, Msg::Resized(width, height));
     draw(model, width, height);
 }
 
-/// The whole run, drawn after every event, to the farewell.
+/// Draws the screen after every event, and then the exit summary.
 #[test]
 fn every_moment_of_a_run_can_be_drawn() {
     for log in [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, DRILL] {

@@ -1,4 +1,4 @@
-//! Pages 1, 2 and 5: what a person answers before anything runs.
+//! The wizard's Welcome, Nodes and etcd pages.
 
 use crossterm::event::KeyCode;
 use quorate::{
@@ -27,11 +27,11 @@ const PASTED: &str = "ETCD_INITIAL_CLUSTER=\"icc-etcd-1=https://198.18.30.32:238
 icc-etcd-2=https://198.18.30.33:2380,icc-etcd-3=https://198.18.30.34:2380,\
 icc-etcd-4=https://198.18.30.352380,icc-etcd-5=https://198.18.30.36:2380\"";
 
-/// The wizard at its first page, with what is known of this computer.
+/// The Welcome page, with the checks of this computer finished.
 pub(super) fn welcome() -> Model {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     model.etcd.propose_token(Some(2026));
-    // The person has looked at the choices, and is back at the first.
+    // The user has moved the selection, and returned to the first choice.
     model.pages.welcome.touched = true;
     let checks = [
         ("root", Verdict::Ok, "sudo asks once, for the machines and their network", ""),
@@ -79,13 +79,13 @@ pub(super) fn welcome() -> Model {
     model
 }
 
-/// Facts of a Debian 12, its clock that far ahead.
+/// Facts of a Debian 12 node whose clock is `ahead_ms` ahead.
 fn facts(ahead_ms: i64) -> Box<Facts> {
     let disk = Some((18_000_000, "ext4".to_owned()));
     Box::new(Facts { ahead_ms, disk, ..Facts::assumed(Release::Bookworm) })
 }
 
-/// Let in with a key that the agent holds.
+/// A successful login with a key from the agent.
 pub(super) fn within(root: &str, took_ms: u64, facts: Option<Box<Facts>>) -> Tried {
     let file = Some("/home/ops/.ssh/id_ed25519".into());
     let with = With::Agent { file, comment: "ops@desk".to_owned() };
@@ -93,7 +93,7 @@ pub(super) fn within(root: &str, took_ms: u64, facts: Option<Box<Facts>>) -> Tri
     Tried::In { user, with, root, took_ms: Some(took_ms), facts }
 }
 
-/// Own servers, the lab's list pasted, four rows tried.
+/// The Nodes page with the lab's list pasted, and login results for four rows.
 pub(super) fn nodes() -> Model {
     let mut model = welcome();
     key(&mut model, KeyCode::Down);
@@ -114,7 +114,7 @@ pub(super) fn nodes() -> Model {
     model
 }
 
-/// The page about etcd, all rows in order.
+/// The etcd page, with all nodes valid.
 pub(super) fn etcd() -> Model {
     let mut model = nodes();
     key(&mut model, KeyCode::Enter);
@@ -152,7 +152,7 @@ fn the_wizard() {
     snapshot("etcd", etcd());
 }
 
-/// The machines are being built, with a guess typed; and that has failed.
+/// The Building page with a guess typed in, and after the build has failed.
 pub(super) fn building() -> [Model; 2] {
     let mut model = Model::from(Context { page: PageId::Building, ..Context::default() });
     let doing = "installing systemd, openssh-server".to_owned();
@@ -173,7 +173,7 @@ fn the_minute_of_building() {
     snapshot("building-failed", failed);
 }
 
-/// Nobody who has a cluster, or half of one, is offered to build machines first.
+/// Building machines is not preselected if the user has a cluster, even an unfinished one.
 #[test]
 fn what_needs_the_person_most_is_marked_until_they_choose() {
     let full = self::welcome().pages.welcome;
@@ -199,7 +199,7 @@ fn what_needs_the_person_most_is_marked_until_they_choose() {
     assert_eq!(with(left(), &["old", "icc-etcd"]), cluster("icc-etcd", false));
 }
 
-/// Machines are built after a yes, whatever is installed; those that are there are only started.
+/// Building machines always needs a confirmation. Existing machines are just started.
 #[test]
 fn nothing_is_built_before_the_question() {
     let check =
@@ -218,7 +218,7 @@ fn nothing_is_built_before_the_question() {
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
 }
 
-/// What is marked stays marked when news arrive, and the worst of them is the first.
+/// Status updates sort the worst cluster first, but keep the selection.
 #[test]
 fn news_do_not_move_what_is_marked() {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
@@ -240,7 +240,7 @@ fn news_do_not_move_what_is_marked() {
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
 }
 
-/// Enter before this computer was looked at waits for that, and then asks what it must.
+/// An early Enter waits for the checks of this computer, and then prompts if needed.
 #[test]
 fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
@@ -266,7 +266,7 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     assert!(model.dialogs.is_empty() && model.chosen.is_none());
 }
 
-/// Enter mends the typo, typing changes a field, Esc brings back what was there, Back keeps all.
+/// Enter corrects the typo, typing edits a field, Esc reverts it, and Back keeps all answers.
 #[test]
 fn the_wizard_ends_in_a_cluster_file() {
     let mut model = nodes();
@@ -275,7 +275,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     assert!(!ui_text(&model).contains("198.18.30.352380"), "{}", ui_text(&model));
     (0..2).for_each(|_| key(&mut model, KeyCode::Down));
     key(&mut model, KeyCode::Enter);
-    // One key is new; what stays open there is asked before the run.
+    // One host key is new. If left unconfirmed, it is prompted for before the run.
     assert_eq!(model.page, PageId::Access);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
@@ -308,7 +308,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     let Made { cluster, source, .. } = made.as_ref();
     assert!(cluster.members.iter().any(|m| m.address.to_string() == "198.18.30.35"));
     assert!(*source == certificates::Source::Made && cluster.token.as_str() == "my-icc-etcd-2026");
-    // Another file is there: it rests on the harmless answer, and is asked again.
+    // The file exists. The dialog defaults to keeping it, and opens again on the next attempt.
     let exists = || NotSaved::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
     update(&mut model, Msg::Saved(Err(exists())));
     insta::assert_snapshot!("etcd-aside", draw(&model, 80, 24).backend());
@@ -323,7 +323,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     assert!(matches!(model.chosen, Some(Chosen::Made(_))));
 }
 
-/// Kubernetes gets a release that kubeadm accepts, unless the person wants the lab's package or types
+/// Kubernetes gets a release that kubeadm accepts, unless the user picks the lab's package or types
 /// another version.
 #[test]
 fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
@@ -345,12 +345,12 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     key(&mut lab, KeyCode::Right);
     snapshot("etcd-lab", lab);
 
-    // To the right of the lab is a version that is typed; Esc brings the lab back.
+    // The choice right of the lab's package is a custom version. Esc reverts it.
     key(&mut model, KeyCode::Right);
     assert!(ui_text(&model).contains("Type a version"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Esc);
     assert_eq!(answered(&mut model), Etcd::default());
-    // A digit does the same, and no other letter does.
+    // Typing a digit also starts a custom version, but typing a letter does not.
     key(&mut model, KeyCode::Char('k'));
     assert!(!model.typing());
     "3.6".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
@@ -373,20 +373,20 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     let etcd = answered(&mut model);
     assert_eq!(etcd.version, Some(EtcdVersion::new(3, 6, 17)));
     assert_eq!(etcd.source, Source::Mirror("https://mirror/{version}".to_owned()));
-    // The answers come back with the others.
+    // The draft includes these answers.
     let draft = Draft::of(&model).expect("answers");
     assert_eq!(draft.etcd.get("purpose").map(String::as_str), Some("3.6.17"));
     assert_eq!(draft.etcd.get("source").map(String::as_str), Some("https://mirror/{version}"));
 }
 
-/// The page about etcd, at the question what the cluster is for.
+/// The etcd page, with the cluster's purpose selected.
 fn at_purpose() -> Model {
     let mut model = etcd();
     (0..PURPOSE).for_each(|_| key(&mut model, KeyCode::Down));
     model
 }
 
-/// A wizard that was left is offered again, with all that was answered and nothing else.
+/// An unfinished wizard is offered again, with exactly the answers given.
 #[test]
 fn answers_outlive_the_wizard() {
     assert_eq!(Draft::of(&welcome()), None, "nothing was answered");
@@ -409,7 +409,7 @@ fn answers_outlive_the_wizard() {
     assert_eq!(tried, 5, "every row is tried anew");
 }
 
-/// Answers as release 0.1 kept them, under words that were on its screen.
+/// Release 0.1 stored answers under their on-screen labels.
 #[test]
 fn answers_kept_by_an_older_release_still_open() {
     let kept = include_str!("wizard-0.1.json");
@@ -429,7 +429,7 @@ fn answers_kept_by_an_older_release_still_open() {
     assert_eq!(keys, ["data_dir", "folder", "name", "token"], "no word from the screen");
 }
 
-/// Names that ssh knows: their addresses arrive, but never over something typed.
+/// Resolved ssh aliases fill in addresses, but never overwrite typed input.
 #[test]
 fn host_aliases_get_the_addresses_they_stand_for() {
     let mut model = welcome();
@@ -468,7 +468,7 @@ fn host_aliases_get_the_addresses_they_stand_for() {
     assert_eq!(model.nodes.form.text(5), "");
 }
 
-/// Each thing that can be wrong with a row is said, and Continue leads to where it is.
+/// Each error in a row is explained, and Continue jumps to it.
 #[test]
 fn an_operator_who_errs_in_every_field_is_told_in_words() {
     let mut model = welcome();
@@ -488,7 +488,7 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
         assert_eq!(model.page, PageId::Nodes, "{paste}");
         assert!(ui_text(&model).contains(says), "{paste}: {}", ui_text(&model));
     }
-    // As terminals send it.
+    // Terminals send pasted line breaks as CR.
     update(&mut model, Msg::Paste("n1 192.0.2.1\rn2 192.0.2.2\r\nn3 192.0.2.3\r".to_owned()));
     (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
     assert_eq!(model.page, PageId::Etcd);
@@ -512,7 +512,7 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
     }
 }
 
-/// At the review, "not yet" and Esc lead back to the wizard that led here; q leaves.
+/// At the review, Back and Esc return to the wizard, and q quits.
 #[test]
 fn not_yet_leads_back() {
     for code in [KeyCode::Enter, KeyCode::Esc] {
