@@ -1,9 +1,8 @@
-//! How long practice machines let a person wait: the image, five machines that answer over SSH, and
-//! nothing left of them.
+//! Measures building the image, booting five practice machines, and deleting them.
 //!
-//! `cargo bench --bench practice`, as root, with a network for the image. `-- --assert` makes it fail
-//! where a limit is missed.
-#![expect(clippy::print_stdout, reason = "a table is what a bench is for")]
+//! Run `cargo bench --bench practice` as root. The image needs network access. With `-- --assert`,
+//! it fails if a limit is exceeded.
+#![expect(clippy::print_stdout, reason = "the results go to stdout")]
 
 #[path = "terminal/table.rs"]
 mod table;
@@ -34,22 +33,22 @@ fn main() -> Result<(), Box<dyn Error>> {
     table::print(measured?)
 }
 
-/// Each in seconds as a person counts them: `up` ends when the last machine lets in.
+/// Measures wall-clock seconds. `up` ends when the last machine accepts SSH connections.
 fn measure(options: &Options) -> Result<[Row; 3], practice::Error> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     practice::up(options, &mut |_| ())?;
-    let whole = began.elapsed();
+    let whole = started_at.elapsed();
     practice::stop(options)?;
-    let began = Instant::now();
+    let started_at = Instant::now();
     practice::up(options, &mut |_| ())?;
-    let again = began.elapsed();
-    let began = Instant::now();
+    let again = started_at.elapsed();
+    let started_at = Instant::now();
     practice::delete(options)?;
     let row =
         |what: &str, took: Duration, limit| Row(what.to_owned(), took.as_secs_f64(), limit, "s");
     Ok([
         row("the image, and five machines on it", whole, 90.0),
         row("five machines that answer over SSH, from a built image", again, 6.0),
-        row("delete", began.elapsed(), 3.0),
+        row("delete", started_at.elapsed(), 3.0),
     ])
 }

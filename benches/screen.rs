@@ -1,5 +1,5 @@
-//! How long the screen takes: a full window of 200×60 is to be drawn within a millisecond, and a
-//! million lines must neither slow it down nor be kept.
+//! Measures drawing. A 200×60 window must take under a millisecond, and a million lines of output
+//! must neither slow it down nor stay in memory.
 
 use divan::{Bencher, black_box};
 use quorate::{

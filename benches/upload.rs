@@ -1,8 +1,8 @@
-//! How long a release takes from this computer to five practice machines, against `scp`.
+//! Compares the upload of a release to five practice machines with `scp`.
 //!
-//! `cargo bench --bench upload`, as root. Both take turns, each with all machines at once. `ROUNDS` (9)
-//! says how often. `-- --assert` makes it fail where the limit is missed.
-#![expect(clippy::print_stdout, reason = "a table is what a bench is for")]
+//! Run `cargo bench --bench upload` as root. The two alternate for `ROUNDS` (9) rounds, each
+//! copying to all machines in parallel. With `-- --assert`, it fails if the limit is exceeded.
+#![expect(clippy::print_stdout, reason = "the results go to stdout")]
 
 #[path = "terminal/table.rs"]
 mod table;
@@ -69,14 +69,14 @@ fn measure(dir: &Path, up: &Up) -> Result<[Duration; 2]> {
     for _ in 0..rounds {
         for (took, send) in took.iter_mut().zip([scp, upload]) {
             let machines: Vec<_> = up.machines.iter().map(|machine| spec(dir, machine)).collect();
-            let began = Instant::now();
+            let started_at = Instant::now();
             thread::scope(|scope| {
                 let file = &file;
                 let start = |spec| scope.spawn(move || send(spec, file));
                 let threads: Vec<_> = machines.iter().map(start).collect();
                 threads.into_iter().try_for_each(|t| t.join().map_err(|_| "a panic")?)
             })?;
-            took.push(began.elapsed());
+            took.push(started_at.elapsed());
             for machine in &machines {
                 arrived(machine)?;
             }
@@ -123,7 +123,7 @@ fn upload(spec: &HostSpec, file: &PathBuf) -> Result<()> {
     Ok(connected(spec)?.upload(&upload, &mut |_| ())?)
 }
 
-/// One file has arrived, whole, and is gone afterwards.
+/// Checks that exactly one complete file has arrived, and deletes it.
 fn arrived(spec: &HostSpec) -> Result<()> {
     let text = format!(
         "set -- /var/cache/release.tar.gz {TO}; [ -e \"$1\" ] || shift; wc -c <\"$1\"; rm \"$1\""

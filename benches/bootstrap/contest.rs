@@ -1,4 +1,4 @@
-//! Who plays, how each is started, and the check that it did what it was timed for.
+//! Times each method of setting up a cluster, and verifies its result.
 
 use std::{
     env, fs,
@@ -14,7 +14,7 @@ use super::{
     lab::{Lab, beside, ended_well},
 };
 
-/// One way to the cluster.
+/// A method of setting up a cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Player {
     Quorate,
@@ -30,21 +30,21 @@ impl Player {
     pub(super) const ANSIBLE: &str = "ansible";
 }
 
-/// One run that was timed.
+/// A timed run.
 pub(super) struct Finish {
     pub(super) name: &'static str,
     pub(super) took: Duration,
     pub(super) first_output: Duration,
-    /// By the run log, if it is quorate's.
+    /// Step durations from the run log. Only quorate has them.
     pub(super) steps: Vec<(String, Duration)>,
 }
 
-/// Everything the players need.
+/// The machines and files that all methods share.
 pub(super) struct Contest<'a> {
     lab: &'a Lab,
     quorate: PathBuf,
     venv: PathBuf,
-    /// Inventory, run logs and sockets.
+    /// The directory for the inventory, run logs and sockets.
     place: PathBuf,
 }
 
@@ -74,10 +74,10 @@ impl<'a> Contest<'a> {
         Ok(Self { lab, quorate: quorate.into(), venv, place })
     }
 
-    /// From machines as new to a cluster, which is checked.
-    pub(super) fn play(&self, player: Player) -> Result<Vec<Finish>> {
+    /// Resets the machines, sets up a cluster, and verifies it.
+    pub(super) fn play(&self, method: Player) -> Result<Vec<Finish>> {
         self.lab.as_new()?;
-        let finishes = match player {
+        let measurements = match method {
             Player::Quorate => {
                 vec![self.up(Player::UP)?, self.up(Player::AGAIN)?]
             }
@@ -90,7 +90,7 @@ impl<'a> Contest<'a> {
             Player::Ansible => vec![timed(Player::ANSIBLE, &mut self.ansible())?],
         };
         self.check()?;
-        Ok(finishes)
+        Ok(measurements)
     }
 
     fn quorate(&self, verb: &[&str]) -> Command {
@@ -105,7 +105,7 @@ impl<'a> Contest<'a> {
             fs::remove_dir_all(&logs)?;
         }
         let finish = timed(name, &mut self.quorate(&["up", "--yes", "--plain"]))?;
-        // The lock of the run lies beside its log.
+        // The directory also contains the run's lock file.
         let is_log = |path: &PathBuf| path.extension().is_some_and(|kind| kind == "ndjson");
         let mut files = fs::read_dir(logs.join("practice"))?.flatten().map(|entry| entry.path());
         let log = files.find(is_log).ok_or("there is no run log")?;
@@ -123,23 +123,23 @@ impl<'a> Contest<'a> {
         command
     }
 
-    /// Nothing differs from what `up` would have made, and the members agree.
+    /// Checks that the cluster is healthy, and identical to one that `up` creates.
     fn check(&self) -> Result<()> {
         let output = self.quorate(&["check", "--json"]).stdin(Stdio::null()).output()?;
-        let said = String::from_utf8_lossy(&output.stdout);
-        let differs = said.lines().find(|line| line.contains(r#""kind":"differs""#));
-        // 4: they agree, and a disk is slow, perhaps.
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        let differs = stdout.lines().find(|line| line.contains(r#""kind":"differs""#));
+        // Exit code 4 means healthy with a warning, such as a slow disk.
         match (output.status.code(), differs) {
             (Some(0 | 4), None) => Ok(()),
             (status, differs) => Err(format!("no good cluster: {status:?} {differs:?}").into()),
         }
     }
 
-    /// The most memory `up` had, in KiB, by a run that is not timed. The kernel's high-water mark
-    /// goes with the process, so it is read again and again until then.
+    /// Measures the peak memory of `up` in KiB, in a separate run. The kernel's high-water mark
+    /// disappears with the process, so it is polled.
     pub(super) fn peak_memory(&self) -> Result<(u64, Duration)> {
         self.lab.as_new()?;
-        let began = Instant::now();
+        let started_at = Instant::now();
         let mut up = self.quorate(&["up", "--yes", "--plain"]);
         let mut child = up.stdin(Stdio::null()).stdout(Stdio::null()).spawn()?;
         let status = format!("/proc/{}/status", child.id());
@@ -157,26 +157,26 @@ impl<'a> Contest<'a> {
         if !ended.success() {
             return Err(format!("{up:?} ended with {ended}").into());
         }
-        Ok((peak, began.elapsed()))
+        Ok((peak, started_at.elapsed()))
     }
 }
 
-/// Runs it to its end; it must go well.
+/// Times a command, which must succeed.
 fn timed(name: &'static str, command: &mut Command) -> Result<Finish> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     command.stdin(Stdio::null()).stdout(Stdio::piped());
     let mut child = command.spawn()?;
     let mut out = child.stdout.take().ok_or("no output")?;
-    let mut said = vec![0];
-    let n = out.read(&mut said)?;
-    let first_output = began.elapsed();
-    said.truncate(n);
-    out.read_to_end(&mut said)?;
+    let mut output = vec![0];
+    let n = out.read(&mut output)?;
+    let first_output = started_at.elapsed();
+    output.truncate(n);
+    out.read_to_end(&mut output)?;
     let status = child.wait()?;
-    let took = began.elapsed();
+    let took = started_at.elapsed();
     if !status.success() {
-        let said = String::from_utf8_lossy(&said);
-        return Err(format!("{command:?} ended with {status}: {said}").into());
+        let output = String::from_utf8_lossy(&output);
+        return Err(format!("{command:?} ended with {status}: {output}").into());
     }
     Ok(Finish { name, took, first_output, steps: Vec::new() })
 }

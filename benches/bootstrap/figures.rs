@@ -1,4 +1,4 @@
-//! Numbers: medians, seconds, and how long each step took by the run log.
+//! Medians, and step durations from a run log.
 
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
@@ -6,7 +6,7 @@ use quorate::event::{RunEvent, Stamped, Step};
 
 use super::Result;
 
-/// The middle one; of none, nothing.
+/// Returns zero if `times` is empty.
 pub(super) fn median(times: impl Iterator<Item = Duration>) -> Duration {
     let mut times: Vec<_> = times.collect();
     times.sort_unstable();
@@ -17,8 +17,8 @@ pub(super) fn seconds(time: Duration) -> String {
     format!("{:.2} s", time.as_secs_f64())
 }
 
-/// Each step of the run, from the first node that began it to the last that ended it; connecting
-/// is a row of its own. The nodes go from step to step alone, so that the rows may overlap.
+/// Returns the duration of connecting and of each step, from the first node's start to the last
+/// node's end. Nodes advance independently, so the spans may overlap.
 pub(super) fn steps(log: &Path) -> Result<Vec<(String, Duration)>> {
     let mut spans: BTreeMap<u8, (String, u64, u64)> = BTreeMap::new();
     let mut note = |row: u8, name: String, from: u64, to: u64| {

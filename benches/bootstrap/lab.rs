@@ -1,4 +1,4 @@
-//! Five practice machines of the bench's own, deleted at the end, also of a failed one.
+//! The benchmark's five practice machines, which are deleted even after a failure.
 
 use std::{
     path::{Path, PathBuf},
@@ -14,16 +14,15 @@ use super::Result;
 
 const RELEASE: Release = Release::Bookworm;
 
-/// The machines.
 pub(super) struct Lab {
     options: Options,
-    /// Their names and addresses.
+    /// The name and address of each machine.
     pub(super) members: Vec<(String, String)>,
 }
 
 impl Drop for Lab {
     fn drop(&mut self) {
-        // What is left is said by `quorate practice status --dir /var/lib/quorate-bench`.
+        // `quorate practice status --dir /var/lib/quorate-bench` lists any leftovers.
         let _ = practice::delete(&self.options);
     }
 }
@@ -59,23 +58,23 @@ impl Lab {
         self.members.iter().map(|(_, address)| address.as_str())
     }
 
-    /// Back to packages installed, nothing configured.
+    /// Resets the machines to "packages installed, nothing configured".
     pub(super) fn as_new(&self) -> Result<()> {
         ended_well(beside("as_new.sh").arg(self.dir()).args(self.addresses()))
     }
 }
 
-/// A file of the bench, as a program to start.
+/// A command that runs a script from `benches/`.
 pub(super) fn beside(name: &str) -> Command {
     Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("benches").join(name))
 }
 
-/// Runs it, silent unless it fails.
+/// Runs a command, and shows its output only if it fails.
 pub(super) fn ended_well(command: &mut Command) -> Result<()> {
     let output = command.stdin(Stdio::null()).output()?;
     if output.status.success() {
         return Ok(());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(format!("{command:?} ended with {}: {said}", output.status).into())
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(format!("{command:?} ended with {}: {stderr}", output.status).into())
 }

@@ -1,12 +1,11 @@
-//! How fast `quorate up` is, on five real machines, against doing it by hand and by Ansible.
+//! Compares `quorate up` with a manual setup and with Ansible, on five practice machines.
 //!
-//! `cargo bench --bench bootstrap`, as root. All contestants run in turn on the same machines, from
-//! "packages installed, nothing configured" to a cluster that `quorate check` then finds right in
-//! every step. The table on standard output is the one in the README. `ROUNDS` (9) says how often,
-//! `QUORATE` names another program than the one just built. `-- --assert` makes it fail where a limit
-//! is missed.
-#![expect(clippy::print_stdout, reason = "a table is what a bench is for")]
-#![expect(clippy::print_stderr, reason = "what is going on, meanwhile")]
+//! Run `cargo bench --bench bootstrap` as root. The methods take turns on the same machines, from
+//! "packages installed, nothing configured" to a cluster that passes `quorate check`. The output is
+//! the README's table. `ROUNDS` (9) sets the number of rounds, and `QUORATE` overrides the binary.
+//! With `-- --assert`, it fails if a limit is exceeded.
+#![expect(clippy::print_stdout, reason = "the results go to stdout")]
+#![expect(clippy::print_stderr, reason = "progress goes to stderr")]
 
 mod contest;
 mod figures;
@@ -54,7 +53,7 @@ fn main() -> Result<()> {
     if fails { Err("a limit is missed".into()) } else { Ok(()) }
 }
 
-/// The limits that do not hold.
+/// Describes each limit that was exceeded.
 fn missed(all: &[Finish], peak_kib: u64) -> Vec<String> {
     let of = |name| median_of(all, name).as_secs_f64();
     let up = of(Player::UP);
@@ -96,8 +95,8 @@ fn print(all: &[Finish], peak_kib: u64, rounds: usize) {
     println!("\n| step | `up` | again |\n|---|---|---|");
     for (step, _) in all.iter().find(|f| f.name == Player::UP).map_or(&[][..], |f| &f.steps) {
         let step_of = |name| {
-            let ran = all.iter().filter(|f| f.name == name).flat_map(|f| &f.steps);
-            seconds(median(ran.filter(|(s, _)| s == step).map(|(_, took)| *took)))
+            let run = all.iter().filter(|f| f.name == name).flat_map(|f| &f.steps);
+            seconds(median(run.filter(|(s, _)| s == step).map(|(_, took)| *took)))
         };
         println!("| {step} | {} | {} |", step_of(Player::UP), step_of(Player::AGAIN));
     }

@@ -1,4 +1,4 @@
-//! Logs as long as nobody's, of a real one's events.
+//! Generates very long logs from the events of the demo run.
 
 use std::{
     fs::File,
@@ -10,12 +10,12 @@ use quorate::event::{RunEvent, Stamped};
 
 use super::Result;
 
-/// What there is so much of.
+/// Which events are repeated.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Shape {
-    /// What nodes say.
+    /// Only the nodes' output.
     Talks,
-    /// Everything, from the first step to the last and once more.
+    /// The whole run, from the first step to the last.
     Changes,
 }
 
@@ -28,10 +28,10 @@ impl Shape {
     }
 }
 
-/// So long after the line before comes one that was not in the real log, in milliseconds.
+/// The time before each added event, in milliseconds.
 const NEXT: u64 = 5;
 
-/// Writes a log of that many events; it begins and ends as the real one.
+/// Writes a log of `events` events, which starts and ends like the demo run.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     let real = include_str!("../../assets/demo/run.ndjson").lines();
     let real: Vec<Stamped> =
@@ -40,35 +40,35 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
         |s: &Stamped| matches!(s.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. });
     let (ends, rest): (Vec<_>, Vec<_>) = real.into_iter().partition(is_end);
     let (first, body) = rest.split_first().ok_or("an empty log")?;
-    let more = events - ends.len() - 1;
+    let body_len = events - ends.len() - 1;
     let mut log = Log { out: BufWriter::new(File::create(path)?), ms: 0 };
     log.write(first, 0)?;
     match shape {
         Shape::Talks => {
-            let says = |s: &&Stamped| matches!(s.event, RunEvent::Output { .. });
-            let spoken = body.iter().filter(says).count();
-            let mut left = more - body.len();
-            let mut left_spoken = spoken;
-            let mut was = 0;
+            let is_output = |s: &&Stamped| matches!(s.event, RunEvent::Output { .. });
+            let outputs = body.iter().filter(is_output).count();
+            let mut left = body_len - body.len();
+            let mut outputs_left = outputs;
+            let mut previous_ms = 0;
             for stamped in body {
-                log.write(stamped, stamped.ms - was)?;
-                was = stamped.ms;
-                if says(&stamped) {
-                    // As often as the others, and the last all that are left.
-                    let again = left / left_spoken;
-                    for _ in 0..again {
+                log.write(stamped, stamped.ms - previous_ms)?;
+                previous_ms = stamped.ms;
+                if is_output(&stamped) {
+                    // Spread the repeats evenly. The last output event gets the remainder.
+                    let repeats = left / outputs_left;
+                    for _ in 0..repeats {
                         log.write(stamped, NEXT)?;
                     }
-                    (left, left_spoken) = (left - again, left_spoken - 1);
+                    (left, outputs_left) = (left - repeats, outputs_left - 1);
                 }
             }
         }
         Shape::Changes => {
-            let mut was = 0;
-            for stamped in body.iter().cycle().take(more) {
-                // Begins again some time after it ended.
-                log.write(stamped, stamped.ms.checked_sub(was).unwrap_or(NEXT))?;
-                was = stamped.ms;
+            let mut previous_ms = 0;
+            for stamped in body.iter().cycle().take(body_len) {
+                // The timestamps go backward where the cycle restarts.
+                log.write(stamped, stamped.ms.checked_sub(previous_ms).unwrap_or(NEXT))?;
+                previous_ms = stamped.ms;
             }
         }
     }
@@ -80,12 +80,12 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
 
 struct Log {
     out: BufWriter<File>,
-    /// When the last event was.
+    /// The timestamp of the last event.
     ms: u64,
 }
 
 impl Log {
-    /// That event, so many milliseconds after the one before.
+    /// Appends an event `after` milliseconds after the previous one.
     fn write(&mut self, stamped: &Stamped, after: u64) -> Result<()> {
         self.ms += after;
         let event = Stamped { ms: self.ms, event: stamped.event.clone() };

@@ -1,11 +1,10 @@
-//! How soon a run is shown again, however long its log is, against the limits.
+//! Measures how fast a replay opens and seeks in very long logs.
 //!
-//! `cargo bench --bench replay` prints a table; with `-- --assert` it fails where a limit is missed.
-//! The logs of a million events are the shipped one's events over and over, with times that go on:
-//! once with a node that talks very much, once with a run that changes things again and again.
-//! `QUORATE` names another program.
-#![expect(clippy::print_stdout, reason = "a table is what a bench is for")]
-#![expect(clippy::print_stderr, reason = "what is going on, meanwhile")]
+//! `cargo bench --bench replay` prints a table. With `-- --assert`, it fails if a limit is
+//! exceeded. Two logs of a million events are generated from the demo run: one repeats its output,
+//! the other all its steps. `QUORATE` overrides the binary.
+#![expect(clippy::print_stdout, reason = "the results go to stdout")]
+#![expect(clippy::print_stderr, reason = "progress goes to stderr")]
 
 mod long;
 #[path = "../terminal/process.rs"]
@@ -31,15 +30,15 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// How many events a long log has.
 const EVENTS: usize = 1_000_000;
-/// Moments that are sought in the log itself.
+/// The number of seeks measured on the log reader.
 const MOMENTS: u64 = 300;
 
 fn main() -> Result<()> {
-    let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replay");
-    fs::create_dir_all(&place)?;
+    let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replay");
+    fs::create_dir_all(&work_dir)?;
     let mut rows = vec![demo()];
     for shape in [Shape::Talks, Shape::Changes] {
-        let file = place.join(format!("{shape:?}.ndjson"));
+        let file = work_dir.join(format!("{shape:?}.ndjson"));
         eprintln!("a log that {shape:?}");
         long::write(shape, EVENTS, &file)?;
         rows.extend(screen(shape, &file)?);
@@ -49,7 +48,6 @@ fn main() -> Result<()> {
     table::print(rows)
 }
 
-/// The middle one.
 fn middle(mut times: Vec<f64>) -> f64 {
     times.sort_by(f64::total_cmp);
     times.get(times.len() / 2).copied().unwrap_or(f64::INFINITY)
@@ -61,18 +59,18 @@ fn demo() -> Row {
     Row("demo: first frame after exec".to_owned(), middle(times), 100.0, "ms")
 }
 
-/// As a viewer has it: the first frame, the ways to the end and back, and the memory of all that.
+/// Measures the first frame, jumps to the end and back, and peak memory.
 fn screen(shape: Shape, file: &Path) -> Result<[Row; 3]> {
-    let words = ["replay", file.to_str().ok_or("no name")?];
-    let mut firsts = Vec::new();
+    let args = ["replay", file.to_str().ok_or("no name")?];
+    let mut startup_times = Vec::new();
     for _ in 0..4 {
-        firsts.push(launch(&words).1);
+        startup_times.push(launch(&args).1);
     }
-    let (mut session, first) = launch(&words);
-    firsts.push(first);
+    let (mut session, first) = launch(&args);
+    startup_times.push(first);
     session.press(" ");
     session.wait_longer("paused", TIMEOUT_FACTOR);
-    // What is left of the log is read behind the first frame.
+    // The rest of the log loads after the first frame.
     session.press("\u{1b}[F");
     session.wait_longer("Your cluster is up.", TIMEOUT_FACTOR);
     session.press("\u{1b}[H");
@@ -80,33 +78,33 @@ fn screen(shape: Shape, file: &Path) -> Result<[Row; 3]> {
     let mut longest: f64 = 0.0;
     for _ in 0..20 {
         for (key, page) in [("\u{1b}[F", "Your cluster is up."), ("\u{1b}[H", "Preflight:")] {
-            let began = Instant::now();
+            let started_at = Instant::now();
             session.press(key);
             session.wait_longer(page, TIMEOUT_FACTOR);
-            longest = longest.max(ms(session.last_read - began));
+            longest = longest.max(ms(session.last_read - started_at));
         }
     }
     let memory = peak_memory_mb(&session)?;
-    let name = |what: &str| format!("{}: {what}", shape.name());
+    let name = |label: &str| format!("{}: {label}", shape.name());
     Ok([
-        Row(name("first frame after exec"), middle(firsts), 1000.0, "ms"),
+        Row(name("first frame after exec"), middle(startup_times), 1000.0, "ms"),
         Row(name("key to the other end's frame, longest"), longest, 100.0, "ms"),
         Row(name("memory, at its highest"), memory, 200.0, "MB"),
     ])
 }
 
-/// Moments all over the log, in an order that no reading ahead would help.
+/// Seeks all over the log, in an order that defeats read-ahead.
 fn moments(shape: Shape, file: &Path) -> Result<Row> {
-    let tape = RunLogReader::open(file)?;
-    assert_eq!(tape.len(), EVENTS, "{:?}", tape.notes());
+    let reader = RunLogReader::open(file)?;
+    assert_eq!(reader.len(), EVENTS, "{:?}", reader.notes());
     let mut longest: f64 = 0.0;
     for nth in 0..MOMENTS {
-        let moment = tape.end_ms() / MOMENTS * (nth * 127 % MOMENTS) + nth;
-        let began = Instant::now();
-        let (state, _) = tape.seek(moment);
-        longest = longest.max(ms(began.elapsed()));
+        let moment = reader.end_ms() / MOMENTS * (nth * 127 % MOMENTS) + nth;
+        let started_at = Instant::now();
+        let (state, _) = reader.seek(moment);
+        longest = longest.max(ms(started_at.elapsed()));
         assert!(state.ms <= moment, "{} is after {moment}", state.ms);
     }
-    let what = format!("{}: seeking any of {MOMENTS} moments, longest", shape.name());
-    Ok(Row(what, longest, 100.0, "ms"))
+    let label = format!("{}: seeking any of {MOMENTS} moments, longest", shape.name());
+    Ok(Row(label, longest, 100.0, "ms"))
 }

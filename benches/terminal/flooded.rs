@@ -1,5 +1,5 @@
-//! The screen of a run on five nodes of which one says a million lines: the real engine and the
-//! real loop in this very program, started once more. Only the nodes are pretended.
+//! The screen of a five-node run in which one node prints a million lines. The benchmark starts
+//! itself as this subprocess. The engine and event loop are real, and the nodes are fake.
 
 use std::{
     env,
@@ -23,11 +23,11 @@ use quorate::{
 
 use super::Result;
 
-/// The variable that names the cluster file, and makes the bench this screen.
+/// The environment variable with the cluster file. If it is set, this process is the subprocess.
 pub(super) const CLUSTER: &str = "QUORATE_BENCH_CLUSTER";
-/// The variable that names the file where it says how many lines there were.
+/// The environment variable with the file that receives the number of lines printed so far.
 pub(super) const SAID: &str = "QUORATE_BENCH_SAID";
-/// At least so many: with 70 bytes each, 70 MB.
+/// The minimum size of the flood: 70 MB at 70 bytes per line.
 pub(super) const LINES: u64 = 1_000_000;
 
 pub(super) fn cluster_file() -> String {
@@ -64,7 +64,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
     let (events, arriving) = channel();
     let orders = run.orders.clone();
     thread::spawn(move || {
-        // A screen that was left hears nothing any more.
+        // Sending fails once the screen has closed.
         run.events
             .iter()
             .map(|stamped| events.send(stamped).is_ok())
@@ -98,7 +98,7 @@ impl Connector for Pretended {
     }
 }
 
-/// Nothing holds until it was changed; one of them floods while it installs.
+/// A fake host whose probes fail until the change has run. One host floods during Install.
 struct Node {
     floods: Option<PathBuf>,
 }
@@ -116,7 +116,7 @@ impl Host for Node {
             stderr: String::new(),
             took: Duration::from_millis(1),
         };
-        // It travels with the text that locks the node.
+        // The survey is batched with the script that locks the node.
         if let Some(at) = calls.iter().position(|call| text(call).contains("survey ends")) {
             let clock = now().as_secs();
             let survey = format!(
@@ -124,11 +124,11 @@ impl Host for Node {
                  offer etcd-server 3.4.23-4\nunit ActiveState=inactive\nsurvey ends\n"
             );
             survey.lines().for_each(|line| sink(at, Stream::Out, line));
-            let said = |nth| if nth == at { survey.clone() } else { String::new() };
-            return Ok((0..calls.len()).map(|nth| answer(0, said(nth))).collect());
+            let stdout_of = |nth| if nth == at { survey.clone() } else { String::new() };
+            return Ok((0..calls.len()).map(|nth| answer(0, stdout_of(nth))).collect());
         }
         let first = calls.first().map(text).unwrap_or_default();
-        // A change and its probe travel as two.
+        // A change is batched with its probe.
         let changes = calls.len() == 2;
         if let Some(said) = self.floods.as_ref().filter(|_| changes && first.contains("apt-get")) {
             for n in 0_u64.. {

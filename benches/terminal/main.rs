@@ -1,10 +1,10 @@
-//! How fast the screen is for the person before it, in a real pty, against its limits.
+//! Measures the screen's responsiveness in a real pty.
 //!
-//! `cargo bench --bench terminal` prints a table; with `-- --assert` it fails where a limit is
-//! missed. The first frame is the program's own; the flood goes through the real engine and the
-//! real loop, and only the node that floods is pretended. `QUORATE` names another program.
-#![expect(clippy::print_stdout, reason = "a table is what a bench is for")]
-#![expect(clippy::print_stderr, reason = "what is going on, meanwhile")]
+//! `cargo bench --bench terminal` prints a table. With `-- --assert`, it fails if a limit is
+//! exceeded. The first frame is measured on the quorate binary, which `QUORATE` overrides. The
+//! flood uses the real engine and event loop, with fake nodes.
+#![expect(clippy::print_stdout, reason = "the results go to stdout")]
+#![expect(clippy::print_stderr, reason = "progress goes to stderr")]
 
 mod flooded;
 mod process;
@@ -39,18 +39,18 @@ use self::{
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
-/// How long nothing happens.
+/// How long the idle screen is observed.
 const IDLE: Duration = Duration::from_secs(20);
 
 fn main() -> Result<()> {
     if let Some(cluster) = env::var_os(flooded::CLUSTER) {
         return flooded::screen(Path::new(&cluster));
     }
-    let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("terminal");
-    fs::create_dir_all(&place)?;
+    let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("terminal");
+    fs::create_dir_all(&work_dir)?;
     let mut rows = vec![first_frame(), draw()];
     rows.extend(idle()?);
-    rows.extend(flood(&place)?);
+    rows.extend(flood(&work_dir)?);
     table::print(rows)
 }
 
@@ -68,22 +68,21 @@ fn cpu_seconds(session: &Session) -> Result<f64> {
     Ok(ticks.filter_map(|n| n.parse::<f64>().ok()).sum::<f64>() / 100.0)
 }
 
-/// Of 100, how many are at most that long; the last one for 100.
+/// Returns the `n`th percentile, by nearest rank.
 fn of_hundred(mut times: Vec<f64>, n: usize) -> f64 {
     times.sort_by(f64::total_cmp);
-    let at = (times.len() * n).div_ceil(100).saturating_sub(1);
-    times.get(at).copied().unwrap_or(f64::INFINITY)
+    let index = (times.len() * n).div_ceil(100).saturating_sub(1);
+    times.get(index).copied().unwrap_or(f64::INFINITY)
 }
 
-/// From exec to the end of the first frame: the middle one of 21.
+/// The time from exec to the end of the first frame, as the median of 21 runs.
 fn first_frame() -> Row {
     eprintln!("first frame");
     let times = (0..21).map(|_| launch(&[]).1).collect();
     Row("first frame after exec".to_owned(), of_hundred(times, 50), 10.0, "ms")
 }
 
-/// A full window, with another model each time. In the thread's own time: whatever else the computer
-/// does meanwhile is not drawing.
+/// Draws a full window after each event. Measures the thread's CPU time, to exclude other load.
 fn draw() -> Row {
     eprintln!("drawing");
     let mut model = Model::default();
@@ -94,38 +93,38 @@ fn draw() -> Row {
     for _ in 0..20 {
         for stamped in &log {
             update(&mut model, Msg::Run(Box::new(stamped.clone())));
-            let began = cpu_time();
+            let started_at = cpu_time();
             let _ = screen.draw(|frame| view(&model, frame));
-            times.push(ms(cpu_time().saturating_sub(began)));
+            times.push(ms(cpu_time().saturating_sub(started_at)));
         }
     }
     Row("drawing 200×60, 99 of 100".to_owned(), of_hundred(times, 99), 1.0, "ms")
 }
 
-/// The first page, left alone.
+/// Measures CPU use and output while the Welcome page is idle.
 fn idle() -> Result<[Row; 2]> {
     eprintln!("idle");
     let (mut session, _) = launch(&[]);
-    // Until what it looks at on this computer has been looked at.
+    // Wait for the checks of this computer to finish.
     while session.read(Duration::from_secs(3)) {}
     let (cpu, bytes) = (cpu_seconds(&session)?, session.raw.len());
-    let began = Instant::now();
-    while let Some(left) = IDLE.checked_sub(began.elapsed()) {
+    let started_at = Instant::now();
+    while let Some(left) = IDLE.checked_sub(started_at.elapsed()) {
         session.read(left);
     }
-    #[expect(clippy::cast_precision_loss, reason = "few bytes")]
+    #[expect(clippy::cast_precision_loss, reason = "the byte count is small")]
     let written = (session.raw.len() - bytes) as f64;
-    let share = (cpu_seconds(&session)? - cpu) / began.elapsed().as_secs_f64() * 100.0;
+    let share = (cpu_seconds(&session)? - cpu) / started_at.elapsed().as_secs_f64() * 100.0;
     Ok([
         Row("CPU while nothing happens".to_owned(), share, 0.2, "%"),
         Row("written meanwhile".to_owned(), written, 0.0, "bytes"),
     ])
 }
 
-/// Help is opened and closed again and again while a node says a million lines.
-fn flood(place: &Path) -> Result<[Row; 2]> {
+/// Toggles the help repeatedly while a node prints a million lines.
+fn flood(work_dir: &Path) -> Result<[Row; 2]> {
     eprintln!("a flood");
-    let dir = place.join("cluster");
+    let dir = work_dir.join("cluster");
     fs::create_dir_all(&dir)?;
     let file = dir.join("cluster.toml");
     fs::write(&file, flooded::cluster_file())?;
@@ -136,21 +135,22 @@ fn flood(place: &Path) -> Result<[Row; 2]> {
             return Err(format!("{certs:?} failed").into());
         }
     }
-    let said = dir.join("said");
-    fs::write(&said, "0")?;
-    let vars = [(flooded::CLUSTER, file.as_path()), (flooded::SAID, said.as_path())];
+    let count_file = dir.join("said");
+    fs::write(&count_file, "0")?;
+    let vars = [(flooded::CLUSTER, file.as_path()), (flooded::SAID, count_file.as_path())];
     let mut session = Session::start_with_env(&env::current_exe()?, &[], WINDOW, &vars);
-    let lines = || fs::read_to_string(&said).ok().and_then(|n| n.parse::<u64>().ok()).unwrap_or(0);
+    let lines =
+        || fs::read_to_string(&count_file).ok().and_then(|n| n.parse::<u64>().ok()).unwrap_or(0);
     session.wait_until("the flood", TIMEOUT_FACTOR, |_| lines() > 0);
     let mut times = Vec::new();
     while times.len() < 300 || lines() < flooded::LINES {
         let open = times.len() % 2 == 0;
-        let began = Instant::now();
+        let started_at = Instant::now();
         session.press(if open { "?" } else { "\u{1b}" });
         session.wait_until("the help", TIMEOUT_FACTOR, |screen| {
             screen.contains("Keys on this page") == open
         });
-        times.push(ms(session.last_read - began));
+        times.push(ms(session.last_read - started_at));
         // No two keys in the same frame.
         thread::sleep(Duration::from_millis(7 * (times.len() as u64 % 10)));
     }

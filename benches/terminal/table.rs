@@ -1,21 +1,21 @@
-//! What a bench measured beside what it may be at most.
+//! Prints benchmark results next to their limits.
 
 use std::{env, error::Error};
 
-/// One line of the table: what, how much it was, how much it may be, and in what.
+/// A result: label, measured value, limit and unit.
 pub(crate) struct Row(pub(crate) String, pub(crate) f64, pub(crate) f64, pub(crate) &'static str);
 
-/// Prints the table. With `--assert`, a limit that is missed is a failure.
+/// Prints the table. With `--assert`, fails if a limit is exceeded.
 pub(crate) fn print(rows: impl IntoIterator<Item = Row>) -> Result<(), Box<dyn Error>> {
     println!("| | measured | limit |\n|---|---|---|");
     let mut missed = Vec::new();
-    for Row(what, value, limit, unit) in rows {
-        println!("| {what} | {value:.2} {unit} | {limit} {unit} |");
+    for Row(label, value, limit, unit) in rows {
+        println!("| {label} | {value:.2} {unit} | {limit} {unit} |");
         if value > limit {
-            missed.push(what);
+            missed.push(label);
         }
     }
-    if env::args().any(|word| word == "--assert") && !missed.is_empty() {
+    if env::args().any(|arg| arg == "--assert") && !missed.is_empty() {
         return Err(format!("missed: {}", missed.join("; ")).into());
     }
     Ok(())
