@@ -1,6 +1,6 @@
-//! Every way out leaves a sane terminal: the real screen in a real pty, read by an emulator.
+//! Tests of the screen in a real pty. However the program exits, it must restore the terminal.
 
-#![expect(clippy::expect_used, reason = "helpers of tests, which clippy does not see as tests")]
+#![expect(clippy::expect_used, reason = "clippy does not treat test helpers as tests")]
 
 mod pty {
     mod hostile;
@@ -12,6 +12,7 @@ mod pty {
 #[path = "support"]
 mod support {
     pub(crate) mod quickest;
+    #[expect(dead_code, reason = "each test program uses a part of the driver")]
     pub(crate) mod session;
 }
 
@@ -25,10 +26,10 @@ use std::{
 use rustix::process::Signal;
 use support::{
     quickest::quickest,
-    session::{LONG, Session},
+    session::{Session, TIMEOUT},
 };
 
-/// Built once, as cargo would for examples.
+/// Returns the path of an example program. Builds the examples on first use.
 fn program(name: &str) -> PathBuf {
     static BUILT: OnceLock<()> = OnceLock::new();
     BUILT.get_or_init(|| {
@@ -40,9 +41,9 @@ fn program(name: &str) -> PathBuf {
     target.join("examples").join(name)
 }
 
-fn open(log: &str, then: &str) -> Session {
+fn open(log: &str, mode: &str) -> Session {
     let log = format!("{}/tests/screens/{log}", env!("CARGO_MANIFEST_DIR"));
-    Session::start(&program("screen"), &[&log, then], (80, 24))
+    Session::start(&program("screen"), &[&log, mode], (80, 24))
 }
 
 #[test]
@@ -50,11 +51,11 @@ fn at_its_end_the_result_stays_in_the_terminal() {
     let mut session = open("agrees.ndjson", "");
     session.wait_for("members are up");
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("icc-etcd is up: 5 of 5"), "{screen}");
     assert!(screen.contains("e8acf7e7279fec40 | started | icc-etcd-1"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -66,10 +67,10 @@ fn q_asks_stops_and_then_leaves() {
     session.press("\x1b[B\r");
     session.wait_for("You stopped the run");
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("Check of icc-etcd ended after"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -81,17 +82,17 @@ fn ctrl_c_twice_stops() {
     session.press("\x03");
     session.wait_for("You stopped the run");
     session.press("\x03");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 #[test]
 fn promise_10_a_panic_while_drawing_gives_the_terminal_back_and_is_reported() {
     let mut session = open("foreign-data.ndjson", "draw");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 101);
     assert!(screen.contains("as the test asked: draw"), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -100,8 +101,8 @@ fn promise_10_a_panic_in_a_worker_leaves_the_screen_alone() {
     session.wait_for("icc-etcd-2 holds the data of another cluster");
     assert!(!session.raw_text().contains("as the test asked"), "{}", session.raw_text());
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -110,8 +111,8 @@ fn promise_10_sigterm_and_sighup_end_it_at_once() {
         let mut session = open("healthy.ndjson", "hold");
         session.wait_for("Enter log");
         session.signal(signal);
-        assert_eq!(session.end().0, 1);
-        session.assert_sane();
+        assert_eq!(session.wait_for_exit().0, 1);
+        session.assert_terminal_restored();
     }
 }
 
@@ -131,21 +132,21 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
     session.press("\x1a");
     session.wait_for_raw("?1049l", 1);
     let stat = format!("/proc/{}/stat", session.pid.as_raw_nonzero());
-    let until = Instant::now() + LONG;
-    // The state stands behind the name: T is stopped.
+    let deadline = Instant::now() + TIMEOUT;
+    // The process state follows the name. T means stopped.
     while !std::fs::read_to_string(&stat).expect("it lives").contains(") T ") {
-        assert!(Instant::now() < until, "it does not stop");
+        assert!(Instant::now() < deadline, "it does not stop");
         session.read(Duration::from_millis(10));
     }
-    session.assert_sane();
+    session.assert_terminal_restored();
     session.signal(Signal::CONT);
     session.wait_for_raw("?1049h", 2);
     session.wait_for("Enter log");
     session.press("\x03\x03");
     session.wait_for("You stopped the run");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 /// Nothing moves on the result page, so nothing is written.
@@ -153,10 +154,10 @@ fn ctrl_z_gives_the_terminal_back_and_fg_takes_it_again() {
 fn an_idle_screen_writes_nothing() {
     let mut session = open("agrees.ndjson", "");
     session.wait_for("members are up");
-    session.falls_silent();
+    session.wait_for_silence();
 }
 
-/// Own servers: the lab's list pasted, its typo mended by Enter, rows tried live, a field undone.
+/// Pastes the lab's member list, corrects its typo with Enter, and cancels an edit.
 #[test]
 fn the_wizard_makes_a_cluster_file() {
     let mut session = Session::start(&program("wizard"), &[], (80, 24));
@@ -176,20 +177,20 @@ fn the_wizard_makes_a_cluster_file() {
     session.wait_for("Debian 12  3.4.23");
     session.press("\x1b[B\x1b[B\rxyz");
     session.wait_for("xyz ");
-    // Alone: with bytes behind it an escape is Alt and a key.
+    // Send Esc by itself. Followed by more bytes, it would be parsed as Alt plus a key.
     session.press("\x1b");
-    session.wait_until("the token as it was", 1, |shows| !shows.contains("xyz"));
+    session.wait_until("the token as it was", 1, |text| !text.contains("xyz"));
     session.choose("\x1b[B", "then checks the machines");
     session.press("\r");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0);
     assert!(screen.contains("address = \"198.18.30.34\""), "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
 }
 
-/// A paste, or a key that is held: what comes in one piece is longer than what is read at a time.
+/// A paste or a held key can deliver more bytes than one read returns.
 #[test]
-fn of_a_burst_of_keys_none_is_left_lying() {
+fn a_burst_of_keys_is_handled_completely() {
     let mut session = open("healthy.ndjson", "hold");
     session.wait_for("Enter log");
     session.press(&("\x1b[B".repeat(700) + "q"));
@@ -197,19 +198,19 @@ fn of_a_burst_of_keys_none_is_left_lying() {
     session.press("\x03");
     session.wait_for("You stopped the run");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
-/// No root, no network, no machines: any Unix. It plays, pauses without a byte, and ends on the proof.
+/// The demo needs no root, network or machines. It pauses on the result, and then writes nothing.
 #[test]
-fn the_recorded_run_plays_to_its_proof() {
+fn the_demo_plays_to_its_result() {
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_quorate"));
     let mut session = Session::start(program, &["demo", "--speed", "16"], (80, 24));
     session.wait_for("REPLAY of");
     session.wait_for("Your cluster is up");
     session.wait_for("paused");
-    session.falls_silent();
+    session.wait_for_silence();
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }

@@ -1,4 +1,4 @@
-//! A run again on a real terminal: the shipped one, a log, and one that is still being written.
+//! Replays in a pty: of the demo, of a finished log, and of a log that is still being written.
 
 use std::{fs, io::Write, path::Path};
 
@@ -28,8 +28,8 @@ fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     session.press("\x1b[5~");
     session.wait_for("calculated before anything starts");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
 #[test]
@@ -38,9 +38,9 @@ fn a_paused_replay_writes_nothing() {
     session.wait_for("REPLAY of");
     session.press(" ");
     session.wait_for("paused");
-    session.falls_silent();
+    session.wait_for_silence();
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 #[test]
@@ -49,18 +49,18 @@ fn it_plays_to_its_end_and_stops_at_chapters_if_asked() {
     session.wait_for("Your cluster is up.");
     session.wait_for("The end.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
     let mut session = quorate(&["replay", HEALTHY, "--speed", "16", "--stops"]);
     session.wait_for("paused");
-    assert!(!session.shows().contains("The end."), "{}", session.shows());
+    assert!(!session.text().contains("The end."), "{}", session.text());
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
-/// A verdict is not the end: whoever does the run may lose a member on purpose after it. At the end
-/// it is a replay as any other.
+/// A drill may follow the verdict, so following continues until the run ends. It then becomes a
+/// normal replay.
 #[test]
-fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
+fn a_live_run_is_followed_past_its_verdict() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("run.ndjson");
     let log = include_str!("../../assets/demo/run.ndjson");
@@ -75,7 +75,7 @@ fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
     let mut session = quorate(&["replay", "--follow", path.to_str().expect("a name")]);
     session.wait_for("a run in another terminal");
     session.wait_for("READ-ONLY · running · ");
-    assert!(!session.shows().contains("Space"), "{}", session.shows());
+    assert!(!session.text().contains("Space"), "{}", session.text());
     append(more);
     append(verdict);
     session.wait_for("READ-ONLY · HEALTHY");
@@ -89,19 +89,19 @@ fn one_under_way_is_followed_beyond_its_verdict_to_its_end() {
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
-    session.assert_sane();
+    assert_eq!(session.wait_for_exit().0, 0);
+    session.assert_terminal_restored();
 }
 
-/// A long log is shown while the rest of it is read; its end is its end all the same.
+/// A long log is shown while it is still loading. End must still jump to its last event.
 #[test]
-fn the_end_of_a_long_log_is_its_end() {
+fn end_jumps_to_the_last_event_of_a_long_log() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("run.ndjson");
     let log = fs::read_to_string(HEALTHY).expect("a log");
     let lines: Vec<_> = log.split_inclusive('\n').collect();
-    let said = lines.iter().position(|line| line.contains(r#""is":"output""#)).expect("output");
-    let (before, after) = lines.split_at(said);
+    let output = lines.iter().position(|line| line.contains(r#""is":"output""#)).expect("output");
+    let (before, after) = lines.split_at(output);
     let more = after[0].repeat(60_000);
     fs::write(&path, [&before.concat(), &more, &after.concat(), "cut o"].concat()).expect("a file");
     let mut session = quorate(&["replay", path.to_str().expect("a name")]);
@@ -112,7 +112,7 @@ fn the_end_of_a_long_log_is_its_end() {
     session.press("\x1b[H");
     session.wait_for("in Preflight");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 #[test]
@@ -123,13 +123,13 @@ fn following_a_run_that_has_ended_is_a_replay_of_it() {
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
     session.press("q");
-    assert_eq!(session.end().0, 0);
+    assert_eq!(session.wait_for_exit().0, 0);
 }
 
 #[test]
-fn what_is_no_log_is_refused_in_words() {
+fn an_invalid_log_is_refused_with_a_message() {
     let mut session = quorate(&["replay", "/etc/passwd"]);
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 2);
     assert!(screen.contains("is not a run log"), "{screen}");
 }

@@ -1,6 +1,7 @@
-//! A program in a pty, with an emulator that reads what it writes.
+//! The terminal driver: runs a program in a pty, and parses its output with an emulator.
 
 use std::{
+    ffi::OsStr,
     io::{Read, Write},
     path::Path,
     sync::{
@@ -17,14 +18,18 @@ use portable_pty::{
 };
 use rustix::process::{Pid, Signal, kill_process};
 
-/// Longer than anything here takes on a machine that is busy with other things.
-pub(crate) const LONG: Duration = Duration::from_secs(20);
+/// The default limit for a wait, generous enough for a busy computer.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
+/// The time between SIGHUP and SIGKILL when a session is dropped.
+const EXIT_GRACE: Duration = Duration::from_secs(2);
+/// Ends a synchronized update, and thus a frame.
+pub(crate) const FRAME_END: &str = "\x1b[?2026l";
 
-/// The program, with a terminal around it.
+/// A program running in a pty. Killed when dropped.
 pub(crate) struct Session {
     master: Option<Box<dyn MasterPty + Send>>,
     keys: Option<Box<dyn Write + Send>>,
-    output: Receiver<Vec<u8>>,
+    output: Receiver<(Instant, Vec<u8>)>,
     reader: Option<JoinHandle<()>>,
     closing: Arc<AtomicBool>,
     exit: Receiver<ExitStatus>,
@@ -32,25 +37,31 @@ pub(crate) struct Session {
     pub(crate) pid: Pid,
     pub(crate) screen: avt::Terminal,
     /// Everything the program wrote.
-    raw: Vec<u8>,
-    /// Where the program keeps its logs.
+    pub(crate) raw: Vec<u8>,
+    /// The number of bytes of `raw` that the emulator has processed.
+    parsed: usize,
+    /// When the last byte of `raw` arrived.
+    pub(crate) last_read: Instant,
+    /// The limit for each wait.
+    pub(crate) timeout: Duration,
+    /// Columns and rows.
+    size: (u16, u16),
+    /// The program's default state directory.
     _state: tempfile::TempDir,
-    /// How much of that the screen shows.
-    shown: usize,
 }
 
 impl Session {
-    /// The program with these words, in a window of that many columns and rows.
+    /// Starts `program` in a terminal of `size`, in columns and rows.
     pub(crate) fn start(program: &Path, arguments: &[&str], size: (u16, u16)) -> Self {
-        Self::begin(program, arguments, size, &[])
+        Self::start_with_env::<&str>(program, arguments, size, &[])
     }
 
-    /// The same with changes to its environment; with `cd`, in that folder.
-    pub(crate) fn begin(
+    /// Starts `program` with extra environment variables. The name `cd` sets its working directory.
+    pub(crate) fn start_with_env<V: AsRef<OsStr>>(
         program: &Path,
         arguments: &[&str],
         (columns, rows): (u16, u16),
-        environment: &[(&str, &str)],
+        environment: &[(&str, V)],
     ) -> Self {
         let size = PtySize { rows, cols: columns, ..PtySize::default() };
         let pair = native_pty_system().openpty(size).expect("a pty");
@@ -61,8 +72,11 @@ impl Session {
         command.env_remove("LC_ALL");
         command.env_remove("NO_COLOR");
         command.env_remove("RUST_BACKTRACE");
+        command.env_remove("SSH_AUTH_SOCK");
         let state = tempfile::tempdir().expect("a directory");
         command.env("QUORATE_STATE", state.path());
+        // The wizard would preselect the user's own practice machines, and connect to them.
+        command.env("QUORATE_PRACTICE_DIR", state.path().join("practice"));
         for (name, value) in environment {
             match *name {
                 "cd" => command.cwd(value),
@@ -81,10 +95,10 @@ impl Session {
         let mut tty = pair.master.try_clone_reader().expect("a reader");
         let closed = Arc::clone(&closing);
         let reader = thread::spawn(move || {
-            let mut buf = [0; 4096];
+            let mut buf = vec![0; 65536];
             while let Ok(n @ 1..) = tty.read(&mut buf) {
-                let gone = bytes.send(buf.get(..n).unwrap_or_default().to_vec()).is_err();
-                if gone || closed.load(Ordering::SeqCst) {
+                let chunk = buf.get(..n).unwrap_or_default().to_vec();
+                if bytes.send((Instant::now(), chunk)).is_err() || closed.load(Ordering::SeqCst) {
                     return;
                 }
             }
@@ -103,7 +117,10 @@ impl Session {
             screen,
             raw: Vec::new(),
             _state: state,
-            shown: 0,
+            parsed: 0,
+            timeout: TIMEOUT,
+            last_read: Instant::now(),
+            size: (columns, rows),
         }
     }
 
@@ -116,71 +133,94 @@ impl Session {
         kill_process(self.pid, signal).expect("the program is there");
     }
 
-    /// Reads what came; false if nothing did for that time.
+    /// Processes one chunk of output. Returns false if none arrives within `wait`.
     pub(crate) fn read(&mut self, wait: Duration) -> bool {
         match self.output.recv_timeout(wait) {
-            Ok(bytes) => {
+            Ok((arrived_at, bytes)) => {
+                self.last_read = arrived_at;
                 self.raw.extend(bytes);
-                let fresh = self.raw.get(self.shown..).unwrap_or_default();
-                // A character may be cut between two reads; its rest comes with the next.
-                let whole = std::str::from_utf8(fresh).map_or_else(|e| e.valid_up_to(), str::len);
-                let fresh = String::from_utf8_lossy(fresh.get(..whole).unwrap_or_default());
-                self.screen.feed(fresh.chars());
-                self.shown += whole;
+                let pending = self.raw.get(self.parsed..).unwrap_or_default();
+                // A UTF-8 sequence may be split across two reads.
+                let valid_len =
+                    std::str::from_utf8(pending).map_or_else(|e| e.valid_up_to(), str::len);
+                let pending = String::from_utf8_lossy(pending.get(..valid_len).unwrap_or_default());
+                self.screen.feed(pending.chars());
+                self.parsed += valid_len;
                 true
             }
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => false,
         }
     }
 
-    pub(crate) fn shows(&self) -> String {
-        self.screen.screen().visible_lines().map(|l| l.text() + "\n").collect()
+    pub(crate) fn text(&self) -> String {
+        visible_text(&self.screen)
     }
 
-    pub(crate) fn wait_for(&mut self, words: &str) {
-        self.wait_longer(words, 1);
+    /// Returns every frame drawn so far. Text drawn cell by cell cannot be found in the raw output.
+    pub(crate) fn frames(&self) -> Vec<String> {
+        let (columns, rows) = self.size;
+        let mut screen = avt::Terminal::new(columns.into(), rows.into()).expect("a screen");
+        let render = |frame: &str| {
+            screen.feed(frame.chars());
+            visible_text(&screen)
+        };
+        self.raw_text().split_inclusive(FRAME_END).map(render).collect()
     }
 
-    /// Waits that many times as long.
-    pub(crate) fn wait_longer(&mut self, words: &str, times: u32) {
-        self.wait_until(words, times, |shows| shows.contains(words));
+    #[track_caller]
+    pub(crate) fn wait_for(&mut self, text: &str) {
+        self.wait_longer(text, 1);
     }
 
-    /// Waits until it shows what is wanted.
-    pub(crate) fn wait_until(&mut self, what: &str, times: u32, wanted: impl Fn(&str) -> bool) {
-        let until = Instant::now() + LONG * times;
-        while !wanted(&self.shows()) {
-            let unread = String::from_utf8_lossy(self.raw.get(self.shown..).unwrap_or_default());
-            assert!(Instant::now() < until, "no {what:?} on\n{}{unread:?}", self.shows());
+    #[track_caller]
+    pub(crate) fn wait_until_gone(&mut self, text: &str) {
+        self.wait_until(&format!("screen without {text}"), 1, |screen| !screen.contains(text));
+    }
+
+    /// Waits for `text`, with the timeout multiplied by `factor`.
+    #[track_caller]
+    pub(crate) fn wait_longer(&mut self, text: &str, factor: u32) {
+        self.wait_until(text, factor, |screen| screen.contains(text));
+    }
+
+    /// Waits until the screen's text satisfies `condition`, with the timeout multiplied by
+    /// `factor`.
+    #[track_caller]
+    pub(crate) fn wait_until(&mut self, what: &str, factor: u32, condition: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + self.timeout * factor;
+        while !condition(&self.text()) {
+            let unread = String::from_utf8_lossy(self.raw.get(self.parsed..).unwrap_or_default());
+            assert!(Instant::now() < deadline, "no {what:?} on\n{}{unread:?}", self.text());
             self.read(Duration::from_millis(50));
         }
     }
 
-    /// Presses that arrow until the page shows these words. Each press waits for what it chose, not for
-    /// the clock to move on, else a busy computer would skip a choice.
-    pub(crate) fn choose(&mut self, arrow: &str, words: &str) {
-        let chosen =
-            |shows: &str| -> String { shows.lines().filter(|l| l.contains('▸')).collect() };
-        while !self.shows().contains(words) {
-            let before = chosen(&self.shows());
+    /// Presses `arrow` until the screen shows `text`. Waits for the selection to move after each
+    /// press, so that a busy computer skips no item.
+    #[track_caller]
+    pub(crate) fn choose(&mut self, arrow: &str, text: &str) {
+        let selection =
+            |screen: &str| -> String { screen.lines().filter(|l| l.contains('▸')).collect() };
+        while !self.text().contains(text) {
+            let before = selection(&self.text());
             self.press(arrow);
-            self.wait_until(words, 1, |shows| chosen(shows) != before);
+            self.wait_until(text, 1, |screen| selection(screen) != before);
         }
     }
 
-    /// Nothing is written for longer than any clock or spinner of it stands still, however late what
-    /// was on its way arrives.
-    pub(crate) fn falls_silent(&mut self) {
-        let until = Instant::now() + LONG;
+    /// Waits for a pause in the output that is longer than any clock or spinner tick.
+    pub(crate) fn wait_for_silence(&mut self) {
+        let deadline = Instant::now() + self.timeout;
         while self.read(Duration::from_millis(1500)) {
-            assert!(Instant::now() < until, "it writes and writes: {:?}", self.raw_text());
+            assert!(Instant::now() < deadline, "the output never stops: {:?}", self.raw_text());
         }
     }
 
-    pub(crate) fn wait_for_raw(&mut self, words: &str, times: usize) {
-        let until = Instant::now() + LONG;
-        while String::from_utf8_lossy(&self.raw).matches(words).count() < times {
-            assert!(Instant::now() < until, "no {words:?} in {:?}", self.raw_text());
+    #[track_caller]
+    pub(crate) fn wait_for_raw(&mut self, text: &str, count: usize) {
+        let deadline = Instant::now() + self.timeout;
+        while String::from_utf8_lossy(&self.raw).matches(text).count() < count {
+            assert!(Instant::now() < deadline, "no {text:?} in {:?}", self.raw_text());
             self.read(Duration::from_millis(50));
         }
     }
@@ -189,15 +229,15 @@ impl Session {
         String::from_utf8_lossy(&self.raw).into_owned()
     }
 
-    /// Waits for the end; gives the exit code, and what is on the screen then.
-    pub(crate) fn end(&mut self) -> (u32, String) {
-        let status = self.exit.recv_timeout(LONG).expect("the program ends");
+    /// Returns the exit code and the final screen.
+    pub(crate) fn wait_for_exit(&mut self) -> (u32, String) {
+        let status = self.exit.recv_timeout(self.timeout).expect("the program ends");
         while self.read(Duration::from_millis(200)) {}
-        (status.exit_code(), self.shows())
+        (status.exit_code(), self.text())
     }
 
-    /// The terminal is as it was: cooked, on its main screen, with a cursor, without our modes.
-    pub(crate) fn assert_sane(&self) {
+    /// Asserts cooked mode, the main screen, a visible cursor, and that quorate's modes are off.
+    pub(crate) fn assert_terminal_restored(&self) {
         let raw = self.raw_text();
         for (on, off) in
             [("?1049h", "?1049l"), ("?2004h", "?2004l"), ("?25l", "?25h"), ("?2026h", "?2026l")]
@@ -210,22 +250,30 @@ impl Session {
         assert!(modes.contains("ICANON") && modes.contains("ECHO"), "still raw: {modes}");
     }
 
-    /// Closes the terminal as a window manager does; gives how long the program lived on.
+    /// Closes the terminal as a window manager does. Returns how long the program took to exit.
     pub(crate) fn close(&mut self) -> Duration {
         self.closing.store(true, Ordering::SeqCst);
-        // Something to read, so that the reader sees that it shall end.
+        // Trigger output, so that the reader thread wakes up and exits.
         self.press("?");
         drop((self.keys.take(), self.master.take()));
         self.reader.take().expect("once").join().expect("the reader ends");
         let closed = Instant::now();
-        self.exit.recv_timeout(LONG).expect("the program ends");
+        self.exit.recv_timeout(self.timeout).expect("the program ends");
         closed.elapsed()
     }
 }
 
 impl Drop for Session {
     fn drop(&mut self) {
-        // Fails if it has ended, which is what we want.
+        // An error means that the program has already exited.
         drop(self.killer.kill());
+        // The program must not overlap with the next measurement, or outlive its state directory.
+        if matches!(self.exit.recv_timeout(EXIT_GRACE), Err(RecvTimeoutError::Timeout)) {
+            let _ = kill_process(self.pid, Signal::KILL);
+        }
     }
+}
+
+pub(crate) fn visible_text(terminal: &avt::Terminal) -> String {
+    terminal.screen().visible_lines().map(|line| line.text() + "\n").collect()
 }

@@ -1,4 +1,4 @@
-//! The failure page on real machines, in a pty: donations from other nodes, and undo.
+//! The failure page on practice machines: copying from other nodes, and undo.
 
 use std::{
     collections::HashSet,
@@ -19,27 +19,28 @@ use crate::{
     support::session::Session,
 };
 
-/// Longer than any step takes on a busy computer, as often as a page.
+/// The timeout factor for a whole step on a busy computer.
 const STEP: u32 = 12;
 const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
-/// The one of five that is unlike the others.
+/// The node that the tests break.
 const ODD: &str = "icc-etcd-4";
 
-/// A mirror to which there is no way.
+/// Points apt at an unreachable mirror.
 const NO_MIRROR: &str = "\
 echo 'deb http://127.0.0.1/debian bookworm main' >/etc/apt/sources.list
 rm -rf /var/lib/apt/lists/*
 ";
-/// The machines' own repository, as they came.
+/// Restores the machines' original apt source.
 const MEND: &str = "echo 'deb [trusted=yes] file:/srv/quorate/repo ./' >/etc/apt/sources.list\n";
 
-/// All at once, until a node has failed; logs and what is kept lie in that folder.
+/// Runs all steps until a node fails. Logs and saved files go to `folder`.
 fn failed(lab: &Lab, folder: &Path) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let folder = folder.display().to_string();
     let environment = [("QUORATE_STATE", folder.as_str()), ("cd", folder.as_str())];
-    let mut session = Session::begin(program, &["up", &lab.file()], (80, 24), &environment);
+    let mut session =
+        Session::start_with_env(program, &["up", &lab.file()], (80, 24), &environment);
     session.wait_longer("Enter guided", STEP);
     session.press(LEFT);
     session.wait_for("▸ Run all steps");
@@ -48,24 +49,23 @@ fn failed(lab: &Lab, folder: &Path) -> Session {
     session
 }
 
-/// The run goes on by itself, to its end; all events of it.
+/// Waits for the run to finish, and returns its events.
 fn stands(mut session: Session, folder: &Path) -> Vec<RunEvent> {
     session.wait_longer("Your cluster is up.", STEP);
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 0, "{screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
     events(&log(folder))
 }
 
-/// Every file below that folder.
+/// Lists the files in `folder` recursively.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
-/// No part of a private key is in any file there: neither its bytes, nor those in hexadecimal, nor a
-/// line of its file.
+/// Asserts that no file in `folder` contains part of a private key, in raw, hex or PEM form.
 fn no_key_in(lab: &Lab, folder: &Path) {
     let files = files(folder);
     assert!(!files.is_empty());
@@ -97,8 +97,8 @@ pub(crate) fn packages_are_copied_from_another_node_and_the_cluster_is_up(lab: &
     let folder = TempDir::new().expect("a folder");
     let mut session = failed(lab, folder.path());
     session.wait_for("13 MB over SSH, checked against apt");
-    let copied = session.shows().matches("Copy ").count();
-    assert_eq!(copied, 1, "no file is lacked: {}", session.shows());
+    let copied = session.text().matches("Copy ").count();
+    assert_eq!(copied, 1, "no file is lacked: {}", session.text());
     session.choose(DOWN, "▸ Copy packages from icc-etcd-");
     session.press("\r");
     let events = stands(session, folder.path());
@@ -133,7 +133,7 @@ fn on_net(lab: &Lab, host: u8) -> Ipv4Addr {
     Ipv4Addr::new(a, b, c, host)
 }
 
-/// Whoever logs in at the proxy.
+/// The proxy's user name.
 const USER: &str = "ops";
 const PASSWORD: &str = "sesame/0pen@all";
 
@@ -159,11 +159,11 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
 
     let folder = TempDir::new().expect("a folder");
     let mut session = failed(lab, folder.path());
-    assert!(session.shows().contains("95proxy"), "it is named: {}", session.shows());
+    assert!(session.text().contains("95proxy"), "it is named: {}", session.text());
     session.choose(DOWN, "▸ Copy 95proxy from icc-etcd-");
     session.press("\r");
     session.wait_for("Write this file?");
-    let shown = session.shows();
+    let shown = session.text();
     assert!(shown.contains(&format!("http://…@{}/", proxy.address)), "{shown}");
     assert!(shown.contains("root:adm 640"), "{shown}");
     session.choose(DOWN, "▸ Write it and try again");
@@ -211,13 +211,13 @@ pub(crate) fn everything_is_taken_back_and_whoever_helps_gets_no_key(lab: &Lab) 
     session.press("practise\r");
     session.wait_for("That is not practice.");
     session.press("\x7f\x7fce\r");
-    // All was taken back, and what was wanted is reviewed anew.
+    // After the undo, the review opens again.
     session.wait_longer("PRACTICE · no changes yet", STEP);
     session.wait_longer("Enter guided", STEP);
     session.press("q");
-    let (code, screen) = session.end();
+    let (code, screen) = session.wait_for_exit();
     assert_eq!(code, 130, "nobody said go again: {screen}");
-    session.assert_sane();
+    session.assert_terminal_restored();
     let packages = lab
         .on_all("dpkg-query -W -f '${Status}\\n' etcd-server etcd-client 2>/dev/null | sort -u\n");
     for (node, says) in &packages {
