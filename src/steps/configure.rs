@@ -8,6 +8,7 @@ use super::{
     Facts, NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_KEY, KEY, written},
     survey::facts::Data,
+    task::script::fill,
 };
 use crate::event::Step;
 
@@ -39,17 +40,9 @@ pub(super) fn data_aside(node: &NodeContext<'_>) -> Option<Task> {
 fn key(facts: &Facts) -> Task {
     let keys =
         if facts.etcd.client_ca.is_some() { format!("{KEY} {CLIENT_KEY}") } else { KEY.to_owned() };
-    let holds = format!(
-        "closed=$(runuser -u etcd -- sh -c '[ -x /etc/etcd ] || {{ echo /etc/etcd; exit; }}\n\
-         for f; do [ -r \"$f\" ] || {{ echo \"$f\"; exit; }}; done' sh {CA} {CERT} {keys}) || exit 1\n\
-         [ -z \"$closed\" ] || closed=\"$closed $(stat -c '%U:%G %a' \"$closed\" 2>&1)\"\n\
-         case $closed in\n\
-         \x20 '') ;;\n\
-         \x20 '/etc/etcd '*) echo \"etcd has no access to /etc/etcd: ${{closed#* }}\"; exit 1 ;;\n\
-         \x20 *) echo \"${{closed%% *}} cannot be read by etcd: ${{closed#* }}\"; exit 1 ;;\n\
-         esac\n\
-         mode=$(stat -c '%U:%G %a' {KEY})\n\
-         case $mode in *0) ;; *) echo \"{KEY} can be read by anyone: $mode\"; exit 1 ;; esac\n"
+    let holds = fill(
+        include_str!("configure/key_probe.sh"),
+        &[("CA", &CA), ("CERT", &CERT), ("KEYS", &keys), ("KEY", &KEY)],
     );
     let change = format!("set -e\nchown root:etcd {keys}\nchmod 0640 {keys}\n");
     Task::new(STEP, "key", "Let etcd read its key", Script::new(holds), Script::new(change))

@@ -14,7 +14,10 @@ use self::peer_copy::Donation;
 use super::{
     Facts, NodeContext, Script, Task,
     preflight::obstacles,
-    task::{move_aside, script::quote},
+    task::{
+        move_aside,
+        script::{fill, quote},
+    },
 };
 use crate::event::Step;
 
@@ -172,25 +175,9 @@ fn packages(facts: &Facts) -> Task {
     // downloads, nor for that of its lists.
     // Lists may be there and too old: then what they name is gone from the mirror.
     // What a reboot left half installed is the newest already, for apt: it must be told.
-    let change = format!(
-        "again=\n\
-         grep -q '^Status: install reinstreq half-installed' /var/lib/dpkg/status && \
-         again=--reinstall\n\
-         patiently() {{\n\
-         \x20 for try in $(seq {LOCK}); do\n\
-         \x20   {{ said=$(\"$@\" 2>&1 >&4 3>&4); }} 4>&1\n\
-         \x20   status=$?\n\
-         \x20   [ -z \"$said\" ] || printf '%s\\n' \"$said\" >&2\n\
-         \x20   case $said in *'held by process'*) sleep 1 ;; *) return $status ;; esac\n\
-         \x20 done\n\
-         \x20 return $status\n\
-         }}\n\
-         export DEBIAN_FRONTEND=noninteractive\n\
-         install() {{\n\
-         \x20 patiently apt-get install -y -q $again {OPTIONS} {names}\n\
-         }}\n\
-         install || {{ patiently apt-get update -q && install; }} ||\n\
-         \x20 {{ systemctl unmask etcd; exit 1; }}\n"
+    let change = fill(
+        include_str!("install/apt/install.sh"),
+        &[("LOCK_TIMEOUT", &LOCK), ("OPTIONS", &OPTIONS), ("PACKAGES", &names)],
     );
     Task::new(
         Step::Install,

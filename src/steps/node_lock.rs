@@ -4,7 +4,10 @@
 
 use std::time::Duration;
 
-use super::{Script, task::script::quote};
+use super::{
+    Script,
+    task::script::{fill, quote},
+};
 use crate::cluster::ClusterName;
 
 const TEXT: &str = include_str!("node_lock.sh");
@@ -50,11 +53,15 @@ impl NodeLock {
 
     fn filled(&self, text: &str, file: &str) -> Script {
         let who = [self.user.as_str(), &self.host, self.cluster.as_str()].map(word).join(" ");
-        let text = text
-            .replace("@FILE@", &quote(file))
-            .replace("@QUIET@", &QUIET.to_string())
-            .replace("@RUN@", &quote(&word(&self.run)))
-            .replace("@WHO@", &quote(&who));
+        let text = fill(
+            text,
+            &[
+                ("FILE", &quote(file)),
+                ("QUIET", &QUIET),
+                ("RUN", &quote(&word(&self.run))),
+                ("WHO", &quote(&who)),
+            ],
+        );
         Script::new(text)
     }
 }

@@ -17,6 +17,7 @@ use super::{
     certificates::{CA, CLIENT_CA, client_pair},
     configure::{data_dir, env_file},
     install::{drop_in, tarball},
+    task::script::fill,
     verify::{DENIALS, Question},
 };
 use crate::{event::Step, plan::Kind};
@@ -77,24 +78,13 @@ pub(super) fn alone(node: &NodeContext<'_>) -> Task {
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
     let holds = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
-    let change = format!(
-        "systemctl daemon-reload\n\
-         systemctl start --no-block etcd\n\
-         for try in $(seq 50); do\n\
-         \x20 {UNIT}\
-         \x20 case $ActiveState in\n\
-         \x20   activating) sleep 0.2 ;;\n\
-         \x20   active) {read} && exit 0; break ;;\n\
-         \x20   *) echo \"etcd is $ActiveState: it was removed from the cluster, or cannot start\"; exit 1 ;;\n\
-         \x20 esac\n\
-         done\n\
-         systemctl stop etcd\n\
-         systemd-run --quiet --collect --unit=quorate-alone --service-type=notify --uid=etcd \\\n\
-         \x20 -p EnvironmentFile=/etc/default/etcd -p RuntimeMaxSec=60 {} --force-new-cluster ||\n\
-         \x20 {{ journalctl -u quorate-alone -n 5 -o cat --no-pager; exit 1; }}\n\
-         systemctl stop quorate-alone\n\
-         systemctl start etcd\n",
-        tarball::executable(node.cluster, node.facts)
+    let change = fill(
+        include_str!("start/force_new_cluster.sh"),
+        &[
+            ("READ_UNIT", &UNIT),
+            ("CAN_READ", &read),
+            ("EXECUTABLE", &tarball::executable(node.cluster, node.facts)),
+        ],
     );
     Task::new(
         Step::Start,
@@ -159,20 +149,16 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
              \x20 {{ echo 'etcd has not been restarted yet'; exit 1; }}\n"
         )
     });
-    let holds = format!(
-        "{UNIT}\
-         case $ActiveState in active|activating) ;; *) echo \"etcd is $ActiveState\"; exit 1 ;; esac\n\
-         {version}\
-         tr '\\0' '\\n' <\"/proc/$MainPID/environ\" | {compared}\
-         [ $? -eq 0 ] || exit 1\n\
-         {removed}\
-         # When it was started: in ticks after the boot, which is known to the second.\n\
-         start=$(awk '/^btime / {{ boot = $2 }}\n\
-         \x20 FILENAME != \"/proc/stat\" {{ sub(/.*\\) /, \"\"); print boot + 1 + int($20 / 100) }}' \\\n\
-         \x20 /proc/stat \"/proc/$MainPID/stat\")\n\
-         {cas}{restart}",
-        compared = env_file::compared(node, "runs with: ", &overridden),
-        removed = env_file::runs_with_removed(),
+    let holds = fill(
+        include_str!("start/start_probe.sh"),
+        &[
+            ("READ_UNIT", &UNIT),
+            ("CHECK_EXECUTABLE", &version),
+            ("COMPARE_SETTINGS", &env_file::compared(node, "runs with: ", &overridden)),
+            ("CHECK_REMOVED_SETTINGS", &env_file::runs_with_removed()),
+            ("CHECK_CAS", &cas),
+            ("CHECK_RESTARTED", &restart),
+        ],
     );
     // restart, not start: an etcd that runs with other settings would go on with them. Then, until
     // its process is there: systemd stops the old one, forks, and becomes etcd, all after the
@@ -191,23 +177,20 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
         .stage
         .as_ref()
         .is_none_or(|stage| !matches!(stage.kind, Kind::StartQuorum | Kind::BringBackAddress));
-    let change = format!(
-        "\
-systemctl reset-failed etcd 2>/dev/null
-{unit}{serving}old=$MainPID
-systemctl restart --no-block etcd || exit 1
-{ends}\
-for try in $(seq 4000); do
-  {unit}\
-  [ \"$ActiveState\" != failed ]{again} || exit 0
-  [ \"$MainPID\" != \"$old\" ] && [ \"$(readlink \"/proc/$MainPID/exe\")\" = {executable} ]{answers} && exit 0
-  sleep 0.02
-done
-",
-        ends = restart_guard::old_one_ends(node.facts),
-        unit = if release { UNIT_OF_RELEASE } else { UNIT },
-        again = if release { " && [ \"$SubState\" != auto-restart ]" } else { "" },
-        serving = if serves { restart_guard::if_serving(node) } else { String::new() },
+    let not_restarting = if release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
+    let is_running = format!(r#"[ "$(readlink "/proc/$MainPID/exe")" = {executable} ]{answers}"#);
+    let change = fill(
+        include_str!("start/start.sh"),
+        &[
+            ("READ_UNIT", &if release { UNIT_OF_RELEASE } else { UNIT }),
+            (
+                "RESTART_IF_SERVING",
+                &if serves { restart_guard::if_serving(node) } else { String::new() },
+            ),
+            ("AWAIT_OLD_PROCESS", &restart_guard::old_one_ends(node.facts)),
+            ("NOT_FAILED", &format!("[ \"$ActiveState\" != failed ]{not_restarting}")),
+            ("IS_RUNNING", &is_running),
+        ],
     );
     Task::new(
         Step::Start,

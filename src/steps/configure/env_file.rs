@@ -8,7 +8,10 @@ use crate::{
     steps::{
         Facts, NodeContext,
         certificates::CLIENT_CA,
-        task::{OUTDATED, script::here_doc},
+        task::{
+            OUTDATED,
+            script::{fill, here_doc},
+        },
     },
 };
 
@@ -42,17 +45,7 @@ const STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
 
 /// Prints the `ETCD_` settings of the files named after it, as systemd reads them (systemd.exec(5),
 /// `EnvironmentFile=`): without quotes, continued lines as one, the last value of each.
-pub const READ: &str = r#"awk '
-  { sub(/\r$/, ""); line = more $0; more = "" }
-  sub(/\\$/, "", line) { more = line; next }
-  line ~ /^[ \t]*ETCD_[A-Z0-9_]+[ \t]*=/ {
-    at = index(line, "=")
-    key = substr(line, 1, at - 1); gsub(/[ \t]/, "", key)
-    value = substr(line, at + 1); gsub(/^[ \t]+|[ \t]+$/, "", value)
-    if (value ~ /^".*"$/ || value ~ /^\047.*\047$/) value = substr(value, 2, length(value) - 2)
-    set[key] = value
-  }
-  END { for (key in set) print key "=" set[key] }'"#;
+pub const READ: &str = include_str!("env_file/read.sh").trim_ascii_end();
 
 /// etcd's settings for a member, in the lab's order.
 #[must_use]
@@ -262,27 +255,14 @@ pub fn compared(node: &NodeContext<'_>, is: &str, overridden: &[String]) -> Stri
         .collect();
     let dropped: String =
         dropped(node.facts).map(|key| format!("|{}=", key.replace("ETCD_", ""))).collect();
-    format!(
-        r#"awk -F= -v is='{is}' -v joined="$({has_log} && echo yes)" '
-  NR == FNR {{ keys[++n] = $1; want[$1] = $0; next }}
-  {{ has[$1] = $0 }}
-  /^ETCD_(FORCE_NEW_CLUSTER=true|(CONFIG_FILE|DISCOVERY|DISCOVERY_SRV)=.{dropped})/ {{
-    print is $0; print "should be: no " $1; differs = 1
-  }}
-  END {{
-    for (i = 1; i <= n; i++) {{
-      key = keys[i]
-      # A member with data does not read these again.
-      if (has[key] == want[key] || joined && key ~ /^ETCD_INITIAL_CLUSTER/) continue
-      if (has[key] != "") print is has[key]
-      print "should be: " want[key]
-      differs = 1
-    }}
-    exit differs
-  }}' /dev/fd/3 - 3{doc}
-"#,
-        has_log = data_dir::has_log(node.cluster),
-        doc = here_doc(&wanted),
+    fill(
+        include_str!("env_file/compare.sh"),
+        &[
+            ("LABEL", &is),
+            ("HAS_LOG", &data_dir::has_log(node.cluster)),
+            ("DROPPED", &dropped),
+            ("WANTED", &here_doc(&wanted)),
+        ],
     )
 }
 

@@ -14,7 +14,7 @@ use crate::{
         install::tarball,
         task::{
             OUTDATED, move_aside,
-            script::{here_doc, quote},
+            script::{fill, here_doc, quote},
         },
     },
 };
@@ -56,29 +56,16 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
     let [cert, key] = client_pair(&node.facts.etcd);
     let api = if old { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
-    format!(
-        r#"{BEGINS}, with the certificates in /etc/etcd.
-# Your own flags and ETCDCTL_ variables come first.
-etcdctl() (
-  if [ -r {key} ]; then
-{api}    export ETCDCTL_ENDPOINTS="${{ETCDCTL_ENDPOINTS-{url}}}"
-    export ETCDCTL_CACERT="${{ETCDCTL_CACERT-{CA}}}"
-    export ETCDCTL_CERT="${{ETCDCTL_CERT-{cert}}}"
-    export ETCDCTL_KEY="${{ETCDCTL_KEY-{key}}}"
-  fi
-  for word; do
-    case $word in
-      --) break ;;
-      --endpoints | --endpoints=*) unset ETCDCTL_ENDPOINTS ;;
-      --cacert | --cacert=*) unset ETCDCTL_CACERT ;;
-      --cert | --cert=*) unset ETCDCTL_CERT ;;
-      --key | --key=*) unset ETCDCTL_KEY ;;
-    esac
-  done
-  exec etcdctl "$@"
-)
-"#,
-        url = node.member.address.client_url(),
+    fill(
+        include_str!("etcdctl_profile/profile.sh"),
+        &[
+            ("HEADER", &BEGINS),
+            ("KEY", &key),
+            ("EXPORT_API", &api),
+            ("URL", &node.member.address.client_url()),
+            ("CA", &CA),
+            ("CERT", &cert),
+        ],
     )
 }
 
@@ -106,22 +93,18 @@ fn program_is_ours() -> String {
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
     let (profile, program) = (profile(node), program_text(node.cluster, node.facts));
-    let holds = format!(
-        "[ -e {PROFILE} ] || {{ echo '{PROFILE} does not exist'; exit 1; }}\n\
-         if (\n{same_profile}) >/dev/null; then :\n\
-         elif {ours}; then echo '{PROFILE} is from an older quorate'; exit {OUTDATED}\n\
-         else echo '{PROFILE} has other content'; exit 1\n\
-         fi\n\
-         {open}\
-         (\n{same_program}[ -x {PROGRAM} ]) >/dev/null && exit 0\n\
-         # An etcdctl of your own stays.\n\
-         [ ! -e {PROGRAM} ] || {program_ours} || exit 0\n\
-         echo '{PROGRAM} is missing, or from an older quorate'; exit {OUTDATED}\n",
-        same_profile = same_content(PROFILE, &Digest::of(profile.as_bytes())),
-        ours = is_ours(),
-        open = open_to_all(PROFILE),
-        program_ours = program_is_ours(),
-        same_program = same_content(PROGRAM, &Digest::of(program.as_bytes())),
+    let holds = fill(
+        include_str!("etcdctl_profile/probe.sh"),
+        &[
+            ("PROFILE", &PROFILE),
+            ("PROFILE_MATCHES", &same_content(PROFILE, &Digest::of(profile.as_bytes()))),
+            ("PROFILE_IS_MANAGED", &is_ours()),
+            ("OUTDATED", &OUTDATED),
+            ("CHECK_MODE", &open_to_all(PROFILE)),
+            ("WRAPPER_MATCHES", &same_content(PROGRAM, &Digest::of(program.as_bytes()))),
+            ("WRAPPER", &PROGRAM),
+            ("WRAPPER_IS_MANAGED", &program_is_ours()),
+        ],
     );
     let file = |text: &str| {
         let doc = here_doc(text);

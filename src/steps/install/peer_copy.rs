@@ -73,18 +73,7 @@ pub struct Deb {
 }
 
 /// pipexec is what etcd needs beside it on Debian 11, and nowhere else.
-const PACKAGES: &str = r#"set -- etcd-server etcd-client
-case $(dpkg-query -W -f '${Depends} ' "$@" 2>/dev/null) in *pipexec*) set -- "$@" pipexec ;; esac
-for p; do
-  dpkg-query -W -f '${db:Status-Status} ${Version} ${Architecture}\n' "$p" 2>/dev/null |
-    while read -r state version arch; do
-      [ "$state" = installed ] || exit 1
-      echo "deb $p $version $arch $(apt-cache show "$p=$version" 2>/dev/null | awk '
-        /^Size:/ { size = $2 } /^SHA256:/ { sum = $2 } /^$/ && sum { exit } END { print size, sum }')"
-    done || exit 1
-done
-echo whole
-"#;
+const PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
 
 /// Asks a possible donor whether it has what is missing. Read-only.
 #[must_use]

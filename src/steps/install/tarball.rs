@@ -11,7 +11,10 @@ pub use self::{findings::findings, unit::BEGINS};
 use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
     event::Step,
-    steps::{Facts, NodeContext, Script, Task, certificates::public_file, preflight::obstacles},
+    steps::{
+        Facts, NodeContext, Script, Task, certificates::public_file, preflight::obstacles,
+        task::script::fill,
+    },
 };
 
 /// The architectures that upstream builds for, and what `uname -m` calls them.
@@ -138,22 +141,9 @@ state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd etcd-server 2>/d
 case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; exit 1 ;; esac
 [ ! -e /var/lib/etcd.moving ] || { echo '/var/lib/etcd has not been moved back'; exit 1; }
 ";
-    let change = format!(
-        "\
-data=/var/lib/etcd kept=/var/lib/etcd.moving
-! mountpoint -q $data ||
-  {{ echo \"$data is a file system of its own, which the package would empty: unmount it first\"; exit 1; }}
-systemctl stop etcd 2>/dev/null
-set -e
-{drop_in}[ -e $kept ] || [ ! -e $data ] || mv -T $data $kept
-[ ! -e /etc/default/etcd ] || cp -p /etc/default/etcd /etc/default/.etcd.kept
-DEBIAN_FRONTEND=noninteractive apt-get purge -y -q -o DPkg::Lock::Timeout=300 $(
-  dpkg-query -W -f '${{Package}}:${{db:Status-Status}}\\n' etcd etcd-server 2>/dev/null |
-    sed -n 's/:[^n].*//p')
-[ ! -e /etc/default/.etcd.kept ] || mv -f /etc/default/.etcd.kept /etc/default/etcd
-[ ! -e $kept ] || mv -T $kept $data
-",
-        drop_in = super::drop_in::removed(cluster, member),
+    let change = fill(
+        include_str!("tarball/purge_package.sh"),
+        &[("REMOVE_DROP_IN", &super::drop_in::removed(cluster, member))],
     );
     Task::new(
         Step::Install,

@@ -7,6 +7,7 @@ use crate::{
         Facts,
         certificates::{CA, CERT, KEY, client_pair},
         install::tarball,
+        task::script::fill,
     },
 };
 
@@ -40,25 +41,8 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts) -> String {
     // those of the members' CA.
     let (client, member) = (client_pair(&facts.etcd), [CERT, KEY]);
     let more = if client == member { String::new() } else { format!(" ||\n{}", ask(member)) };
-    format!(
-        r#"unset ETCDCTL_ENDPOINTS ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY
-ctl() {{
-{ask}{more}
-}}
-voters() {{
-  echo "$members" | awk -F', ' '$6 != "true" {{
-    n = split($5, urls, ",")
-    for (i = 1; i < n; i++) if (urls[i] !~ /localhost|127\.0\.0|\[::1\]/) break
-    print $1, n ? urls[i] : "none", $4, $3 ? $3 : "a member that never started"
-  }}'
-}}
-answers() {{
-  {LISTENS} 2>/dev/null || return 1
-  said=$(ctl "$1" endpoint health 2>&1 </dev/null) && return
-  # From 3.5 on, a member with a full database counts as unhealthy. It has a quorum all the same.
-  case $said in *'Alarm(s): NOSPACE'*) ;; *) return 1 ;; esac
-}}
-"#,
-        ask = ask(client),
+    fill(
+        include_str!("quorum_check.sh"),
+        &[("ETCDCTL", &ask(client)), ("FALLBACK", &more), ("LISTENS", &LISTENS)],
     )
 }

@@ -16,30 +16,14 @@ use crate::{
     event::Step,
     steps::{
         Facts, Material, NodeContext, Task,
-        task::script::{Upload, here_doc, quote},
+        task::script::{Upload, fill, here_doc, quote},
         tasks,
     },
 };
 
 const WORKSTATION: &str = include_str!("shell_script/workstation.sh");
 const FRAME: &str = include_str!("shell_script/frame.sh");
-const RUN: &str = "
-step preflight
-barrier 'the first change'
-step certificates
-step install
-step configure
-barrier 'starting etcd'
-# This member starts first: the others ask it whether the cluster already exists.
-left='@FIRST@'
-step start
-begun=$left left='@OTHERS@'
-step start
-left=$begun$left
-# etcd is ready only once there is a quorum, so start all members before waiting for any.
-step ready
-barrier 'checking the cluster'
-";
+const RUN: &str = include_str!("shell_script/run.sh");
 
 /// The script.
 ///
@@ -73,7 +57,7 @@ pub fn as_sh(
     let starts_first =
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
     let (first, others): (Vec<_>, Vec<_>) = names.iter().copied().partition(starts_first);
-    let run = RUN.replace("@FIRST@", &first.join(" ")).replace("@OTHERS@", &others.join(" "));
+    let run = fill(RUN, &[("FIRST", &first.join(" ")), ("OTHERS", &others.join(" "))]);
     let writer = names.first().copied().unwrap_or_default();
     format!("{script}{run}left={writer}\nstep verify\nbarrier 'the end'\n")
 }
@@ -96,13 +80,17 @@ fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
         .iter()
         .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh(cluster, m)))
         .collect();
-    WORKSTATION
-        .replace("@CLUSTER@", &format!("{} ({})", cluster.name, who.cluster))
-        .replace("@MEMBERS@", &members.join("\n"))
-        .replace("@NODES@", &names.join(" "))
-        .replace("@FRAME@", &here_doc(FRAME))
-        .replace("@LOGINS@", &logins.join("\n"))
-        .replace("@BASIS@", &basis.to_string())
+    fill(
+        WORKSTATION,
+        &[
+            ("CLUSTER", &format!("{} ({})", cluster.name, who.cluster)),
+            ("MEMBERS", &members.join("\n")),
+            ("NODES", &names.join(" ")),
+            ("FRAME", &here_doc(FRAME)),
+            ("LOGINS", &logins.join("\n")),
+            ("BASIS", &basis),
+        ],
+    )
 }
 
 /// `ssh`, with what the cluster file says of the login; `~/.ssh/config` fills the rest.

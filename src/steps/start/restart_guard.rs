@@ -4,7 +4,12 @@ use std::time::Duration;
 
 use crate::{
     cluster::Address,
-    steps::{Facts, NodeContext, configure::data_dir, members::quorum_check, task::script::quote},
+    steps::{
+        Facts, NodeContext,
+        configure::data_dir,
+        members::quorum_check,
+        task::script::{fill, quote},
+    },
 };
 
 /// How long the other members may take to answer before it, and all of them after it, in seconds.
@@ -48,35 +53,13 @@ pub(crate) fn endpoints(node: &NodeContext<'_>) -> String {
 
 /// Defines the shell functions `silent` and `settled`, and those of [`quorum_check::functions`].
 pub(crate) fn quorum_check(node: &NodeContext<'_>) -> String {
-    format!(
-        r#"# A member that serves is restarted only while the others have a quorum without it.
-{functions}# silent URLS: the members that do not answer, apart from the one with one of these URLs.
-silent() {{
-  members=$(ctl {urls} member list 2>/dev/null) || {{ echo 'any member'; return 1; }}
-  voters | {{
-    while read -r id url peer name; do
-      case " $1 " in *" $url "* | *" $peer "*) continue ;; esac
-      answers "$url" || echo "$name" &
-    done
-    wait
-  }}
-}}
-# settled URLS SPARE WHY: at most so many are silent. Sets $down, their number.
-settled() {{
-  for try in $(seq {PATIENCE}); do
-    if who=$(silent "$1"); then
-      down=$(echo "$who" | grep -c . || :)
-      [ "$down" -gt "$2" ] || return 0
-    fi
-    [ "$(date +%s)" -lt "$end" ] || break
-    sleep 1
-  done
-  echo "$3: no answer from" $who
-  return 1
-}}
-"#,
-        functions = quorum_check::functions(node.cluster, node.facts),
-        urls = endpoints(node),
+    fill(
+        include_str!("restart_guard/functions.sh"),
+        &[
+            ("FUNCTIONS", &quorum_check::functions(node.cluster, node.facts)),
+            ("URLS", &endpoints(node)),
+            ("TIMEOUT", &PATIENCE),
+        ],
     )
 }
 
@@ -87,32 +70,29 @@ settled() {{
 /// Whom to ask is what the members say, not the plan. Each answers a read that needs a quorum.
 #[must_use]
 pub fn if_serving(node: &NodeContext<'_>) -> String {
-    format!(
-        r#"{functions}if [ "$ActiveState" = active ] && {has_log}; then
-  end=$(($(date +%s) + {PATIENCE}))
-  members=$(ctl {urls} member list 2>/dev/null)
-  all=$(voters | wc -l)
-  # How many of the others a quorum can do without.
-  spare=$((all - all / 2 - 2))
-  [ "$spare" -ge 0 ] || spare=0
-  settled {own} "$spare" 'not restarted, since the others may have no quorum without it' || exit 1
-  systemctl restart --no-block etcd || exit 1
-{ends}  systemctl start etcd || exit 1
-  end=$(($(date +%s) + {PATIENCE}))
-  settled nobody "$down" 'restarted, but not all members are healthy'
-  exit
-fi
-"#,
-        functions = quorum_check(node),
-        ends =
-            old_one_ends(node.facts).lines().map(|line| format!("  {line}\n")).collect::<String>(),
-        urls = endpoints(node),
-        // A member that has moved is listed with one of them first.
-        own = quote(&format!(
-            "{} {}",
-            node.member.address.client_url(),
-            node.member.address.peer_url()
-        )),
-        has_log = data_dir::has_log(node.cluster),
+    fill(
+        include_str!("restart_guard/restart.sh"),
+        &[
+            ("FUNCTIONS", &quorum_check(node)),
+            ("HAS_LOG", &data_dir::has_log(node.cluster)),
+            ("TIMEOUT", &PATIENCE),
+            ("URLS", &endpoints(node)),
+            // A member that has moved is listed with one of them first.
+            (
+                "OWN_URLS",
+                &quote(&format!(
+                    "{} {}",
+                    node.member.address.client_url(),
+                    node.member.address.peer_url()
+                )),
+            ),
+            (
+                "AWAIT_OLD_PROCESS",
+                &old_one_ends(node.facts)
+                    .lines()
+                    .map(|line| format!("  {line}\n"))
+                    .collect::<String>(),
+            ),
+        ],
     )
 }

@@ -3,7 +3,7 @@
 //! The text is the command: what is shown, logged, exported and run are the same bytes. Only a
 //! secret file's content stands in it as one line that names it, and is put in when it is sent.
 
-use std::{borrow::Cow, path::PathBuf, time::Duration};
+use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 
 use crate::cluster::Digest;
 
@@ -115,9 +115,48 @@ pub fn here_doc(content: &str) -> String {
     format!("<<'{delimiter}'\n{content}{delimiter}")
 }
 
+/// Replaces each `@NAME@` in a script template with its value. Values are not quoted.
+///
+/// This is a single pass, so a placeholder inside a value is never expanded. A value that consists
+/// of zero or more complete lines also replaces the newline after its placeholder.
+#[must_use]
+pub fn fill(template: &str, values: &[(&str, &dyn Display)]) -> String {
+    let mut script = String::new();
+    let mut rest = template;
+    while let Some((literal, tail)) = rest.split_once('@') {
+        script.push_str(literal);
+        let placeholder = values
+            .iter()
+            .find_map(|(name, value)| Some((value, tail.strip_prefix(name)?.strip_prefix('@')?)));
+        if let Some((value, tail)) = placeholder {
+            script.push_str(&value.to_string());
+            let at_line_start = script.is_empty() || script.ends_with('\n');
+            rest = tail.strip_prefix('\n').filter(|_| at_line_start).unwrap_or(tail);
+        } else {
+            script.push('@');
+            rest = tail;
+        }
+    }
+    script + rest
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn fill_expands_only_the_templates_own_placeholders() {
+        let script = fill("echo \"$@\" @A@@AB@ @C@\n", &[("A", &"@AB@"), ("AB", &1)]);
+        assert_eq!(script, "echo \"$@\" @AB@1 @C@\n");
+    }
+
+    #[test]
+    fn fill_adds_no_blank_lines() {
+        for (value, expected) in [("", "a\nc\n"), ("b", "a\nb\nc\n"), ("b\n", "a\nb\nc\n")] {
+            assert_eq!(fill("a\n@B@\nc\n", &[("B", &value)]), expected);
+        }
+        assert_eq!(fill("a@B@\nc\n", &[("B", &"")]), "a\nc\n");
+    }
 
     #[test]
     fn arguments_cannot_break_out() {

@@ -8,6 +8,7 @@ use crate::{
         Facts, Script,
         certificates::{CERT, public_file},
         configure::{data_dir, env_file},
+        task::script::fill,
     },
 };
 
@@ -94,7 +95,7 @@ impl Mishap {
             Self::CutOff => {
                 others.map(|other| format!("ip route add blackhole {}\n", other.address)).collect()
             }
-            Self::FullDisk => FULL_DISK.replace("@DATA@", &data_dir::dir(cluster)),
+            Self::FullDisk => fill(FULL_DISK, &[("DATA", &data_dir::dir(cluster))]),
             // It is for the same key, and open connections stay.
             Self::ExpiredCertificate => {
                 let cert = expired()?;

@@ -10,7 +10,10 @@ use crate::{
         Facts, LocalFile, Script, Task,
         certificates::{same_content, written},
         install::{INSTALLED, OPTIONS},
-        task::{move_aside, script::quote},
+        task::{
+            move_aside,
+            script::{fill, quote},
+        },
     },
 };
 
@@ -23,23 +26,7 @@ const LONG: Duration = Duration::from_mins(20);
 /// a temporary folder.
 #[must_use]
 pub fn fetched(debs: &[Deb], to: &MemberName) -> Task {
-    let mut change = "\
-dir=$(mktemp -d /var/tmp/quorate-lend.XXXXXX) && cd \"$dir\" || exit 1
-trap 'rm -rf \"$dir\"' EXIT
-trap 'exit 1' HUP INT PIPE TERM
-give() {
-  deb=/var/cache/apt/archives/$2
-  echo \"$3  $deb\" | sha256sum -c --status 2>/dev/null || {
-    apt-get download -q \"$1\" >&2 || exit 1
-    deb=$(ls \"$dir\"/*.deb)
-  }
-  echo \"$3  $deb\" | sha256sum -c --quiet >&2 || exit 1
-  base64 -w 4000 \"$deb\"
-  rm -f \"$dir\"/*.deb
-  echo .
-}
-"
-    .to_owned();
+    let mut change = include_str!("send_packages.sh").to_owned();
     for Deb { package, version, content } in debs {
         let which = format!("{package}={version}");
         for word in ["give", &which, &content.name, content.digest.as_str()] {
@@ -98,20 +85,9 @@ fn installed(from: &MemberName, debs: &[Deb]) -> Task {
     let files: Vec<_> = debs.iter().map(|d| format!("{CACHE}/{}", d.content.name)).collect();
     let names: Vec<_> = debs.iter().map(|d| d.package.as_str()).collect();
     // A dry run first: apt must not install, replace or remove anything else.
-    let change = format!(
-        "install() {{\n\
-         \x20 DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-download \
-         --no-install-recommends --no-remove {OPTIONS} \"$@\" {files} 3>&1\n\
-         }}\n\
-         would=$(install --simulate 2>&1)\n\
-         status=$?\n\
-         more=$(printf '%s\\n' \"$would\" | sed -n 's/^Inst \\([^ ]*\\).*/\\1/p\n\
-         \x20 s/.*Depends: \\([^ ]*\\).* but .*/\\1/p' | grep -vxE '{ours}' | sort -u | tr '\\n' ' ')\n\
-         [ -z \"$more\" ] || {{ echo \"E: not here, and no part of what is taken: $more(nothing was changed)\"; exit 1; }}\n\
-         [ \"$status\" -eq 0 ] || {{ printf '%s\\n' \"$would\"; exit 1; }}\n\
-         install\n",
-        files = files.join(" "),
-        ours = names.join("|"),
+    let change = fill(
+        include_str!("install_packages.sh"),
+        &[("OPTIONS", &OPTIONS), ("FILES", &files.join(" ")), ("PACKAGES", &names.join("|"))],
     );
     Task::new(
         Step::Install,

@@ -3,7 +3,7 @@
 use super::{NEW, ROOT, archive};
 use crate::{
     cluster::{Digest, EtcdVersion},
-    steps::task::move_aside,
+    steps::task::{move_aside, script::fill},
 };
 
 /// Where upstream has its releases.
@@ -61,58 +61,32 @@ pub(super) fn trial(url: &str, version: EtcdVersion, whole: bool) -> String {
     } else {
         String::new()
     };
-    format!(
-        r#"{address}# The installation begins with ca-certificates, where they are missing.
-case $url in https:*) [ -s /etc/ssl/certs/ca-certificates.crt ] || exit 0 ;; esac
-[ -d "$new" ] || exit 0
-trap 'rm -rf "$new"' EXIT
-refuse() {{
-  case $* in *'Permission denied'* | *'No space left'*) exit 0 ;; esac
-  echo "$*"
-  exit 1
-}}
-fetch() {{
-  said=$(
-    ulimit -f 2097152
-    exec timeout 20 {HELPER} -o Acquire::Retries=0 -o Acquire::http::Timeout=10 \
-      -o Acquire::https::Timeout=10 download-file "$1" "$2" 2>&1 >/dev/null
-  ) && return
-  [ $? != 124 ] || exit 0
-  {SAID}
-  refuse "$said"
-}}
-{WANTED}{archive}"#,
-        address = address(url, "$(mktemp -d -p /var/tmp)"),
+    fill(
+        include_str!("scripts/trial.sh"),
+        &[
+            ("VARIABLES", &address(url, "$(mktemp -d -p /var/tmp)")),
+            ("APT_HELPER", &HELPER),
+            ("EXTRACT_ERROR", &SAID),
+            ("FETCH_CHECKSUM", &WANTED),
+            ("CHECK_ARCHIVE", &archive),
+        ],
     )
 }
 
 /// Downloads the archive, verifies and unpacks it. The downloader can resume, reports its progress on
 /// fd 3, and stops at 1 GB.
 pub(super) fn downloaded(url: &str, version: EtcdVersion) -> String {
-    format!(
-        r#"{address}{REFUSE}fetch() {{
-  {{
-    said=$(
-      ulimit -f 2097152
-      exec 2>&1 >/dev/null 3>&4
-      exec {HELPER} -o APT::Status-Fd=3 \
-        -o Acquire::Retries=3 -o Acquire::http::Timeout=30 -o Acquire::https::Timeout=30 \
-        download-file "$1" "$2"
-    )
-  }} 4>&1 && return
-  {SAID}
-  # What has come of the archive stays for the next try.
-  [ -s "$file" ] || refuse "$said"
-  echo "$said"
-  exit 1
-}}
-install -d -m 0755 {ROOT}
-install -d -m 0700 $new
-rm -f $new/SHA256SUMS
-{WANTED}fetch "$url" "$file"
-{unpacked}"#,
-        address = address(url, NEW),
-        unpacked = unpacked(version),
+    fill(
+        include_str!("scripts/download.sh"),
+        &[
+            ("VARIABLES", &address(url, NEW)),
+            ("DEFINE_REFUSE", &REFUSE),
+            ("APT_HELPER", &HELPER),
+            ("EXTRACT_ERROR", &SAID),
+            ("ROOT", &ROOT),
+            ("FETCH_CHECKSUM", &WANTED),
+            ("UNPACK", &unpacked(version)),
+        ],
     )
 }
 
@@ -127,19 +101,7 @@ pub(super) fn sent(file: &str, digest: &Digest, version: EtcdVersion) -> String 
 /// Unpacks the archive, if it is the right one. Its etcd is started once, which tells a wrong version or
 /// architecture.
 fn verified(version: EtcdVersion) -> String {
-    format!(
-        r#"sum=$(sha256sum <"$file")
-[ "${{sum%% *}}" = "$wanted" ] ||
-  refuse "wrong checksum: ${{file##*/}} has ${{sum%% *}}, should be $wanted"
-rm -rf $new/etcd
-install -d -m 0755 $new/etcd
-said=$(tar -xzf "$file" -C $new/etcd --strip-components=1 --no-same-owner 2>&1) ||
-  refuse "cannot unpack ${{file##*/}}: $said"
-said=$($new/etcd/etcd --version 2>&1 | head -n 1)
-[ "$said" = 'etcd Version: {version}' ] ||
-  refuse "${{file##*/}} is not etcd {version} for $(uname -m): ${{said##*etcd: }}"
-"#
-    )
+    fill(include_str!("scripts/verify.sh"), &[("VERSION", &version)])
 }
 
 /// The folder appears whole.

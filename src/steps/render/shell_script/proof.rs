@@ -2,7 +2,10 @@
 
 use crate::{
     cluster::{Cluster, Identity, Member},
-    steps::{task::script::quote, verify::KEY},
+    steps::{
+        task::script::{fill, quote},
+        verify::KEY,
+    },
 };
 
 const TEXT: &str = include_str!("proof.sh");
@@ -19,10 +22,10 @@ pub(super) fn proofs(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let who = Identity::predict(cluster);
     let mut ids: Vec<_> = who.members.values().map(|id| id.0.to_string()).collect();
     ids.sort_unstable();
-    let asked = TEXT
-        .replace("@CLUSTER_ID@", &who.cluster.0.to_string())
-        .replace("@SORTED_IDS@", &ids.join(" "))
-        .replace("@KEY@", KEY);
+    let asked = fill(
+        TEXT,
+        &[("CLUSTER_ID", &who.cluster.0), ("SORTED_IDS", &ids.join(" ")), ("KEY", &KEY)],
+    );
     let each: String = cluster
         .members
         .iter()

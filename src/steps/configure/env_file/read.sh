@@ -1,0 +1,11 @@
+awk '
+  { sub(/\r$/, ""); line = more $0; more = "" }
+  sub(/\\$/, "", line) { more = line; next }
+  line ~ /^[ \t]*ETCD_[A-Z0-9_]+[ \t]*=/ {
+    at = index(line, "=")
+    key = substr(line, 1, at - 1); gsub(/[ \t]/, "", key)
+    value = substr(line, at + 1); gsub(/^[ \t]+|[ \t]+$/, "", value)
+    if (value ~ /^".*"$/ || value ~ /^\047.*\047$/) value = substr(value, 2, length(value) - 2)
+    set[key] = value
+  }
+  END { for (key in set) print key "=" set[key] }'
