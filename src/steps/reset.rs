@@ -7,8 +7,7 @@ use super::{
     Facts, NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     configure::{data_dir, env_file, etcdctl_profile},
-    install,
-    install::{drop_in, tarball},
+    install::{apt, drop_in, tarball},
     task::move_aside,
 };
 use crate::event::Step;
@@ -19,7 +18,7 @@ const STEP: Step = Step::Reset;
 /// joined, and without its data that would be a member that has lost it.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    let released = install::released(STEP).and_learns();
+    let released = apt::released(STEP).and_learns();
     let mut tasks =
         vec![stopped(), released, disabled(), etcdctl_profile::reset(), settings(node.facts)];
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
@@ -74,7 +73,7 @@ fn file(name: &str, path: &str) -> Task {
 }
 
 fn packages() -> Task {
-    let removed = install::REMOVED;
+    let removed = apt::REMOVED;
     let holds = format!(
         "for p in {removed}; do\n\
          \x20 [ \"$(dpkg-query -W -f '${{db:Status-Status}}' $p 2>/dev/null)\" != installed ] || \
@@ -82,6 +81,6 @@ fn packages() -> Task {
          done\n"
     );
     Task::new(STEP, "packages", "Remove the packages", Script::new(holds), {
-        Script::new(install::removed()).within(Duration::from_mins(5))
+        Script::new(apt::removed()).within(Duration::from_mins(5))
     })
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::patiently;
+use super::apt::patiently;
 use crate::{
     event::Step,
     steps::{Facts, NodeContext, Script, Task, configure::data_dir, preflight::DISK_LEAST},

@@ -9,7 +9,7 @@ use crate::{
     steps::{
         Facts, LocalFile, Script, Task,
         certificates::{same_content, written},
-        install::{INSTALLED, OPTIONS},
+        install::apt::{self, INSTALLED, OPTIONS},
         task::{
             move_aside,
             script::{fill, quote},
@@ -96,7 +96,7 @@ fn installed(from: &MemberName, debs: &[Deb]) -> Task {
         Script::new(INSTALLED),
         Script::new(change).within(LONG),
     )
-    .undone_by(crate::steps::install::removed())
+    .undone_by(apt::removed())
     .and_learns()
 }
 
