@@ -1,6 +1,6 @@
 //! `/etc/default/etcd`: etcd's settings, and the user's own.
 
-use std::{borrow::Cow, collections::BTreeSet};
+use std::{borrow::Cow, collections::BTreeSet, sync::LazyLock};
 
 use super::data_dir;
 use crate::{
@@ -27,13 +27,18 @@ pub(crate) const OURS: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADV
 
 /// Whether a variable matches [`OURS`].
 pub(crate) fn is_ours(variable: &str) -> bool {
-    let name = variable.strip_prefix("ETCD_").unwrap_or(variable);
-    let tls = ["CERT_FILE", "KEY_FILE", "CLIENT_CERT_AUTH", "TRUSTED_CA_FILE"];
-    let others = "NAME DATA_DIR LISTEN_PEER_URLS LISTEN_CLIENT_URLS ADVERTISE_CLIENT_URLS \
-                  INITIAL_ADVERTISE_PEER_URLS FORCE_NEW_CLUSTER CONFIG_FILE DISCOVERY DISCOVERY_SRV";
-    tls.contains(&name.strip_prefix("PEER_").unwrap_or(name))
-        || first_start_only(variable)
-        || others.split(' ').any(|other| other == name)
+    static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| expand(OURS));
+    NAMES.contains(variable) || first_start_only(variable)
+}
+
+/// Lists the strings that a regular expression matches. Supports only `(a|b)` and `(a)?`.
+fn expand(pattern: &str) -> BTreeSet<String> {
+    let innermost =
+        pattern.split_once(')').and_then(|(head, tail)| Some((head.rsplit_once('(')?, tail)));
+    let Some(((prefix, group), tail)) = innermost else { return [pattern.to_owned()].into() };
+    let choices = group.split('|').chain(tail.starts_with('?').then_some(""));
+    let suffix = tail.trim_start_matches('?');
+    choices.flat_map(|choice| expand(&format!("{prefix}{choice}{suffix}"))).collect()
 }
 
 /// The line before what comes from `[etcd.settings]` names it: a key that is later taken out of the
@@ -417,6 +422,15 @@ mod tests {
             let text = written(&self.context(), "/etc/default/.etcd.new");
             assert_eq!(self.runs(&format!("{text}mv /etc/default/.etcd.new {PATH}\n")).0, 0);
         }
+    }
+
+    #[test]
+    fn the_pattern_covers_the_written_and_the_dangerous_settings() {
+        let cluster = lab();
+        let keys = settings(&cluster, &cluster.members[0]).into_iter().map(|(key, _)| key);
+        let dangerous =
+            ["ETCD_FORCE_NEW_CLUSTER", "ETCD_CONFIG_FILE", "ETCD_DISCOVERY", "ETCD_DISCOVERY_SRV"];
+        assert_eq!(expand(OURS), keys.chain(dangerous).map(str::to_owned).collect::<BTreeSet<_>>());
     }
 
     /// Each as systemd 252 reads it.
