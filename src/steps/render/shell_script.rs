@@ -3,10 +3,10 @@
 //! Pure: texts in, a text out. The tasks are the engine's own; a key's content is not in the
 //! script, but piped from its file to the place of its placeholder.
 
-mod looks;
-mod proof;
+mod preflight;
 #[cfg(test)]
 mod tests;
+mod verify;
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -47,12 +47,12 @@ pub fn as_sh(
     };
 
     let mut script = head(cluster, basis, &names);
-    script += &for_all("preflight", &|node| proofs(&looks::looks(node)));
+    script += &for_all("preflight", &|node| proofs(&preflight::checks(node)));
     for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
         script += &for_all(step.id(), &|node| changes(&tasks(step, node), |t| !waits(t)));
     }
     script += &for_all("ready", &|node| changes(&tasks(Step::Start, node), waits));
-    let verify = proofs(&proof::proofs(cluster)) + &sent(proof::TABLE);
+    let verify = proofs(&verify::checks(cluster)) + &sent(verify::TABLE);
     script += &function("verify", names.iter().take(1).map(|name| (*name, verify.clone())));
     let starts_first =
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);

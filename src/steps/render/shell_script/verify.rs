@@ -1,4 +1,4 @@
-//! The proofs in the form a node can run: etcdctl asks every member by name.
+//! The checks in the form a node can run: etcdctl asks every member by name.
 
 use crate::{
     cluster::{Cluster, Identity, Member},
@@ -8,7 +8,7 @@ use crate::{
     },
 };
 
-const TEXT: &str = include_str!("proof.sh");
+const TEXT: &str = include_str!("verify.sh");
 
 /// The lab's own last line: by now it just works.
 pub(super) const TABLE: &str =
@@ -18,7 +18,7 @@ pub(super) const TABLE: &str =
 /// `etcdctl` is set up by `/etc/profile.d/etcdctl.sh`; flags would conflict with that from 3.4 on,
 /// so an endpoint is named by the variable too.
 #[must_use]
-pub(super) fn proofs(cluster: &Cluster) -> Vec<(&'static str, String)> {
+pub(super) fn checks(cluster: &Cluster) -> Vec<(&'static str, String)> {
     let who = Identity::predict(cluster);
     let mut ids: Vec<_> = who.members.values().map(|id| id.0.to_string()).collect();
     ids.sort_unstable();
@@ -32,7 +32,7 @@ pub(super) fn proofs(cluster: &Cluster) -> Vec<(&'static str, String)> {
         .filter_map(|m| Some((m, who.members.get(&m.name)?)))
         .map(|(m, id)| format!("asked {} {} {} || exit 1\n", m.name, url(m), id.0))
         .collect();
-    let mut proofs = vec![("verify.agrees", asked + &each)];
+    let mut checks = vec![("verify.agrees", asked + &each)];
     if let (Some(first), Some(last)) = (cluster.members.first(), cluster.members.last()) {
         let (first, last) = (url(first), url(last));
         let text = format!(
@@ -42,9 +42,9 @@ pub(super) fn proofs(cluster: &Cluster) -> Vec<(&'static str, String)> {
              read=$(ETCDCTL_ENDPOINTS={last} etcdctl get {KEY} --print-value-only) || exit 1\n\
              [ \"$read\" = \"$value\" ] || {{ echo \"wrote $value, read $read\"; exit 1; }}\n"
         );
-        proofs.push(("verify.healthy", text));
+        checks.push(("verify.healthy", text));
     }
-    proofs
+    checks
 }
 
 fn url(member: &Member) -> String {

@@ -13,7 +13,7 @@ use crate::{
 
 /// Looks, each a name and a text that holds or says why not.
 #[must_use]
-pub(super) fn looks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
+pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
     let apt = "[ -x /usr/bin/apt-get ] && [ -d /run/systemd/system ] || \
                { echo 'this is not Debian or Ubuntu with systemd'; exit 1; }\n";
     vec![
