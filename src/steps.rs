@@ -1,7 +1,7 @@
-//! What must be done: facts in, tasks out.
+//! Builds a node's tasks from its facts. This module does no I/O.
 //!
-//! Pure. [`survey()`] is one read-only script; its answer reads into [`Facts`]; [`tasks`] makes of
-//! them what a step consists of on a node; [`across()`] says what is wrong between nodes.
+//! [`survey()`] returns a read-only script whose output is parsed into [`Facts`]. [`tasks`] turns
+//! the facts into the tasks of a step, and [`across()`] finds conflicts between nodes.
 
 pub mod certificates;
 pub mod configure;

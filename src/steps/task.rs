@@ -1,4 +1,4 @@
-//! One idempotent change on one node, and the probe that it holds.
+//! Tasks: idempotent changes to a node, each with a probe that checks whether it is done.
 
 pub mod context;
 pub mod move_aside;
@@ -15,53 +15,50 @@ use crate::{
     event::{Step, TaskId, TaskPlan},
 };
 
-/// How a probe exits if the node works as it is, and its change would only bring it up to date: `up`
-/// makes that change, `check` does not ask for it.
+/// A probe's exit status if the node works but is not up to date. `up` applies the change, and
+/// `check` does not require it.
 pub const OUTDATED: i32 = 10;
 
-/// Whether a probe that exits so has found nothing that a person would have to change.
+/// Whether a probe's exit status means that the node needs no repair.
 #[must_use]
 pub fn works(status: i32) -> bool {
     matches!(status, 0 | OUTDATED)
 }
 
-/// One idempotent change on one node. No secret is in it.
+/// One idempotent change on one node. Contains no secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
-    /// Its id.
     pub id: TaskId,
-    /// What it does, in a line.
+    /// A one-line description for the user.
     pub title: String,
-    /// The probe: read-only; exit 0 means already so, and what it prints says what differs. See also
-    /// [`OUTDATED`].
+    /// A read-only script that exits with 0 if the task is done, and otherwise prints the
+    /// difference. See also [`OUTDATED`].
     pub holds: Script,
-    /// The change.
     pub change: Script,
-    /// How to take it back.
     pub undo: Option<Script>,
-    /// Afterwards the node is surveyed again, since later tasks depend on what it found.
+    /// Whether to survey the node again after the change, because later tasks depend on the result.
     pub learns: bool,
     /// The member that begins the same task first.
     pub after: Option<MemberName>,
 }
 
 impl Task {
-    /// A task with neither undo nor lesson for the survey.
+    /// Creates a task with no undo script and no follow-up survey.
     #[must_use]
-    pub fn new(step: Step, name: &str, title: &str, holds: Script, change: Script) -> Self {
+    pub fn new(step: Step, name: &str, title: &str, probe: Script, change: Script) -> Self {
         let id = TaskId::new(step, name);
         let title = title.to_owned();
-        Self { id, title, holds, change, undo: None, learns: false, after: None }
+        Self { id, title, holds: probe, change, undo: None, learns: false, after: None }
     }
 
-    /// The same, with a way back.
+    /// Adds an undo script.
     #[must_use]
     pub fn undone_by(mut self, undo: impl Into<String>) -> Self {
         self.undo = Some(Script::new(undo));
         self
     }
 
-    /// The same; the node is surveyed again after its change.
+    /// Requests a new survey of the node after the change.
     #[must_use]
     pub fn and_learns(mut self) -> Self {
         self.learns = true;
@@ -75,7 +72,7 @@ impl Task {
         self
     }
 
-    /// As it is shown and logged.
+    /// Returns the form of the task that is displayed and logged.
     #[must_use]
     pub fn plan(&self) -> TaskPlan {
         TaskPlan {
@@ -88,8 +85,8 @@ impl Task {
     }
 }
 
-/// What is copied to a node. The certificates are public and stand in the texts; of the key only
-/// size and digest are known here.
+/// The files to copy to a node. Certificates are public and embedded in the scripts. Keys are
+/// represented only by their path, size and digest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Material {
     /// The CA certificate, as it is written on the node.
@@ -98,27 +95,26 @@ pub struct Material {
     pub cert: String,
     /// The member's key.
     pub key: LocalFile,
-    /// Which etcd it gets, and how that is set.
+    /// The etcd version and settings from the cluster file.
     pub etcd: Arc<Etcd>,
-    /// The archives of a release that this computer sends, by architecture: `amd64`.
+    /// The release archives to upload, by architecture (such as `amd64`).
     pub archives: Arc<BTreeMap<String, LocalFile>>,
-    /// Where clients have a CA of their own: that, and a client's pair for the node itself.
+    /// Present if clients have a separate CA.
     pub client: Option<ClientMaterial>,
 }
 
-/// What a node needs to connect to an etcd whose clients have a CA of their own.
+/// The files that a node needs to connect to etcd when clients have a separate CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientMaterial {
     /// The clients' CA certificate.
     pub ca: String,
-    /// A client's certificate.
+    /// The client certificate that the node itself uses.
     pub cert: String,
-    /// Its key.
     pub key: LocalFile,
 }
 
 impl Material {
-    /// Stands in where `plan` has no files to read.
+    /// Returns placeholders, for a `plan` that has no certificates to read yet.
     #[must_use]
     pub fn assumed(path: PathBuf, etcd: Arc<Etcd>) -> Self {
         let name = "kubernetes-key.pem".to_owned();
@@ -139,7 +135,7 @@ impl Material {
     }
 }
 
-/// What a person does in that step on a node who does it by hand, in order.
+/// Returns the tasks for a user who performs the step by hand, in order.
 #[must_use]
 pub fn by_hand(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     if step == Step::Verify {
@@ -149,14 +145,14 @@ pub fn by_hand(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     tasks(step, node).into_iter().filter(|task| task.id.name != drop_in::TASK).collect()
 }
 
-/// What a step consists of on a node, in order. Preflight and verify change nothing and have none.
+/// Returns a step's tasks for a node, in order. Preflight and verify have none.
 #[must_use]
 pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     if let Some(stage) = &node.facts.stage {
         return reconcile::tasks(step, stage, node);
     }
     match step {
-        // The engine hands out those of the others, one by one.
+        // The engine schedules membership and drill tasks individually.
         Step::Preflight | Step::Members | Step::Verify | Step::Drill => Vec::new(),
         Step::Certificates => certificates::tasks(node),
         Step::Install => install::tasks(node),

@@ -1,4 +1,4 @@
-//! What the tasks of a node are made from.
+//! The inputs from which a node's tasks are built.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,6 @@ use crate::{
 pub struct NodeContext<'a> {
     pub cluster: &'a Cluster,
     pub member: &'a Member,
-    /// The files that are copied to it.
     pub files: &'a Material,
     pub facts: &'a Facts,
 }
@@ -28,11 +27,11 @@ impl<'a> NodeContext<'a> {
     /// The nodes that have both files and facts, in the order of the cluster file.
     pub fn all(
         cluster: &'a Cluster,
-        materials: &'a BTreeMap<MemberName, Material>,
+        node_files: &'a BTreeMap<MemberName, Material>,
         facts: &'a BTreeMap<MemberName, Facts>,
     ) -> impl Iterator<Item = Self> {
         cluster.members.iter().filter_map(move |member| {
-            let (files, facts) = (materials.get(&member.name)?, facts.get(&member.name)?);
+            let (files, facts) = (node_files.get(&member.name)?, facts.get(&member.name)?);
             Some(Self { cluster, member, files, facts })
         })
     }

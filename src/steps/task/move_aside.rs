@@ -2,7 +2,7 @@
 
 use super::script::quote;
 
-/// The date in such a name, as the node's shell writes it: `20261122T231500Z`.
+/// Expands to the timestamp suffix in the node's shell, such as `20261122T231500Z`.
 pub(crate) const DATE: &str = "$(date -u +%Y%m%dT%H%M%SZ)";
 
 /// Links the file to a dated name, so that it can then be replaced atomically.
@@ -11,7 +11,7 @@ pub fn keep(path: &str) -> String {
     format!("ln {0} {0}.{DATE}\n", quote(path))
 }
 
-/// The same for a file that may be replaced twice within a second.
+/// Copies the file to a dated name, numbering the backups if it is replaced twice within a second.
 #[must_use]
 pub fn keep_numbered(path: &str) -> String {
     format!("cp -p --backup=numbered {0} {0}.{DATE}\n", quote(path))

@@ -1,22 +1,21 @@
-//! A text that is run on a node: POSIX `sh` on a minimal Debian.
+//! Scripts that run on a node, in POSIX `sh` on a minimal Debian.
 //!
-//! The text is the command: what is shown, logged, exported and run are the same bytes. Only a
-//! secret file's content stands in it as one line that names it, and is put in when it is sent.
+//! A script is shown, logged, exported and run byte for byte. The exception is the content of a
+//! secret file: a placeholder line represents it until the script is sent.
 
 use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
 
 use crate::cluster::Digest;
 
-/// A text and what it needs.
+/// A shell script with its input files and timeout.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Script {
-    /// The text, with the file's placeholder in it if there is one.
+    /// The shell source, which may contain a [`LocalFile::placeholder`].
     pub text: String,
-    /// The file whose content takes the placeholder's place.
+    /// The file whose content replaces the placeholder.
     pub needs: Option<LocalFile>,
-    /// The file that must be on the node before the text runs.
+    /// A file to upload before the script runs.
     pub upload: Option<Upload>,
-    /// How long it may take, in seconds.
     pub limit_s: u64,
 }
 
@@ -25,79 +24,74 @@ pub struct Script {
 pub struct LocalFile {
     /// Its path on this computer, or on the donor.
     pub path: PathBuf,
-    /// What it is called on the node: `kubernetes-key.pem`.
+    /// The file name on the node, such as `kubernetes-key.pem`.
     pub name: String,
-    /// Its size, in bytes.
+    /// The file size.
     pub bytes: usize,
-    /// Its SHA-256.
     pub digest: Digest,
 }
 
-/// A file of this computer that a text finds on its node.
+/// A local file that is uploaded for a script to use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Upload {
-    /// The file here.
     pub file: LocalFile,
-    /// Its path there, which the text names. Only root can write to its folder.
+    /// The path on the node. Only root can write to its directory.
     pub to: String,
 }
 
 impl LocalFile {
-    /// The line that stands for the content: `<kubernetes-key.pem: 1704 bytes, sha256 b1f3…>`.
+    /// The line shown instead of the content: `<kubernetes-key.pem: 1704 bytes, sha256 b1f3…>`.
     #[must_use]
     pub fn placeholder(&self) -> String {
         format!("<{}: {} bytes, sha256 {}…>", self.name, self.bytes, self.digest.short())
     }
 }
 
-/// How long a text may take that only looks, or changes a file.
-const SHORT: u64 = 20;
+/// Enough for a probe or for writing a file.
+const DEFAULT_TIMEOUT_SECS: u64 = 20;
 
 impl Script {
-    /// A text that is quick.
+    /// Creates a script with the default timeout.
     #[must_use]
     pub fn new(text: impl Into<String>) -> Self {
-        Self { text: text.into(), needs: None, upload: None, limit_s: SHORT }
+        Self { text: text.into(), needs: None, upload: None, limit_s: DEFAULT_TIMEOUT_SECS }
     }
 
-    /// The same, with another limit.
     #[must_use]
-    pub fn within(mut self, limit: Duration) -> Self {
-        self.limit_s = limit.as_secs();
+    pub fn within(mut self, timeout: Duration) -> Self {
+        self.limit_s = timeout.as_secs();
         self
     }
 
-    /// The same, with a file whose content takes the placeholder's place.
+    /// Attaches the file whose content replaces the placeholder.
     #[must_use]
     pub fn with(mut self, file: LocalFile) -> Self {
         self.needs = Some(file);
         self
     }
 
-    /// The same, with a file that is put at the path `to` of the node before the text runs. The text
-    /// verifies it.
+    /// Uploads `file` to the path `to` before the script runs. The script must verify its checksum.
     #[must_use]
     pub fn with_upload(mut self, file: LocalFile, to: impl Into<String>) -> Self {
         self.upload = Some(Upload { file, to: to.into() });
         self
     }
 
-    /// The text before and after the place of the file's content.
+    /// Returns the source before and after the placeholder line.
     #[must_use]
     pub fn around_file(&self) -> Option<(&str, &str)> {
         self.text.split_once(&format!("{}\n", self.needs.as_ref()?.placeholder()))
     }
 
-    /// How long it may take.
     #[must_use]
     pub fn limit(&self) -> Duration {
         Duration::from_secs(self.limit_s)
     }
 }
 
-/// One word for `sh`, quoted if it needs to be. Quoting has this one home.
+/// Quotes a word for `sh` if necessary. All shell quoting goes through this function.
 ///
-/// A NUL cannot be quoted and is left out; no type that comes here can hold one.
+/// NUL bytes cannot be quoted and are dropped. Validated inputs never contain them.
 #[must_use]
 pub fn quote(word: &str) -> Cow<'_, str> {
     shlex::try_quote(word).unwrap_or_else(|_| Cow::Owned(word.replace('\0', "")))
@@ -107,7 +101,7 @@ pub fn quote(word: &str) -> Cow<'_, str> {
 #[must_use]
 pub fn here_doc(content: &str) -> String {
     let taken = |word: &str| content.lines().any(|line| line == word);
-    // One more than there are lines: they cannot have taken all.
+    // There are more candidates than lines, so one is always free.
     let delimiter = std::iter::once("EOF".to_owned())
         .chain((1..=content.lines().count()).map(|n| format!("EOF{n}")))
         .find(|word| !taken(word))
