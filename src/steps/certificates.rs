@@ -1,4 +1,4 @@
-//! Step 2: the CA certificate, the certificate and its key go to `/etc/etcd`.
+//! Step 2: copies the CA certificate, the member's certificate and its key to `/etc/etcd`.
 //!
 //! The user etcd does not exist before the packages are installed, so at first only root can read the
 //! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
@@ -14,7 +14,6 @@ use crate::{
 
 pub use crate::cluster::etcd::{CLIENT_CERT, CLIENT_KEY};
 
-/// The CA certificate.
 pub const CA: &str = "/etc/etcd/ca.pem";
 /// The member's certificate.
 pub const CERT: &str = "/etc/etcd/kubernetes.pem";
@@ -29,7 +28,7 @@ pub fn client_pair(etcd: &Etcd) -> [&'static str; 2] {
     if etcd.client_ca.is_some() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
 }
 
-/// The directory, the three files, and those for clients.
+/// Returns the tasks that create `/etc/etcd` and copy the member's and the client's TLS files.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let step = Step::Certificates;
@@ -77,15 +76,15 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 /// A task that replaces certificate and key at once. A running etcd reads both for each new connection, and
 /// refuses it if they do not match.
 fn pair(node: &NodeContext<'_>) -> Task {
-    let holds = same_content(CERT, &Digest::of(node.files.cert.as_bytes()))
+    let probe = same_content(CERT, &Digest::of(node.files.cert.as_bytes()))
         + &open_to_all(CERT)
         + &same_content(KEY, &node.files.key.digest)
         + &closed_to_others(KEY);
     let key = format!("{}\n", node.files.key.placeholder());
     let change = format!(
         "set -e\n{}{}{}{}mv -f {} {CERT}\nmv -f {} {KEY}\n",
-        prepared(CERT, "root:root", "0644", |new| cat(&node.files.cert, new)),
-        prepared(KEY, "root:etcd", "0640", |new| cat(&key, new)),
+        prepared(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)),
+        prepared(KEY, "root:etcd", "0640", |temp| cat(&key, temp)),
         kept(CERT, node.facts),
         kept(KEY, node.facts),
         beside(CERT),
@@ -95,7 +94,7 @@ fn pair(node: &NodeContext<'_>) -> Task {
         Step::Certificates,
         "certificate",
         "Replace kubernetes.pem and its key",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change).with(node.files.key.clone()),
     )
     .undone_by(move_aside::take_away(CERT) + &move_aside::take_away(KEY))
@@ -109,13 +108,13 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
         name,
         &format!("Copy {}, readable only by root", key.name),
         Script::new(same_content(path, &key.digest) + &closed_to_others(path)),
-        Script::new(written(path, "root:root", "0600", facts, |new| cat(&line, new)))
+        Script::new(written(path, "root:root", "0600", facts, |temp| cat(&line, temp)))
             .with(key.clone()),
     )
     .undone_by(move_aside::take_away(path))
 }
 
-/// A task that writes a file with that content, which everyone can read.
+/// A task that writes a world-readable file.
 #[must_use]
 pub fn public_file(
     step: Step,
@@ -125,36 +124,36 @@ pub fn public_file(
     content: &str,
     facts: &Facts,
 ) -> Task {
-    let holds = same_content(path, &Digest::of(content.as_bytes())) + &open_to_all(path);
-    let change = written(path, "root:root", "0644", facts, |new| cat(content, new));
-    Task::new(step, name, title, Script::new(holds), Script::new(change))
+    let probe = same_content(path, &Digest::of(content.as_bytes())) + &open_to_all(path);
+    let change = written(path, "root:root", "0644", facts, |temp| cat(content, temp));
+    Task::new(step, name, title, Script::new(probe), Script::new(change))
         .undone_by(move_aside::take_away(path))
 }
 
-/// Writes a file atomically: `make` creates it under another name, where it gets its final owner and
-/// mode, and is synced. Then it is renamed.
+/// Returns a script that writes a file atomically. The commands from `create` write a temporary
+/// file, which gets its final owner and mode, is synced, and is then renamed.
 #[must_use]
 pub fn written(
     path: &str,
     owner: &str,
     mode: &str,
     facts: &Facts,
-    make: impl FnOnce(&str) -> String,
+    create: impl FnOnce(&str) -> String,
 ) -> String {
-    let (prepared, kept) = (prepared(path, owner, mode, make), kept(path, facts));
+    let (prepared, kept) = (prepared(path, owner, mode, create), kept(path, facts));
     format!("set -e\n{prepared}{kept}mv -f {} {path}\n", beside(path))
 }
 
-fn prepared(path: &str, owner: &str, mode: &str, make: impl FnOnce(&str) -> String) -> String {
-    let new = beside(path);
+fn prepared(path: &str, owner: &str, mode: &str, create: impl FnOnce(&str) -> String) -> String {
+    let temp = beside(path);
     format!(
         "for old in {any}*; do [ -d \"/proc/${{old##*.}}\" ] || rm -f \"$old\"; done\n\
-         {make}\
-         chown {owner} {new}\n\
-         chmod {mode} {new}\n\
-         sync {new}\n",
-        any = new.trim_end_matches(".$$"),
-        make = make(&new),
+         {commands}\
+         chown {owner} {temp}\n\
+         chmod {mode} {temp}\n\
+         sync {temp}\n",
+        any = temp.trim_end_matches(".$$"),
+        commands = create(&temp),
     )
 }
 
@@ -170,11 +169,11 @@ pub fn beside(path: &str) -> String {
     format!("{dir}/.{name}.new.$$")
 }
 
-fn cat(content: &str, new: &str) -> String {
-    format!("cat >{new} {}\n", here_doc(content))
+fn cat(content: &str, temp: &str) -> String {
+    format!("cat >{temp} {}\n", here_doc(content))
 }
 
-/// Exits unless the file has that content.
+/// Returns a probe that exits with 1 unless the file's SHA-256 is `digest`.
 #[must_use]
 pub fn same_content(path: &str, digest: &Digest) -> String {
     format!(
