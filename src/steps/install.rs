@@ -13,14 +13,14 @@ use self::peer_copy::Donation;
 use super::{NodeContext, Script, Task, preflight::obstacles, task::move_aside};
 use crate::event::Step;
 
-/// The packages, with what must come before and after them.
+/// Returns the tasks that install etcd from an upstream release, a peer's packages, or apt.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
     tasks.extend(node.facts.donated.iter().filter_map(peer_copy::file));
-    // Only a switch replaces the unit of a member that serves.
-    let serves = node.is_member() && node.facts.running.is_some();
-    if obstacles::unit_in_the_way(node.cluster, node.facts) && !serves {
+    // The unit of a running member is replaced only during its guarded restart.
+    let is_serving = node.is_member() && node.facts.running.is_some();
+    if obstacles::unit_in_the_way(node.cluster, node.facts) && !is_serving {
         tasks.push(own_unit_aside());
     }
     if let Some(version) = node.facts.release(node.cluster) {
@@ -34,12 +34,12 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     if node.facts.dpkg_broken {
         tasks.push(apt::mended());
     }
-    let donated = node.facts.donated.iter().find_map(|donation| match donation {
+    let copy_tasks = node.facts.donated.iter().find_map(|copy| match copy {
         Donation::Packages { from, debs } => Some(peer_copy::packages(from, debs)),
         Donation::File { .. } => None,
     });
-    if let Some(donated) = donated {
-        tasks.extend(donated);
+    if let Some(copy_tasks) = copy_tasks {
+        tasks.extend(copy_tasks);
     } else {
         if node.facts.installed.is_none() && !node.facts.has_lists {
             tasks.push(apt::lists());
@@ -53,7 +53,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 /// Moves the user's own `etcd.service` aside, if they agreed.
 fn own_unit_aside() -> Task {
     let path = obstacles::UNIT;
-    let holds = format!(
+    let probe = format!(
         "[ ! -e {path} ] || [ {path} -ef /dev/null ] || {{ echo '{path} is there'; exit 1; }}\n"
     );
     let change = format!(
@@ -64,7 +64,7 @@ fn own_unit_aside() -> Task {
         Step::Install,
         "unit-aside",
         "Move the other etcd.service aside",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change).within(Duration::from_mins(2)),
     )
     .and_learns()

@@ -14,19 +14,19 @@ use crate::{
 };
 
 /// How long apt waits for a lock, in seconds.
-const LOCK: u64 = 300;
+const LOCK_TIMEOUT_SECS: u64 = 300;
 /// apt's options: wait for locks, keep existing settings, and report the progress on fd 3.
 pub(super) const OPTIONS: &str = "-o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confdef \
                                   -o Dpkg::Options::=--force-confold -o APT::Status-Fd=3";
-/// Downloads over a slow line.
-const LONG: Duration = Duration::from_mins(20);
+/// Long enough for downloads over a slow connection.
+const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
 
-/// What apt is asked for: `etcd` where it has that, else the two parts of it (since Debian 12).
+/// The packages to install. Since Debian 12, there is no `etcd` metapackage.
 fn package_names(facts: &Facts) -> &'static [&'static str] {
     if facts.offers_etcd { &["etcd"] } else { &["etcd-server", "etcd-client"] }
 }
 
-/// Exits unless the packages are completely installed.
+/// A probe that fails unless both packages are fully installed.
 pub(super) const INSTALLED: &str = "\
 state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd-server etcd-client 2>/dev/null)
 for p in etcd-server etcd-client; do
@@ -38,23 +38,23 @@ for p in etcd-server etcd-client; do
 done
 ";
 
-/// Repeats a command that does not wait for a lock itself.
-pub(super) fn patiently(command: &str, busy: &str) -> String {
+/// Returns a script that retries `command` while its output contains `lock_message`.
+pub(super) fn patiently(command: &str, lock_message: &str) -> String {
     format!(
-        "for try in $(seq {LOCK}); do\n\
+        "for try in $(seq {LOCK_TIMEOUT_SECS}); do\n\
          \x20 say=$({command} 2>&1)\n\
          \x20 status=$?\n\
          \x20 printf '%s\\n' \"$say\"\n\
-         \x20 case $say in *'{busy}'*) sleep 1 ;; *) exit $status ;; esac\n\
+         \x20 case $say in *'{lock_message}'*) sleep 1 ;; *) exit $status ;; esac\n\
          done\n\
          exit 1\n"
     )
 }
 
 pub(super) fn mended() -> Task {
-    // Numbered updates are what dpkg had no time to write into its status, and make apt refuse.
-    // What is half installed cannot be configured: apt installs it anew, as one of its packages.
-    let holds = "! grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' \
+    // Numbered files in `updates` are dpkg's unmerged journal, and make apt refuse to run.
+    // Half-installed packages cannot be configured, so the install task reinstalls them instead.
+    let probe = "! grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' \
                  /var/lib/dpkg/status && ! ls /var/lib/dpkg/updates | grep -q '^[0-9]' || \
                  { echo 'dpkg was interrupted'; exit 1; }\n";
     // A killed run may have left apt running, and dpkg does not wait for its lock.
@@ -66,14 +66,14 @@ pub(super) fn mended() -> Task {
         Step::Install,
         "mend",
         "Finish the interrupted installation",
-        Script::new(holds),
-        Script::new(change).within(LONG),
+        Script::new(probe),
+        Script::new(change).within(INSTALL_TIMEOUT),
     )
     .and_learns()
 }
 
 pub(super) fn lists() -> Task {
-    let holds = "set -- /var/lib/apt/lists/*_Packages*\n\
+    let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
                  [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
     // apt-get update does not wait for the lock of its lists.
     let change = patiently("apt-get update -q", "held by process");
@@ -81,14 +81,14 @@ pub(super) fn lists() -> Task {
         Step::Install,
         "lists",
         "Fetch apt's package lists",
-        Script::new(holds),
-        Script::new(change).within(LONG),
+        Script::new(probe),
+        Script::new(change).within(INSTALL_TIMEOUT),
     )
     .and_learns()
 }
 
 pub(super) fn held_back() -> Task {
-    let holds = format!(
+    let probe = format!(
         "[ /etc/systemd/system/etcd.service -ef /dev/null ] && exit 0\n\
          (\n{INSTALLED}) >/dev/null || {{ echo 'not masked, so the package would start it'; exit 1; }}\n"
     );
@@ -96,7 +96,7 @@ pub(super) fn held_back() -> Task {
         Step::Install,
         "hold-back",
         "Keep the package from starting etcd",
-        Script::new(holds),
+        Script::new(probe),
         Script::new("systemctl mask etcd\n"),
     )
     .undone_by("systemctl unmask etcd\n")
@@ -105,65 +105,63 @@ pub(super) fn held_back() -> Task {
 pub(super) fn packages(facts: &Facts) -> Task {
     let names: Vec<_> = package_names(facts).iter().map(|name| quote(name)).collect();
     let names = names.join(" ");
-    // Fd 3 carries apt's progress; dpkg keeps its own pty, so that a cut connection does not
-    // leave packages half configured. apt waits for dpkg's locks by itself, but not for that of its
-    // downloads, nor for that of its lists.
-    // Lists may be there and too old: then what they name is gone from the mirror.
-    // What a reboot left half installed is the newest already, for apt: it must be told.
+    // Fd 3 carries apt's progress. dpkg keeps its own pty, so a lost connection does not leave
+    // packages half configured. apt waits for dpkg's locks, but not for its download and list
+    // locks. Stale lists refer to files that are gone from the mirror, hence the retry after an
+    // update. apt considers a half-installed package up to date, hence `--reinstall`.
     let change = fill(
         include_str!("apt/install.sh"),
-        &[("LOCK_TIMEOUT", &LOCK), ("OPTIONS", &OPTIONS), ("PACKAGES", &names)],
+        &[("LOCK_TIMEOUT", &LOCK_TIMEOUT_SECS), ("OPTIONS", &OPTIONS), ("PACKAGES", &names)],
     );
     Task::new(
         Step::Install,
         "packages",
         &format!("Install {}", package_names(facts).join(", ")),
         Script::new(INSTALLED),
-        Script::new(change).within(LONG),
+        Script::new(change).within(INSTALL_TIMEOUT),
     )
     .undone_by(removed())
     .and_learns()
 }
 
-/// What [`super::reset`] removes, if asked: the packages by all their names.
+/// The packages that [`crate::steps::reset`] removes on request.
 pub const REMOVED: &str = "etcd-server etcd-client";
 
-/// Removes the packages.
 pub(crate) fn removed() -> String {
     format!("DEBIAN_FRONTEND=noninteractive apt-get remove -y -q {REMOVED}\n")
 }
 
-/// An interrupted installation leaves the unit masked.
+/// Unmasks the unit. `reset` needs this too, because an interrupted installation leaves it masked.
 pub(crate) fn released(step: Step) -> Task {
-    // What `systemctl mask` makes, looked at without asking systemd.
-    let holds = "[ ! /etc/systemd/system/etcd.service -ef /dev/null ] || \
+    // Checks for the symlink that `systemctl mask` creates, without a call to systemd.
+    let probe = "[ ! /etc/systemd/system/etcd.service -ef /dev/null ] || \
                  { echo 'etcd is masked and cannot start'; exit 1; }\n";
     Task::new(
         step,
         "release",
         "Allow etcd to start again",
-        Script::new(holds),
+        Script::new(probe),
         Script::new("systemctl unmask etcd\n"),
     )
 }
 
-/// What apt says on its status fd: `dlstatus:1:20.5:Retrieving file 1 of 2` (apt's
-/// README.progress-reporting). The percent and the words.
+/// Parses a line from apt's status fd into the overall percentage and a message. The format is
+/// `dlstatus:1:20.5:Retrieving file 1 of 2` (apt's README.progress-reporting).
 #[must_use]
 pub fn progress(line: &str) -> Option<(u8, String)> {
     let (kind, rest) = line.split_once(':')?;
-    // A download is the first half of the whole, dpkg's work the second.
+    // Downloading covers 0 to 50%, and dpkg covers the rest.
     let offset = match kind {
         "dlstatus" => 0.0,
         "pmstatus" => 50.0,
         _ => return None,
     };
     let mut parts = rest.splitn(3, ':');
-    let (_, percent, words) = (parts.next()?, parts.next()?, parts.next()?);
+    let (_, percent, message) = (parts.next()?, parts.next()?, parts.next()?);
     let percent: f64 = percent.parse().ok().filter(|p| (0.0..=100.0).contains(p))?;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to 100")]
-    let whole = (offset + percent / 2.0) as u8;
-    Some((whole, words.trim().to_owned()))
+    let overall = (offset + percent / 2.0) as u8;
+    Some((overall, message.trim().to_owned()))
 }
 
 #[cfg(test)]
@@ -171,27 +169,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_half_done_waits_for_who_is_at_it() {
+    fn dpkg_repair_waits_for_the_lock() {
         let dir = tempfile::tempdir().unwrap();
-        let busy = "#!/bin/sh\n[ -e \"$0.free\" ] && { echo Setting up; exit 0; }\n: >\"$0.free\"\n\
+        let mock_dpkg = "#!/bin/sh\n[ -e \"$0.free\" ] && { echo Setting up; exit 0; }\n: >\"$0.free\"\n\
                     echo 'dpkg: error: dpkg frontend lock was locked by another process with pid 1' >&2\n\
                     exit 2\n";
         let program = dir.path().join("dpkg");
-        std::fs::write(&program, busy).unwrap();
+        std::fs::write(&program, mock_dpkg).unwrap();
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
         std::fs::set_permissions(&program, mode).unwrap();
         let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
         let mut sh = std::process::Command::new("sh");
-        let ran = sh.args(["-c", &mended().change.text]).env("PATH", path).output().unwrap();
-        assert!(ran.status.success(), "{ran:?}");
-        assert!(String::from_utf8_lossy(&ran.stdout).ends_with("Setting up\n"), "{ran:?}");
+        let output = sh.args(["-c", &mended().change.text]).env("PATH", path).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stdout).ends_with("Setting up\n"), "{output:?}");
     }
 
     #[test]
-    fn reads_apts_own_progress() {
+    fn parses_apt_progress() {
         let line = "dlstatus:1:20.5:Retrieving file 1 of 2 (10s remaining)";
-        let words = "Retrieving file 1 of 2 (10s remaining)".to_owned();
-        assert_eq!(progress(line), Some((10, words)));
+        let message = "Retrieving file 1 of 2 (10s remaining)".to_owned();
+        assert_eq!(progress(line), Some((10, message)));
         let line = "pmstatus:etcd-server:60.0000:Unpacking etcd-server (amd64)";
         assert_eq!(progress(line), Some((80, "Unpacking etcd-server (amd64)".to_owned())));
         for other in ["Reading package lists...", "pmstatus:x:NaN:y", "dlstatus:1:900:z", "a:b"] {

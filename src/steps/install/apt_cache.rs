@@ -1,4 +1,4 @@
-//! Makes room on a full disk by cleaning apt's package cache, which is all that quorate ever deletes there.
+//! Frees space on a full disk by cleaning apt's package cache. Nothing else is deleted.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ pub fn cleaning_helps(facts: &Facts) -> bool {
     free.is_some_and(|free| free < DISK_LEAST && free + facts.apt_cache >= DISK_LEAST)
 }
 
-/// Cleans apt's package cache, if that is enough. It comes before anything that needs much space.
+/// Cleans apt's package cache if that frees enough space. Must run before any download.
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Option<Task> {
-    let holds = format!(
+    let probe = format!(
         "at={}\n\
          until [ -d \"$at\" ]; do at=${{at%/*}}; at=${{at:-/}}; done\n\
          free=$(df -Pk \"$at\" | awk 'NR == 2 {{ print $4 }}')\n\
@@ -31,8 +31,8 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
         Step::Install,
         "disk-space",
         "Clean apt's package cache: the disk is full",
-        Script::new(holds),
-        // It waits while apt is at work.
+        Script::new(probe),
+        // Allows for waiting on apt's lock.
         Script::new(change).within(Duration::from_mins(6)),
     );
     cleaning_helps(node.facts).then(|| task.and_learns())

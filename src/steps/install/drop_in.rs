@@ -1,9 +1,9 @@
 //! A drop-in for the package's unit: etcd comes back after a power cut, even if the machine gets its
 //! address late.
 //!
-//! Without its address etcd exits with 1, as with any wrong setting, and Debian's unit does not try
-//! again (`Restart=on-abnormal`). So the start waits for the address. If that takes longer than
-//! systemd's limit, it counts as abnormal, and is tried again.
+//! Without its address, etcd exits with 1, and Debian's unit does not retry
+//! (`Restart=on-abnormal`). So the drop-in waits for the address. A start timeout counts as
+//! abnormal, and systemd retries.
 
 use crate::{
     cluster::{Cluster, Digest, Member},
@@ -16,9 +16,9 @@ use crate::{
 };
 
 const DIR: &str = "/etc/systemd/system/etcd.service.d";
-/// Early in the order, so that a person's own drop-ins have the last word.
+/// Sorts early, so that the user's own drop-ins take precedence.
 pub const PATH: &str = "/etc/systemd/system/etcd.service.d/10-quorate.conf";
-/// The task that writes it.
+/// The name of the task that writes the drop-in.
 pub const TASK: &str = "after-boot";
 
 /// `$$` is systemd's way to write a `$` for the shell (systemd.service(5), "Command lines").
@@ -43,31 +43,31 @@ Restart=on-abnormal
     )
 }
 
-/// Writes it. Without it, a cluster works too: `check` does not ask for it.
+/// Writes the drop-in. A cluster works without it, so `check` does not require it.
 ///
-/// It comes before the packages: their install has systemd read its units anyway.
+/// Runs before the packages are installed, because their installation reloads systemd anyway.
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster, node.member);
-    let same = same_content(PATH, &Digest::of(content.as_bytes()));
-    let change = written(PATH, "root:root", "0644", node.facts, |new| {
-        format!("install -d -m 0755 {DIR}\ncat >{new} {}\n", here_doc(&content))
+    let check_content = same_content(PATH, &Digest::of(content.as_bytes()));
+    let change = written(PATH, "root:root", "0644", node.facts, |temp| {
+        format!("install -d -m 0755 {DIR}\ncat >{temp} {}\n", here_doc(&content))
     });
     Task::new(
         Step::Install,
         TASK,
         "Let etcd come back after a power cut",
-        Script::new(format!("(\n{same}) || exit {OUTDATED}\n")),
+        Script::new(format!("(\n{check_content}) || exit {OUTDATED}\n")),
         Script::new(change),
     )
     .undone_by(removed(node.cluster, node.member))
 }
 
-/// Takes it away; one that somebody has changed gets a dated name.
+/// Returns a script that deletes the drop-in, or moves it aside if it was edited.
 pub(crate) fn removed(cluster: &Cluster, member: &Member) -> String {
-    let same = same_content(PATH, &Digest::of(content(cluster, member).as_bytes()));
+    let check_content = same_content(PATH, &Digest::of(content(cluster, member).as_bytes()));
     format!(
-        "if (\n{same}) >/dev/null; then rm {PATH}; fi\n\
+        "if (\n{check_content}) >/dev/null; then rm {PATH}; fi\n\
          {changed}\
          [ ! -d {DIR} ] || rmdir --ignore-fail-on-non-empty {DIR}\n\
          systemctl daemon-reload\n",
@@ -75,15 +75,15 @@ pub(crate) fn removed(cluster: &Cluster, member: &Member) -> String {
     )
 }
 
-/// The same for `reset`.
+/// Removes the drop-in, for `reset`.
 #[must_use]
 pub fn reset(cluster: &Cluster, member: &Member) -> Task {
-    let holds = format!("[ ! -e {PATH} ] || {{ echo '{PATH} is there'; exit 1; }}\n");
+    let probe = format!("[ ! -e {PATH} ] || {{ echo '{PATH} is there'; exit 1; }}\n");
     Task::new(
         Step::Reset,
         TASK,
         "Remove quorate's addition to the unit",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(removed(cluster, member)),
     )
 }

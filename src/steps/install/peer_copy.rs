@@ -1,8 +1,8 @@
-//! What a node that cannot fetch it gets from another node, its donor: etcd's packages, or an apt
-//! settings file that is the same on all other nodes.
+//! Helps a node that cannot reach its mirror by copying from a peer, the donor: either etcd's
+//! packages, or an apt configuration file that is identical on all other nodes.
 //!
-//! Pure. [`ask`] is a read-only text for the donor; its answer is parsed into a [`Donation`]. Only
-//! packages whose SHA-256 is in the donor's apt lists are donated.
+//! [`ask`] returns a read-only script for the donor, whose output is parsed into a [`Donation`].
+//! Only packages whose SHA-256 is in the donor's apt lists are copied.
 
 mod tasks;
 
@@ -15,74 +15,63 @@ use crate::{
     steps::{LocalFile, Script, task::script::quote},
 };
 
-/// The finding that says that packages cannot be fetched.
+/// The ID of the finding for an unreachable package mirror.
 pub const NO_WAY: &str = "no-route-to-mirror";
-/// A file of settings is no larger, in bytes.
-const FILE_MOST: usize = 64 << 10;
-/// A package of etcd is no larger, in bytes.
-const DEB_MOST: usize = 200 << 20;
+const MAX_FILE_BYTES: usize = 64 << 10;
+const MAX_DEB_BYTES: usize = 200 << 20;
 
-/// What a node lacks.
+/// The item that a node needs from a peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Missing {
-    /// The packages of etcd.
     Packages,
-    /// A file that all others have alike.
+    /// A file that is identical on all other nodes.
     File {
-        /// Where.
         path: String,
-        /// The first digits of its SHA-256.
+        /// A prefix of the file's SHA-256, in hex.
         sum: String,
     },
 }
 
-/// What the donor has.
+/// Packages or a file that a donor can provide.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Donation {
-    /// The packages of etcd.
     Packages {
-        /// Who.
         from: MemberName,
-        /// The packages.
         debs: Vec<Deb>,
     },
-    /// A file.
     File {
-        /// Who.
         from: MemberName,
-        /// Where, on both.
+        /// The same path on both nodes.
         path: String,
-        /// `root:root`.
+        /// User and group, such as `root:root`.
         owner: String,
-        /// `644`.
+        /// In octal, such as `644`.
         mode: String,
-        /// Its content.
         content: LocalFile,
     },
 }
 
-/// A package as apt's lists know it.
+/// A package's entry in the donor's apt lists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deb {
-    /// `etcd-server`.
     pub package: String,
-    /// `3.4.23-4+b4`.
+    /// The Debian version, such as `3.4.23-4+b4`.
     pub version: String,
-    /// Its file, named as in apt's cache: `etcd-server_3.4.23-4+b4_amd64.deb`.
+    /// The package file, named as in apt's cache: `etcd-server_3.4.23-4+b4_amd64.deb`.
     pub content: LocalFile,
 }
 
-/// pipexec is what etcd needs beside it on Debian 11, and nowhere else.
-const PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
+/// Includes pipexec, which etcd depends on only in Debian 11.
+const LIST_PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
 
-/// Asks a possible donor whether it has what is missing. Read-only.
+/// Returns a read-only script that checks whether a peer has the missing item.
 #[must_use]
 pub fn ask(missing: &Missing) -> Script {
     match missing {
-        Missing::Packages => Script::new(PACKAGES),
+        Missing::Packages => Script::new(LIST_PACKAGES),
         Missing::File { path, .. } => Script::new(format!(
             "f={}\n\
-             [ -f \"$f\" ] && [ \"$(stat -Lc %s \"$f\")\" -le {FILE_MOST} ] || exit 1\n\
+             [ -f \"$f\" ] && [ \"$(stat -Lc %s \"$f\")\" -le {MAX_FILE_BYTES} ] || exit 1\n\
              echo \"file $(stat -Lc '%U:%G %a %s' \"$f\") $(sha256sum <\"$f\")\"\n\
              base64 -w 3000 \"$f\"\n\
              echo whole\n",
@@ -91,71 +80,73 @@ pub fn ask(missing: &Missing) -> Script {
     }
 }
 
-/// The donor's answer: the donation, and a file's content as base64. `None` if anything is missing there.
+/// Parses the output of [`ask`] into the copy and, for a file, its content in base64. Returns
+/// `None` if the output is incomplete or invalid.
 #[must_use]
-pub fn read(missing: &Missing, from: &MemberName, answer: &str) -> Option<(Donation, String)> {
-    let lines: Vec<_> = answer.strip_suffix("whole").map(str::trim_end)?.lines().collect();
+pub fn read(missing: &Missing, from: &MemberName, output: &str) -> Option<(Donation, String)> {
+    let lines: Vec<_> = output.strip_suffix("whole").map(str::trim_end)?.lines().collect();
     let from = from.clone();
     match missing {
         Missing::Packages => {
             let debs = lines.iter().map(|line| deb(line)).collect::<Option<Vec<_>>>()?;
-            let has = |name| debs.iter().any(|deb| deb.package == name);
-            let both = has("etcd-server") && has("etcd-client");
-            both.then_some((Donation::Packages { from, debs }, String::new()))
+            let has_package = |name| debs.iter().any(|deb| deb.package == name);
+            let is_complete = has_package("etcd-server") && has_package("etcd-client");
+            is_complete.then_some((Donation::Packages { from, debs }, String::new()))
         }
         Missing::File { path, sum } => {
             let (head, content) = lines.split_first()?;
-            let words: Vec<_> = head.split_whitespace().collect();
-            let ["file", owner, mode, bytes, digest, "-"] = words.as_slice() else { return None };
+            let fields: Vec<_> = head.split_whitespace().collect();
+            let ["file", owner, mode, bytes, digest, "-"] = fields.as_slice() else { return None };
             let digest = Digest::read(digest).filter(|d| d.as_str().starts_with(sum))?;
-            let mode_fits = mode.bytes().all(|b| matches!(b, b'0'..=b'7'));
-            let fits = plain(owner) && mode_fits && settings_file(path);
+            let is_octal = mode.bytes().all(|b| matches!(b, b'0'..=b'7'));
+            let is_valid = is_safe_word(owner) && is_octal && settings_file(path);
             let name = path.rsplit('/').next()?.to_owned();
-            let bytes = bytes.parse().ok().filter(|bytes| *bytes <= FILE_MOST)?;
+            let bytes = bytes.parse().ok().filter(|bytes| *bytes <= MAX_FILE_BYTES)?;
             let content_file = LocalFile { path: PathBuf::from(path), name, bytes, digest };
-            let donation = Donation::File {
+            let copy = Donation::File {
                 from,
                 path: path.clone(),
                 owner: (*owner).to_owned(),
                 mode: (*mode).to_owned(),
                 content: content_file,
             };
-            fits.then_some((donation, content.concat()))
+            is_valid.then_some((copy, content.concat()))
         }
     }
 }
 
 fn deb(line: &str) -> Option<Deb> {
-    let words: Vec<_> = line.split(' ').collect();
-    let ["deb", package, version, arch, bytes, digest] = words.as_slice() else { return None };
-    if ![package, version, arch].into_iter().all(|word| plain(word)) {
+    let fields: Vec<_> = line.split(' ').collect();
+    let ["deb", package, version, arch, bytes, digest] = fields.as_slice() else { return None };
+    if ![package, version, arch].into_iter().all(|word| is_safe_word(word)) {
         return None;
     }
-    // apt names files in its cache so: an epoch's colon is escaped.
+    // apt escapes the colon after an epoch in its cache file names.
     let name = format!("{package}_{version}_{arch}.deb").replace(':', "%3a");
     let content = LocalFile {
         path: PathBuf::from(format!("{}/{name}", tasks::CACHE)),
         name,
-        bytes: bytes.parse().ok().filter(|bytes| *bytes <= DEB_MOST)?,
+        bytes: bytes.parse().ok().filter(|bytes| *bytes <= MAX_DEB_BYTES)?,
         digest: Digest::read(digest)?,
     };
     Some(Deb { package: (*package).to_owned(), version: (*version).to_owned(), content })
 }
 
-/// Nothing that a shell or a path would take for more than a name.
-fn plain(word: &str) -> bool {
+/// Whether a word is safe to use unquoted in a script and as a path component.
+fn is_safe_word(word: &str) -> bool {
     let first = word.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric());
     first && word.bytes().all(|b| b.is_ascii_alphanumeric() || b".+-~:_".contains(&b))
 }
 
-/// Whether that is a file of apt's settings, which it would read (apt.conf(5)).
+/// Whether `path` is one of apt's configuration files (apt.conf(5)).
 #[must_use]
 pub fn settings_file(path: &str) -> bool {
-    path == "/etc/apt/apt.conf" || path.strip_prefix("/etc/apt/apt.conf.d/").is_some_and(plain)
+    path == "/etc/apt/apt.conf"
+        || path.strip_prefix("/etc/apt/apt.conf.d/").is_some_and(is_safe_word)
 }
 
 impl Donation {
-    /// Whose it is.
+    /// The member to copy from.
     #[must_use]
     pub fn from(&self) -> &MemberName {
         match self {
@@ -163,7 +154,7 @@ impl Donation {
         }
     }
 
-    /// As it is offered; `text` is what the file says, made harmless.
+    /// The remedy to offer to the user. `text` is the file's sanitized content.
     #[must_use]
     pub fn remedy(&self, text: &[String]) -> Remedy {
         match self {
@@ -181,11 +172,11 @@ impl Donation {
     }
 }
 
-/// The line without what stands before the `@` of a URL: a proxy's user and password.
+/// Hides the user name and password in each proxy URL of a line.
 #[must_use]
 pub fn masked(line: &str) -> String {
-    let ends = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ';');
-    line.split_inclusive(ends)
+    let is_delimiter = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ';');
+    line.split_inclusive(is_delimiter)
         .map(|word| match word.rsplit_once('@') {
             None => word.to_owned(),
             Some((before, after)) => {

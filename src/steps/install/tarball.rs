@@ -1,5 +1,5 @@
-//! Step 3 with an upstream release: etcd from its own archive, in a folder for each version, so that
-//! an upgrade is one link and a restart.
+//! Installs etcd from an upstream release archive. Each version has its own directory, so an
+//! upgrade only changes a symlink and restarts etcd.
 
 mod findings;
 mod scripts;
@@ -20,28 +20,28 @@ use crate::{
 /// The architectures that upstream builds for, and what `uname -m` calls them.
 pub const ARCHITECTURES: [(&str, &str); 4] =
     [("amd64", "x86_64"), ("arm64", "aarch64"), ("ppc64le", "ppc64le"), ("s390x", "s390x")];
-/// Where each version has its folder; `current` is the link to the one that runs.
+/// Contains one directory per version, and the symlink `current` to the active one.
 pub(crate) const ROOT: &str = "/opt/etcd";
-/// Where an archive comes to, for root alone, until it is whole and unpacked.
-const NEW: &str = "/opt/etcd/.new";
-/// Keeps apt from installing its etcd on top: its removal would delete the data.
-const PIN: &str = "/etc/apt/preferences.d/quorate-etcd";
-const PINNED: &str = "\
+/// The root-only directory in which an archive is downloaded, verified and unpacked.
+const STAGING_DIR: &str = "/opt/etcd/.new";
+/// An apt pin that blocks the etcd package, because purging it later would delete the data.
+const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
+const PIN_CONTENT: &str = "\
 # etcd is an upstream release here, in /opt/etcd. Removing the package would delete its data.
 Package: etcd etcd-server etcd-client
 Pin: release *
 Pin-Priority: -1
 ";
-/// Downloads over a slow line.
-const LONG: Duration = Duration::from_mins(20);
+/// Long enough for downloads over a slow connection.
+const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
 
-/// The name of an archive, as upstream has it.
+/// The file name of an upstream release archive.
 #[must_use]
 pub fn archive(version: EtcdVersion, arch: &str) -> String {
     format!("etcd-v{version}-linux-{arch}.tar.gz")
 }
 
-/// What a `SHA256SUMS` says about a file (sha256sum(1): `HASH  NAME`, or `HASH *NAME`).
+/// Looks up a file in a `SHA256SUMS` listing (sha256sum(1): `HASH NAME` or `HASH *NAME`).
 #[must_use]
 pub fn checksum<'a>(sums: &'a str, name: &str) -> Option<&'a str> {
     sums.lines().find_map(|line| {
@@ -50,26 +50,26 @@ pub fn checksum<'a>(sums: &'a str, name: &str) -> Option<&'a str> {
     })
 }
 
-/// Where a program of etcd is on a node.
+/// The version-independent path of an etcd binary on a node.
 #[must_use]
 pub fn program(cluster: &Cluster, facts: &Facts, name: &str) -> String {
     let dir = if facts.release(cluster).is_some() { "/opt/etcd/current" } else { "/usr/bin" };
     format!("{dir}/{name}")
 }
 
-/// What `/proc/PID/exe` says of the etcd that should run.
+/// The expected target of `/proc/PID/exe` for the node's etcd.
 #[must_use]
 pub fn executable(cluster: &Cluster, facts: &Facts) -> String {
     path(facts.release(cluster), "etcd")
 }
 
-/// Where a program of that release is; `None`: of the package.
+/// The path of a binary in an upstream release, or in the package if `release` is `None`.
 #[must_use]
 pub fn path(release: Option<EtcdVersion>, name: &str) -> String {
     release.map_or_else(|| format!("/usr/bin/{name}"), |version| format!("{ROOT}/{version}/{name}"))
 }
 
-/// Where the nodes download an archive; `None`: this computer sends it.
+/// The archive's download URL, or `None` if quorate uploads the archive.
 fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
     match &etcd.source {
         Source::Folder(_) => None,
@@ -81,29 +81,31 @@ fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
 /// The release that a node gets, if it does not have it yet. A member goes up one minor version at most.
 fn missing(cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
     let is_next = |wanted: &EtcdVersion| {
-        facts.installed.is_some_and(|has| (has.minor..=has.minor + 1).contains(&wanted.minor))
+        facts.installed.is_some_and(|installed| {
+            (installed.minor..=installed.minor + 1).contains(&wanted.minor)
+        })
     };
     let wanted = facts.etcd.version.filter(is_next).or_else(|| facts.release(cluster));
     wanted.filter(|version| facts.upstream != Some(*version))
 }
 
-/// Asks a node whether it can get its release, before anything is changed. One node tries the whole
-/// archive for all.
+/// Returns a preflight script that checks whether a node can download its release. Only one node
+/// downloads the whole archive.
 #[must_use]
 pub fn trial(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Script> {
     let version = missing(cluster, facts)?;
-    let whole = cluster.asked_first().is_some_and(|first| first.name == member.name);
-    let text = scripts::trial(&url(&facts.etcd, version)?, version, whole);
+    let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
+    let text = scripts::trial(&url(&facts.etcd, version)?, version, check_archive);
     Some(Script::new(text).within(Duration::from_mins(2)))
 }
 
-/// The release with all that the package would bring: user, programs, unit.
+/// Installs the release and everything that the package would provide: user, binaries and unit.
 pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     let mut tasks = download(node, version);
     if node.facts.stage.is_some() {
         tasks.extend([user(), current(version), retire_package(node)]);
     } else {
-        tasks.extend([package_away(node.cluster, node.member), user(), current(version)]);
+        tasks.extend([purge_package(node.cluster, node.member), user(), current(version)]);
     }
     tasks.extend([unit::task(node), pin(node.facts)]);
     tasks
@@ -114,29 +116,29 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     let url = url(&node.files.etcd, version);
     let mut tasks = Vec::new();
     if url.as_ref().is_some_and(|url| url.starts_with("https:")) {
-        tasks.push(trust(version));
+        tasks.push(install_ca_bundle(version));
     }
     tasks.push(unpacked(node, version, url.as_deref()));
     tasks
 }
 
-/// Removes the package from a member, which keeps running, and keeps its user and data where they are.
+/// Purges the package from a running member without stopping etcd or touching its user and data.
 fn retire_package(node: &NodeContext<'_>) -> Task {
-    let task = package_away(node.cluster, node.member);
-    let holds = task.holds.text.clone()
+    let task = purge_package(node.cluster, node.member);
+    let probe = task.holds.text.clone()
         + "[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }\n";
     let change = format!(
         "{}{}",
         include_str!("tarball/retire_package.sh"),
         super::drop_in::removed(node.cluster, node.member)
     );
-    Task { holds: Script::new(holds), change: Script::new(change).within(LONG), ..task }
+    Task { holds: Script::new(probe), change: Script::new(change).within(INSTALL_TIMEOUT), ..task }
 }
 
-/// The package stops etcd when it is removed, and deletes `/var/lib/etcd` when it is purged, even
-/// much later. So it goes before the release starts, and whatever is there is kept.
-fn package_away(cluster: &Cluster, member: &Member) -> Task {
-    let holds = "\
+/// Removing the package stops etcd, and purging it deletes `/var/lib/etcd`, even much later. So the
+/// package is purged before the release starts, with the data moved out of the way meanwhile.
+fn purge_package(cluster: &Cluster, member: &Member) -> Task {
+    let probe = "\
 state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd etcd-server 2>/dev/null)
 case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; exit 1 ;; esac
 [ ! -e /var/lib/etcd.moving ] || { echo '/var/lib/etcd has not been moved back'; exit 1; }
@@ -149,15 +151,15 @@ case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; ex
         Step::Install,
         "package-away",
         "Remove the distribution's etcd package, and keep all data",
-        Script::new(holds),
-        Script::new(change).within(LONG),
+        Script::new(probe),
+        Script::new(change).within(INSTALL_TIMEOUT),
     )
     .and_learns()
 }
 
-/// Without these, no `https` address can be trusted.
-fn trust(version: EtcdVersion) -> Task {
-    let holds = format!(
+/// HTTPS downloads need the system's CA bundle.
+fn install_ca_bundle(version: EtcdVersion) -> Task {
+    let probe = format!(
         "[ -x {ROOT}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] ||\n\
          \x20 {{ echo 'ca-certificates is not installed'; exit 1; }}\n"
     );
@@ -170,13 +172,13 @@ install || { apt-get update -q && install; }
         Step::Install,
         "ca-certificates",
         "Install ca-certificates, for the download",
-        Script::new(holds),
-        Script::new(change).within(LONG),
+        Script::new(probe),
+        Script::new(change).within(INSTALL_TIMEOUT),
     )
 }
 
 pub(crate) fn user() -> Task {
-    let holds = "getent group etcd >/dev/null && getent passwd etcd >/dev/null || \
+    let probe = "getent group etcd >/dev/null && getent passwd etcd >/dev/null || \
                  { echo 'there is no user etcd'; exit 1; }\n";
     let change = "\
 set -e
@@ -185,18 +187,18 @@ getent passwd etcd >/dev/null ||
   useradd --system --gid etcd --home-dir /var/lib/etcd --no-create-home --shell /usr/sbin/nologin etcd
 ";
     let title = "Create the user etcd";
-    Task::new(Step::Install, "user", title, Script::new(holds), Script::new(change))
+    Task::new(Step::Install, "user", title, Script::new(probe), Script::new(change))
 }
 
 fn unpacked(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
     let dir = format!("{ROOT}/{version}");
-    let holds = format!(
+    let probe = format!(
         "[ -x {dir}/etcd ] && [ -x {dir}/etcdctl ] || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
     );
     let change = if let Some(url) = url {
         Script::new(scripts::downloaded(url, version))
     } else if let Some(file) = local(node) {
-        let to = format!("{NEW}/{}", file.name);
+        let to = format!("{STAGING_DIR}/{}", file.name);
         Script::new(scripts::sent(&to, &file.digest, version)).with_upload(file.clone(), to)
     } else {
         Script::new(format!("echo 'no archive of etcd {version} for this machine'\nexit 1\n"))
@@ -205,14 +207,13 @@ fn unpacked(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> 
         Step::Install,
         "unpack",
         &format!("Install etcd {version}"),
-        Script::new(holds),
-        change.within(LONG),
+        Script::new(probe),
+        change.within(INSTALL_TIMEOUT),
     )
     .undone_by(format!("[ ! -e {dir}/{MARK} ] || rm -r {dir}\n", MARK = scripts::MARK))
 }
 
-/// The archive on this computer that fits the node. A machine that nobody has asked is taken for
-/// the usual one.
+/// The local archive for the node's architecture. A node that was not surveyed counts as x86-64.
 fn local<'k>(node: &NodeContext<'k>) -> Option<&'k crate::steps::LocalFile> {
     let machine = if node.facts.arch.is_empty() { "x86_64" } else { &node.facts.arch };
     let (arch, _) = ARCHITECTURES.iter().find(|(_, uname)| *uname == machine)?;
@@ -220,7 +221,7 @@ fn local<'k>(node: &NodeContext<'k>) -> Option<&'k crate::steps::LocalFile> {
 }
 
 fn current(version: EtcdVersion) -> Task {
-    let holds = format!(
+    let probe = format!(
         "[ \"$(readlink {ROOT}/current)\" = {version} ] || {{ echo '{ROOT}/current is not {version}'; exit 1; }}\n\
          for p in etcd etcdutl; do\n\
          \x20 [ -e /usr/local/bin/$p ] || [ ! -e {ROOT}/current/$p ] ||\n\
@@ -237,12 +238,12 @@ fn current(version: EtcdVersion) -> Task {
          done\n"
     );
     let title = format!("Make etcd {version} the current one");
-    Task::new(Step::Install, "current", &title, Script::new(holds), Script::new(change))
-        .undone_by(unlinked())
+    Task::new(Step::Install, "current", &title, Script::new(probe), Script::new(change))
+        .undone_by(unlink_script())
         .and_learns()
 }
 
-fn unlinked() -> String {
+fn unlink_script() -> String {
     format!(
         "for p in etcd etcdutl; do\n\
          \x20 [ \"$(readlink /usr/local/bin/$p)\" != {ROOT}/current/$p ] || rm /usr/local/bin/$p\n\
@@ -253,38 +254,39 @@ fn unlinked() -> String {
 
 fn pin(facts: &Facts) -> Task {
     let title = "Keep apt from installing another etcd";
-    public_file(Step::Install, "pin", title, PIN, PINNED, facts).undone_by(format!("rm -f {PIN}\n"))
+    public_file(Step::Install, "pin", title, PIN_FILE, PIN_CONTENT, facts)
+        .undone_by(format!("rm -f {PIN_FILE}\n"))
 }
 
-/// Whether a node has something of a release, or is about to.
-fn concerns(facts: &Facts) -> bool {
+/// Whether an upstream release is requested for the node, or at least partly installed.
+fn uses_release(facts: &Facts) -> bool {
     facts.etcd.version.is_some()
         || facts.upstream.is_some()
         || facts.obstacles.unit == Some(obstacles::OwnUnit::Ours)
 }
 
-/// Takes all of it away again, for `reset`. Each version can be fetched again; folders that quorate
-/// did not make stay.
+/// Uninstalls the releases, for `reset`. They are deleted, since they can be downloaded again.
+/// Directories that quorate did not create are kept.
 #[must_use]
 pub fn reset(cluster: &Cluster, facts: &Facts) -> Vec<Task> {
-    if !concerns(facts) {
+    if !uses_release(facts) {
         return Vec::new();
     }
     let mark = scripts::MARK;
-    let holds = format!(
-        "for f in {PIN} {NEW} {ROOT}/current {ROOT}/*/{mark}; do\n\
+    let probe = format!(
+        "for f in {PIN_FILE} {STAGING_DIR} {ROOT}/current {ROOT}/*/{mark}; do\n\
          \x20 [ ! -e \"$f\" ] || {{ echo \"$f is there\"; exit 1; }}\n\
          done\n"
     );
     let change = format!(
-        "{unlinked}\
-         rm -rf {NEW} {PIN}\n\
+        "{unlink_script}\
+         rm -rf {STAGING_DIR} {PIN_FILE}\n\
          for f in {ROOT}/*/{mark}; do [ ! -e \"$f\" ] || rm -r \"${{f%/*}}\"; done\n\
          [ ! -d {ROOT} ] || rmdir --ignore-fail-on-non-empty {ROOT}\n",
-        unlinked = unlinked(),
+        unlink_script = unlink_script(),
     );
     let title = "Remove the upstream release";
     let release =
-        Task::new(Step::Reset, "upstream", title, Script::new(holds), Script::new(change));
+        Task::new(Step::Reset, "upstream", title, Script::new(probe), Script::new(change));
     vec![unit::reset(cluster), release]
 }

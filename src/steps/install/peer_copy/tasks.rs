@@ -1,4 +1,4 @@
-//! The tasks of a donation: fetch it on the donor, write or install it on the other node.
+//! The tasks of a peer copy: reading on the donor, and writing or installing on the recipient.
 
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use crate::{
     },
 };
 
-/// Where apt keeps packages (apt-get(8)); there they are as if apt had fetched them itself.
+/// apt's package cache (apt-get(8)). apt treats files here as already downloaded.
 pub(super) const CACHE: &str = "/var/cache/apt/archives";
-/// Packages over a slow line.
-const LONG: Duration = Duration::from_mins(20);
+/// Long enough to transfer packages over a slow connection.
+const TRANSFER_TIMEOUT: Duration = Duration::from_mins(20);
 
 /// Prints the donor's packages, one after the other, as base64: from apt's cache, or downloaded into
 /// a temporary folder.
@@ -28,26 +28,26 @@ const LONG: Duration = Duration::from_mins(20);
 pub fn fetched(debs: &[Deb], to: &MemberName) -> Task {
     let mut change = include_str!("send_packages.sh").to_owned();
     for Deb { package, version, content } in debs {
-        let which = format!("{package}={version}");
-        for word in ["give", &which, &content.name, content.digest.as_str()] {
+        let spec = format!("{package}={version}");
+        for word in ["give", &spec, &content.name, content.digest.as_str()] {
             change += &quote(word);
             change.push(' ');
         }
         change.push('\n');
     }
     // The temporary folder must be gone.
-    let holds = "! ls -d /var/tmp/quorate-lend.* >/dev/null 2>&1 || \
+    let probe = "! ls -d /var/tmp/quorate-lend.* >/dev/null 2>&1 || \
                  { echo 'a folder of it is left in /var/tmp'; exit 1; }\n";
     Task::new(
         Step::Install,
         "lend",
         &format!("Send the packages to {to}"),
-        Script::new(holds),
-        Script::new(change).within(LONG),
+        Script::new(probe),
+        Script::new(change).within(TRANSFER_TIMEOUT),
     )
 }
 
-/// Puts the packages where apt keeps them, then installs them without a network.
+/// Copies the packages into apt's cache, then installs them offline.
 #[must_use]
 pub fn packages(from: &MemberName, debs: &[Deb]) -> Vec<Task> {
     debs.iter().map(|deb| taken(from, deb)).chain([installed(from, debs)]).collect()
@@ -56,26 +56,26 @@ pub fn packages(from: &MemberName, debs: &[Deb]) -> Vec<Task> {
 fn taken(from: &MemberName, deb: &Deb) -> Task {
     let content = &deb.content;
     let path = format!("{CACHE}/{}", content.name);
-    // Once they are installed, apt may clean its cache.
-    let holds =
+    // apt may clean its cache once the packages are installed.
+    let probe =
         format!("( {INSTALLED} ) >/dev/null && exit 0\n{}", same_content(&path, &content.digest));
     let change =
-        written(&path, "root:root", "0644", &Facts::default(), |new| decoded(content, new));
+        written(&path, "root:root", "0644", &Facts::default(), |temp| decoded(content, temp));
     Task::new(
         Step::Install,
         &format!("take-{}", deb.package),
         &format!("Copy {} from {from}", deb.package),
-        Script::new(holds),
-        Script::new(change).with(content.clone()).within(LONG),
+        Script::new(probe),
+        Script::new(change).with(content.clone()).within(TRANSFER_TIMEOUT),
     )
     .undone_by(format!("rm -f {path}\n"))
 }
 
-/// Writes the file's content to `new`. It is sent as base64, because scripts are text.
-pub(super) fn decoded(content: &LocalFile, new: &str) -> String {
+/// Writes the file's content to `temp`. It is sent as base64, because scripts are text.
+pub(super) fn decoded(content: &LocalFile, temp: &str) -> String {
     format!(
-        "base64 -d >{new} <<'EOF'\n{}\nEOF\n\
-         echo \"{}  {new}\" | sha256sum -c --quiet\n",
+        "base64 -d >{temp} <<'EOF'\n{}\nEOF\n\
+         echo \"{}  {temp}\" | sha256sum -c --quiet\n",
         content.placeholder(),
         content.digest
     )
@@ -94,17 +94,17 @@ fn installed(from: &MemberName, debs: &[Deb]) -> Task {
         "packages",
         &format!("Install {} from {from}", names.join(", ")),
         Script::new(INSTALLED),
-        Script::new(change).within(LONG),
+        Script::new(change).within(TRANSFER_TIMEOUT),
     )
     .undone_by(apt::removed())
     .and_learns()
 }
 
-/// Writes the donor's apt settings file. `None` if packages are donated.
+/// Writes the donor's apt configuration file. Returns `None` for a copy of packages.
 #[must_use]
-pub fn file(donation: &Donation) -> Option<Task> {
-    let Donation::File { from, path, owner, mode, content } = donation else { return None };
-    let holds = format!(
+pub fn file(copy: &Donation) -> Option<Task> {
+    let Donation::File { from, path, owner, mode, content } = copy else { return None };
+    let probe = format!(
         "{}[ \"$(stat -c '%U:%G %a' {path})\" = '{owner} {mode}' ] || \
          {{ echo '{path} has a different owner or mode'; exit 1; }}\n",
         same_content(path, &content.digest)
@@ -112,10 +112,10 @@ pub fn file(donation: &Donation) -> Option<Task> {
     let facts = Facts::default();
     let change = format!(
         "[ ! -e {path} ] || {{ echo '{path} already exists, with other content'; exit 1; }}\n{}",
-        written(path, owner, mode, &facts, |new| decoded(content, new))
+        written(path, owner, mode, &facts, |temp| decoded(content, temp))
     );
     let title = format!("Copy {path} from {from}");
     let change = Script::new(change).with(content.clone());
-    let task = Task::new(Step::Install, "file", &title, Script::new(holds), change);
+    let task = Task::new(Step::Install, "file", &title, Script::new(probe), change);
     Some(task.undone_by(move_aside::take_away(path)))
 }

@@ -6,18 +6,18 @@ fn donor() -> MemberName {
     "icc-etcd-1".parse().unwrap()
 }
 
-fn packages_of(lines: &str) -> Option<Donation> {
-    read(&Missing::Packages, &donor(), &format!("{lines}whole")).map(|(donation, _)| donation)
+fn parse_packages(lines: &str) -> Option<Donation> {
+    read(&Missing::Packages, &donor(), &format!("{lines}whole")).map(|(copy, _)| copy)
 }
 
 #[test]
-fn packages_are_lent_whole_and_known_by_their_sums_or_not_at_all() {
+fn package_lists_must_be_complete_and_valid() {
     let server = format!("deb etcd-server 1:3.4.23-4+b4 amd64 8438488 {SUM}\n");
     let client = format!("deb etcd-client 3.4.23-4+b4 amd64 4644128 {SUM}\n");
-    let donation = packages_of(&format!("{server}{client}")).unwrap();
-    assert_eq!(donation.remedy(&[]), Remedy::Packages { from: donor(), bytes: 13_082_616 });
-    assert_eq!(donation.remedy(&[]).cost(), "13 MB over SSH, checked against apt");
-    let Donation::Packages { debs, .. } = donation else { panic!() };
+    let copy = parse_packages(&format!("{server}{client}")).unwrap();
+    assert_eq!(copy.remedy(&[]), Remedy::Packages { from: donor(), bytes: 13_082_616 });
+    assert_eq!(copy.remedy(&[]).cost(), "13 MB over SSH, checked against apt");
+    let Donation::Packages { debs, .. } = copy else { panic!() };
     assert_eq!(debs[0].content.name, "etcd-server_1%3a3.4.23-4+b4_amd64.deb");
     for bad in [
         server.clone(),
@@ -27,47 +27,47 @@ fn packages_are_lent_whole_and_known_by_their_sums_or_not_at_all() {
         format!("{server}deb ../etcd-client 3.4 amd64 12 {SUM}\n"),
         format!("{server}deb etcd-client 3.4 amd64 99999999999 {SUM}\n"),
     ] {
-        assert_eq!(packages_of(&bad), None, "{bad}");
+        assert_eq!(parse_packages(&bad), None, "{bad}");
     }
     assert!(read(&Missing::Packages, &donor(), &format!("{server}{client}")).is_none(), "cut off");
 }
 
 #[test]
-fn a_file_is_lent_as_it_was_seen_on_all_and_told_without_its_password() {
+fn a_file_must_match_its_checksum_and_is_shown_redacted() {
     let path = "/etc/apt/apt.conf.d/95proxy".to_owned();
     let missing = |sum: &str| Missing::File { path: path.clone(), sum: sum.to_owned() };
-    let said = format!("file root:root 600 61 {SUM}  -\nQUJD\nREVG\nwhole");
-    let (donation, content) = read(&missing("3a9445d4"), &donor(), &said).unwrap();
+    let stdout = format!("file root:root 600 61 {SUM}  -\nQUJD\nREVG\nwhole");
+    let (copy, content) = read(&missing("3a9445d4"), &donor(), &stdout).unwrap();
     assert_eq!(content, "QUJDREVG");
     let text = [r#"Acquire::http::Proxy "http://ops:s3/cr@t@proxy:3128";"#.to_owned()];
-    let Remedy::File { owner, lines, .. } = donation.remedy(&text) else { panic!() };
+    let Remedy::File { owner, lines, .. } = copy.remedy(&text) else { panic!() };
     assert_eq!(owner, "root:root 600");
     assert_eq!(lines, [r#"Acquire::http::Proxy "http://…@proxy:3128";"#]);
-    let task = file(&donation).unwrap();
+    let task = file(&copy).unwrap();
     assert!(!task.change.text.contains("QUJD"), "its content is not in the text");
     assert!(task.change.around_file().is_some(), "{}", task.change.text);
-    assert!(read(&missing("3a9445d5"), &donor(), &said).is_none(), "not the one that all have");
-    for bad in [said.replace("root:root", "root:$(x)"), said.replace("600", "6;0")] {
+    assert!(read(&missing("3a9445d5"), &donor(), &stdout).is_none(), "not the one that all have");
+    for bad in [stdout.replace("root:root", "root:$(x)"), stdout.replace("600", "6;0")] {
         assert!(read(&missing("3a9445d4"), &donor(), &bad).is_none(), "{bad}");
     }
     let elsewhere = Missing::File { path: "/etc/passwd".to_owned(), sum: "3a9445d4".to_owned() };
-    assert!(read(&elsewhere, &donor(), &said).is_none());
+    assert!(read(&elsewhere, &donor(), &stdout).is_none());
 }
 
 #[test]
-fn no_password_is_left_in_a_line() {
-    for (line, told) in [
+fn proxy_credentials_are_redacted() {
+    for (line, expected) in [
         ("Proxy \"http://proxy:3128\";", "Proxy \"http://proxy:3128\";"),
         ("Proxy \"http://u:p@proxy:3128/\";", "Proxy \"http://…@proxy:3128/\";"),
         ("Proxy u:p@w@proxy;", "Proxy …@proxy;"),
         ("http://a:b@c http://d:e@f", "http://…@c http://…@f"),
     ] {
-        assert_eq!(masked(line), told);
+        assert_eq!(masked(line), expected);
     }
 }
 
 #[test]
-fn the_texts_are_ones_that_sh_can_read() {
+fn scripts_are_valid_sh() {
     let deb =
         |package: &str| deb(&format!("deb {package} 3.4.23-4+b4 amd64 8438488 {SUM}")).unwrap();
     let debs = [deb("etcd-server"), deb("etcd-client")];
@@ -76,8 +76,8 @@ fn the_texts_are_ones_that_sh_can_read() {
     for task in &tasks {
         for script in [&task.holds, &task.change] {
             let mut sh = std::process::Command::new("sh");
-            let ran = sh.args(["-n", "-c", &script.text]).output().unwrap();
-            assert!(ran.status.success(), "{}: {ran:?}", script.text);
+            let output = sh.args(["-n", "-c", &script.text]).output().unwrap();
+            assert!(output.status.success(), "{}: {output:?}", script.text);
         }
     }
 }
@@ -86,17 +86,17 @@ fn the_texts_are_ones_that_sh_can_read() {
 fn a_copied_file_is_checked_where_it_is_written() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("95proxy");
-    let new = crate::steps::certificates::beside(&path.display().to_string());
+    let temp = crate::steps::certificates::beside(&path.display().to_string());
     let content =
         LocalFile { path, name: "95proxy".to_owned(), bytes: 3, digest: Digest::of(b"abc") };
-    for (sent, right) in [("YWJj", true), ("YWJk", false)] {
-        let text = tasks::decoded(&content, &new).replace(&content.placeholder(), sent);
-        let ran = std::process::Command::new("sh").args(["-c", &text]).output().unwrap();
-        assert_eq!(ran.status.success(), right, "{ran:?}");
+    for (sent, is_valid) in [("YWJj", true), ("YWJk", false)] {
+        let text = tasks::decoded(&content, &temp).replace(&content.placeholder(), sent);
+        let output = std::process::Command::new("sh").args(["-c", &text]).output().unwrap();
+        assert_eq!(output.status.success(), is_valid, "{output:?}");
     }
 }
 
-/// Runs the installation with a mock apt that prints this.
+/// Runs the install script with `apt` as the body of a mock `apt-get`.
 fn install(apt: &str) -> std::process::Output {
     let deb = |package: &str| deb(&format!("deb {package} 3.4 amd64 8438488 {SUM}")).unwrap();
     let task = packages(&donor(), &[deb("etcd-server"), deb("etcd-client")]).pop().unwrap();
@@ -114,9 +114,9 @@ fn install(apt: &str) -> std::process::Output {
 }
 
 #[test]
-fn what_is_needed_beside_is_named_and_nothing_is_installed() {
-    let really = "case $* in *--simulate*) ;; *) echo INSTALLED; exit 0 ;; esac\n";
-    for (says, more) in [
+fn missing_dependencies_are_reported_and_nothing_is_installed() {
+    let mock_install = "case $* in *--simulate*) ;; *) echo INSTALLED; exit 0 ;; esac\n";
+    for (simulation, dependencies) in [
         ("echo ' etcd-server : Depends: pipexec but it is not installable'; exit 100", "pipexec"),
         ("echo 'Inst adduser (3.1)'; echo 'Inst etcd-server (3.4)'", "adduser"),
         (
@@ -125,14 +125,14 @@ fn what_is_needed_beside_is_named_and_nothing_is_installed() {
             "init libc6",
         ),
     ] {
-        let ran = install(&format!("{really}{says}\n"));
-        let said = String::from_utf8_lossy(&ran.stdout).into_owned();
-        assert!(!ran.status.success() && !said.contains("INSTALLED"), "{said}");
-        let found = crate::findings::journal(&donor(), &said.lines().collect::<Vec<_>>());
-        assert_eq!(found[0].id, "more-packages-needed");
-        assert!(found[0].says.contains(more), "{}", found[0].says);
+        let output = install(&format!("{mock_install}{simulation}\n"));
+        let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+        assert!(!output.status.success() && !stdout.contains("INSTALLED"), "{stdout}");
+        let findings = crate::findings::journal(&donor(), &stdout.lines().collect::<Vec<_>>());
+        assert_eq!(findings[0].id, "more-packages-needed");
+        assert!(findings[0].says.contains(dependencies), "{}", findings[0].says);
     }
-    let well = "echo 'Inst etcd-server (3.4)'; echo 'Inst etcd-client (3.4)'";
-    let ran = install(&format!("{really}{well}\n"));
-    assert!(ran.status.success() && ran.stdout.starts_with(b"INSTALLED"), "{ran:?}");
+    let clean_simulation = "echo 'Inst etcd-server (3.4)'; echo 'Inst etcd-client (3.4)'";
+    let output = install(&format!("{mock_install}{clean_simulation}\n"));
+    assert!(output.status.success() && output.stdout.starts_with(b"INSTALLED"), "{output:?}");
 }

@@ -1,18 +1,17 @@
-//! The texts that bring a release to a node: downloaded there, or sent from this computer.
+//! Scripts that download, verify and unpack a release archive on a node.
 
-use super::{NEW, ROOT, archive};
+use super::{ROOT, STAGING_DIR, archive};
 use crate::{
     cluster::{Digest, EtcdVersion},
     steps::task::{move_aside, script::fill},
 };
 
-/// Where upstream has its releases.
 pub(super) const UPSTREAM: &str = "https://github.com/etcd-io/etcd/releases/download/v{version}";
-/// In a folder that quorate made: the archive's name and SHA-256.
+/// Marks a directory as created by quorate. Contains the archive's name and SHA-256.
 pub(super) const MARK: &str = ".quorate";
 
-/// The address of an archive; `$arch` in it is the shell's. A source that names no archive is the
-/// folder of one.
+/// The archive's URL, with `$arch` left for the shell to expand. A source that does not end in
+/// `.tar.gz` is treated as a directory.
 pub(super) fn url(source: &str, version: EtcdVersion) -> String {
     let filled = source.replace("{version}", &version.to_string()).replace("{arch}", "$arch");
     if filled.ends_with(".tar.gz") {
@@ -21,8 +20,8 @@ pub(super) fn url(source: &str, version: EtcdVersion) -> String {
     format!("{}/{}", filled.trim_end_matches('/'), archive(version, "$arch"))
 }
 
-/// Nothing half done stays, whatever is wrong.
-const REFUSE: &str = r#"refuse() {
+/// Defines `refuse MESSAGE`, which removes partial files and fails.
+const DEFINE_REFUSE: &str = r#"refuse() {
   rm -rf "$new"
   rmdir --ignore-fail-on-non-empty /opt/etcd
   echo "$*"
@@ -30,34 +29,34 @@ const REFUSE: &str = r#"refuse() {
 }
 "#;
 
-/// The archive's address on this machine, and where it comes to.
-fn address(url: &str, new: &str) -> String {
+/// Sets `$url` for the node's architecture, the staging directory `$new`, and the target `$file`.
+fn address(url: &str, staging_dir: &str) -> String {
     format!(
         r#"arch=$(uname -m)
 case $arch in x86_64) arch=amd64 ;; aarch64) arch=arm64 ;; esac
 url="{url}"
-new={new}
+new={staging_dir}
 file=$new/${{url##*/}}
 "#
     )
 }
 
-/// apt's own downloader is on every Debian and Ubuntu, and knows the proxy.
-const HELPER: &str = "/usr/lib/apt/apt-helper -o APT::Sandbox::User=root";
-/// What went wrong with `$1`, of all that apt said.
-const SAID: &str = r#"said=$(echo "$said" | sed -n 's/^E: *//; s/^Failed to fetch [^ ]* *//p' | head -n 1)
+/// apt's downloader exists on every Debian and Ubuntu system, and uses apt's proxy settings.
+const APT_HELPER: &str = "/usr/lib/apt/apt-helper -o APT::Sandbox::User=root";
+/// Reduces apt's output in `$said` to the reason why downloading `$1` failed.
+const EXTRACT_ERROR: &str = r#"said=$(echo "$said" | sed -n 's/^E: *//; s/^Failed to fetch [^ ]* *//p' | head -n 1)
   said="cannot download $1: ${said:-no answer}""#;
-/// The checksum that the archive must have.
-const WANTED: &str = r#"fetch "${url%/*}/SHA256SUMS" $new/SHA256SUMS
+/// Sets `$wanted` to the archive's expected checksum.
+const FETCH_CHECKSUM: &str = r#"fetch "${url%/*}/SHA256SUMS" $new/SHA256SUMS
 wanted=$(awk -v name="${url##*/}" '{ sub(/^\*/, "", $2) } $2 == name { print $1; exit }' $new/SHA256SUMS)
 [ -n "$wanted" ] || refuse "SHA256SUMS in ${url%/*} does not have ${url##*/}"
 "#;
 
-/// Whether the machine can get the release; with `whole`, also whether the archive is the right one.
-/// What it downloads goes into a folder that is deleted at once. A slow line proves nothing.
-pub(super) fn trial(url: &str, version: EtcdVersion, whole: bool) -> String {
-    let archive = if whole {
-        format!("fetch \"$url\" \"$file\"\n{}", verified(version))
+/// Checks that the node can download the checksums and, with `check_archive`, a valid archive.
+/// Downloads are deleted immediately. A timeout is inconclusive and counts as success.
+pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> String {
+    let archive = if check_archive {
+        format!("fetch \"$url\" \"$file\"\n{}", verify_archive(version))
     } else {
         String::new()
     };
@@ -65,9 +64,9 @@ pub(super) fn trial(url: &str, version: EtcdVersion, whole: bool) -> String {
         include_str!("scripts/trial.sh"),
         &[
             ("VARIABLES", &address(url, "$(mktemp -d -p /var/tmp)")),
-            ("APT_HELPER", &HELPER),
-            ("EXTRACT_ERROR", &SAID),
-            ("FETCH_CHECKSUM", &WANTED),
+            ("APT_HELPER", &APT_HELPER),
+            ("EXTRACT_ERROR", &EXTRACT_ERROR),
+            ("FETCH_CHECKSUM", &FETCH_CHECKSUM),
             ("CHECK_ARCHIVE", &archive),
         ],
     )
@@ -79,42 +78,42 @@ pub(super) fn downloaded(url: &str, version: EtcdVersion) -> String {
     fill(
         include_str!("scripts/download.sh"),
         &[
-            ("VARIABLES", &address(url, NEW)),
-            ("DEFINE_REFUSE", &REFUSE),
-            ("APT_HELPER", &HELPER),
-            ("EXTRACT_ERROR", &SAID),
+            ("VARIABLES", &address(url, STAGING_DIR)),
+            ("DEFINE_REFUSE", &DEFINE_REFUSE),
+            ("APT_HELPER", &APT_HELPER),
+            ("EXTRACT_ERROR", &EXTRACT_ERROR),
             ("ROOT", &ROOT),
-            ("FETCH_CHECKSUM", &WANTED),
-            ("UNPACK", &unpacked(version)),
+            ("FETCH_CHECKSUM", &FETCH_CHECKSUM),
+            ("UNPACK", &install_archive(version)),
         ],
     )
 }
 
-/// Verifies and unpacks an archive that this computer has put there.
+/// Verifies and unpacks an uploaded archive.
 pub(super) fn sent(file: &str, digest: &Digest, version: EtcdVersion) -> String {
     format!(
-        "new={NEW}\nfile={file}\nwanted={digest}\n{REFUSE}install -d -m 0755 {ROOT}\n{}",
-        unpacked(version)
+        "new={STAGING_DIR}\nfile={file}\nwanted={digest}\n{DEFINE_REFUSE}install -d -m 0755 {ROOT}\n{}",
+        install_archive(version)
     )
 }
 
-/// Unpacks the archive, if it is the right one. Its etcd is started once, which tells a wrong version or
-/// architecture.
-fn verified(version: EtcdVersion) -> String {
+/// Verifies the checksum and unpacks the archive. Runs `etcd --version` to detect a wrong version
+/// or architecture.
+fn verify_archive(version: EtcdVersion) -> String {
     fill(include_str!("scripts/verify.sh"), &[("VERSION", &version)])
 }
 
-/// The folder appears whole.
-fn unpacked(version: EtcdVersion) -> String {
+/// Verifies and unpacks the archive, then moves the directory into place atomically.
+fn install_archive(version: EtcdVersion) -> String {
     let dir = format!("{ROOT}/{version}");
     format!(
-        r#"{verified}set -e
+        r#"{verify_archive}set -e
 echo "$wanted  ${{file##*/}}" >$new/etcd/{MARK}
 sync $new/etcd/etcd*
 {aside}mv -T $new/etcd {dir}
 rm -r $new
 "#,
-        verified = verified(version),
+        verify_archive = verify_archive(version),
         aside = move_aside::take_away(&dir),
     )
 }

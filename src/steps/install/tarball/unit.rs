@@ -1,5 +1,5 @@
-//! The unit of a release. Unlike Debian's, it tries again after a failed start, such as one before
-//! the machine has its address, and never gives up on a member that still waits for a quorum.
+//! The systemd unit for an upstream release. Unlike Debian's, it retries a failed start (for
+//! example, before the machine has its address) and never times out while waiting for a quorum.
 
 use crate::{
     cluster::{Cluster, Digest, file::DATA_DIR},
@@ -13,15 +13,15 @@ use crate::{
     },
 };
 
-/// How the file begins, in this version of quorate and others.
+/// Identifies a unit written by any version of quorate.
 pub const BEGINS: &str = "# etcd from an upstream release, set up by quorate";
 
 /// etcd has no capabilities, and can write only to its data. `ProtectHome`, `PrivateTmp` and the like
 /// would add little to that, and made `up` 0.1 to 0.2 s slower on five machines.
 pub(in crate::steps) fn content(cluster: &Cluster) -> String {
     let data = cluster.data_dir.display();
-    // systemd makes etcd's usual directory, and gives it to etcd; any other is only made writable.
-    let place = if cluster.data_dir.as_os_str() == DATA_DIR {
+    // systemd creates the default directory for etcd. A custom one is only made writable.
+    let data_access = if cluster.data_dir.as_os_str() == DATA_DIR {
         "StateDirectory=etcd\nStateDirectoryMode=0700".to_owned()
     } else {
         format!("ReadWritePaths={data}")
@@ -50,7 +50,7 @@ TimeoutStartSec=infinity
 LimitNOFILE=65536
 OOMScoreAdjust=-900
 Nice=-5
-{place}
+{data_access}
 UMask=0077
 NoNewPrivileges=yes
 ProtectSystem=strict
@@ -66,18 +66,18 @@ WantedBy=multi-user.target
     )
 }
 
-/// Writes it. The drop-in for the package's unit would change this one too.
+/// Writes the unit, and removes the package's drop-in, which would also apply to it.
 pub(super) fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster);
-    let same = same_content(UNIT, &Digest::of(content.as_bytes()));
-    let holds = format!(
-        "{same}[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}\n",
+    let check_content = same_content(UNIT, &Digest::of(content.as_bytes()));
+    let probe = format!(
+        "{check_content}[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}\n",
         drop_in::PATH
     );
-    // One that somebody has edited is kept; a mask is none.
-    let write = written(UNIT, "root:root", "0644", node.facts, |new| {
+    // Back up an existing unit, unless it is only a mask.
+    let write = written(UNIT, "root:root", "0644", node.facts, |temp| {
         format!(
-            "cat >{new} {}\n[ ! -e {UNIT} ] || [ {UNIT} -ef /dev/null ] || {}",
+            "cat >{temp} {}\n[ ! -e {UNIT} ] || [ {UNIT} -ef /dev/null ] || {}",
             here_doc(&content),
             move_aside::keep(UNIT)
         )
@@ -88,25 +88,25 @@ pub(super) fn task(node: &NodeContext<'_>) -> Task {
         drop_in::removed(node.cluster, node.member)
     );
     let title = "Create etcd's service";
-    Task::new(Step::Install, "unit", title, Script::new(holds), Script::new(change))
+    Task::new(Step::Install, "unit", title, Script::new(probe), Script::new(change))
         .undone_by(removed(node.cluster))
 }
 
 fn removed(cluster: &Cluster) -> String {
-    let same = same_content(UNIT, &Digest::of(content(cluster).as_bytes()));
+    let check_content = same_content(UNIT, &Digest::of(content(cluster).as_bytes()));
     format!(
-        "if (\n{same}) >/dev/null; then rm {UNIT}; fi\n\
+        "if (\n{check_content}) >/dev/null; then rm {UNIT}; fi\n\
          {changed}\
          systemctl daemon-reload\n",
         changed = move_aside::take_away(UNIT),
     )
 }
 
-/// Takes it away, for `reset`; one that somebody has changed gets a dated name.
+/// Deletes the unit, or moves it aside if it was edited.
 pub(super) fn reset(cluster: &Cluster) -> Task {
-    let holds = format!(
+    let probe = format!(
         "[ ! -e {UNIT} ] || ! grep -q '^{BEGINS}' {UNIT} || {{ echo '{UNIT} is there'; exit 1; }}\n"
     );
     let title = "Remove etcd's service";
-    Task::new(Step::Reset, "unit", title, Script::new(holds), Script::new(removed(cluster)))
+    Task::new(Step::Reset, "unit", title, Script::new(probe), Script::new(removed(cluster)))
 }

@@ -12,17 +12,17 @@ use super::*;
 
 const VERSION: EtcdVersion = EtcdVersion::new(3, 6, 17);
 
-/// Serves these files until the test ends: the address.
-fn served(files: BTreeMap<String, Vec<u8>>) -> String {
+/// Serves the files over HTTP until the test ends, and returns the base URL.
+fn serve(files: BTreeMap<String, Vec<u8>>) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {
         for stream in listener.incoming() {
             let mut stream = stream.unwrap();
             let mut lines = BufReader::new(stream.try_clone().unwrap()).lines();
-            let asked = lines.next().unwrap().unwrap();
+            let request = lines.next().unwrap().unwrap();
             while lines.next().is_some_and(|line| line.is_ok_and(|line| !line.is_empty())) {}
-            let name = asked.split(' ').nth(1).unwrap().trim_start_matches('/');
+            let name = request.split(' ').nth(1).unwrap().trim_start_matches('/');
             let (status, body) = match files.get(name) {
                 Some(body) => ("200 OK", body.as_slice()),
                 None => ("404 Not Found", &[][..]),
@@ -31,20 +31,20 @@ fn served(files: BTreeMap<String, Vec<u8>>) -> String {
                 "HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
                 body.len()
             );
-            // Whoever asked may have gone.
+            // The client may have disconnected.
             let _ = stream.write_all(&[head.as_bytes(), body].concat());
         }
     });
     format!("http://{address}")
 }
 
-/// An archive whose etcd says that.
-fn archive_of(says: &str) -> Vec<u8> {
+/// Builds an archive whose binaries print `message`.
+fn fake_archive(message: &str) -> Vec<u8> {
     let dir = tempfile::tempdir().unwrap();
     let top = dir.path().join("etcd-v3.6.17-linux-any");
     fs::create_dir(&top).unwrap();
     for name in ["etcd", "etcdctl"] {
-        fs::write(top.join(name), format!("#!/bin/sh\necho '{says}'\n")).unwrap();
+        fs::write(top.join(name), format!("#!/bin/sh\necho '{message}'\n")).unwrap();
     }
     let pack = "chmod 755 */*; tar -cz *";
     let packed = Command::new("sh").args(["-c", pack]).current_dir(dir.path()).output().unwrap();
@@ -52,12 +52,12 @@ fn archive_of(says: &str) -> Vec<u8> {
     packed.stdout
 }
 
-/// Runs the text with `root` in place of `/opt/etcd`.
-fn run(text: &str, root: &Path) -> (bool, String) {
-    let text = text.replace(ROOT, &root.display().to_string());
+/// Runs the script with `root` in place of `/opt/etcd`.
+fn run(script: &str, root: &Path) -> (bool, String) {
+    let script = script.replace(ROOT, &root.display().to_string());
     let mut sh = Command::new("sh");
-    // A proxy of this computer would not find its own loopback.
-    let sh = sh.args(["-c", &text]).env("no_proxy", "127.0.0.1");
+    // A configured proxy could not reach the loopback address.
+    let sh = sh.args(["-c", &script]).env("no_proxy", "127.0.0.1");
     let out = sh.output().unwrap();
     assert!(out.stderr.is_empty(), "{out:?}");
     (out.status.success(), String::from_utf8(out.stdout).unwrap())
@@ -71,18 +71,18 @@ fn name() -> String {
 }
 
 #[test]
-fn a_release_appears_whole_or_not_at_all() {
-    let good = archive_of("etcd Version: 3.6.17");
-    let cut = good[..good.len() / 2].to_vec();
-    let older = archive_of("etcd Version: 3.5.16");
-    let foreign = archive_of("sh: etcd: Exec format error");
+fn a_release_is_installed_atomically() {
+    let good = fake_archive("etcd Version: 3.6.17");
+    let truncated = good[..good.len() / 2].to_vec();
+    let older = fake_archive("etcd Version: 3.5.16");
+    let foreign = fake_archive("sh: etcd: Exec format error");
     let name = name();
     let sum = |bytes: &[u8]| format!("{}  {name}\n", Digest::of(bytes));
-    for (archive, sums, says) in [
+    for (archive, sums, error) in [
         (Some(&good), sum(&good), None),
         (Some(&good), format!("{}  other.tar.gz\n{}", Digest::of(b""), sum(&good)), None),
-        (Some(&cut), sum(&good), Some("wrong checksum: ")),
-        (Some(&cut), sum(&cut), Some("cannot unpack ")),
+        (Some(&truncated), sum(&good), Some("wrong checksum: ")),
+        (Some(&truncated), sum(&truncated), Some("cannot unpack ")),
         (Some(&older), sum(&older), Some("is not etcd 3.6.17 for ")),
         (Some(&foreign), sum(&foreign), Some("Exec format error")),
         (Some(&good), String::new(), Some("does not have ")),
@@ -92,33 +92,37 @@ fn a_release_appears_whole_or_not_at_all() {
         files.extend(archive.map(|archive| (name.clone(), archive.clone())));
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("etcd");
-        let url = url(&served(files), VERSION);
-        // What the trial says, the installation would say too; and it leaves nothing.
-        let (fits, why) = run(&trial(&url, VERSION, true), &root);
-        assert_eq!((fits, root.exists()), (says.is_none(), false), "{sums}: {why}");
-        assert!(why.contains(says.unwrap_or_default()), "{sums}: {why}");
-        let (done, said) = run(&downloaded(&url, VERSION), &root);
-        assert_eq!(done, says.is_none(), "{sums}: {said}");
-        assert!(said.contains(says.unwrap_or_default()), "{sums}: {said}");
-        if done {
-            let left: Vec<_> =
+        let url = url(&serve(files), VERSION);
+        // The trial reports the same errors as the installation, and leaves no files behind.
+        let (trial_passed, trial_output) = run(&trial(&url, VERSION, true), &root);
+        assert_eq!(
+            (trial_passed, root.exists()),
+            (error.is_none(), false),
+            "{sums}: {trial_output}"
+        );
+        assert!(trial_output.contains(error.unwrap_or_default()), "{sums}: {trial_output}");
+        let (installed, output) = run(&downloaded(&url, VERSION), &root);
+        assert_eq!(installed, error.is_none(), "{sums}: {output}");
+        assert!(output.contains(error.unwrap_or_default()), "{sums}: {output}");
+        if installed {
+            let entries: Vec<_> =
                 fs::read_dir(&root).unwrap().map(|f| f.unwrap().file_name()).collect();
-            assert_eq!(left, ["3.6.17"], "{sums}");
-            assert!(said.contains("dlstatus:"), "says how far it is: {said}");
+            assert_eq!(entries, ["3.6.17"], "{sums}");
+            assert!(output.contains("dlstatus:"), "says how far it is: {output}");
         } else {
             assert!(!root.exists(), "{sums}: something is left");
-            assert_ne!(crate::findings::journal(&"n1".parse().unwrap(), &[said.trim()]).len(), 0);
+            assert_ne!(crate::findings::journal(&"n1".parse().unwrap(), &[output.trim()]).len(), 0);
         }
     }
 }
 
 #[test]
 fn a_source_is_a_folder_or_names_the_archive() {
-    for (source, wanted) in [
+    for (source, expected) in [
         ("https://m/etcd/v{version}/", "https://m/etcd/v3.6.17/etcd-v3.6.17-linux-$arch.tar.gz"),
         ("https://m", "https://m/etcd-v3.6.17-linux-$arch.tar.gz"),
         ("http://m/{arch}/{version}.tar.gz", "http://m/$arch/3.6.17.tar.gz"),
     ] {
-        assert_eq!(url(source, VERSION), wanted);
+        assert_eq!(url(source, VERSION), expected);
     }
 }
