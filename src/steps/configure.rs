@@ -1,4 +1,4 @@
-//! Step 4: etcd's settings, its data directory, and the key that it must be able to read.
+//! Step 4: writes etcd's settings, creates its data directory, and lets it read its key.
 
 pub mod data_dir;
 pub mod env_file;
@@ -14,7 +14,7 @@ use crate::event::Step;
 
 const STEP: Step = Step::Configure;
 
-/// Moves other data aside, and sets up the directory, the key and two files.
+/// Moves foreign data aside, then sets up the data directory, the key, the settings and etcdctl.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
@@ -40,24 +40,24 @@ pub(super) fn data_aside(node: &NodeContext<'_>) -> Option<Task> {
 fn key(facts: &Facts) -> Task {
     let keys =
         if facts.etcd.client_ca.is_some() { format!("{KEY} {CLIENT_KEY}") } else { KEY.to_owned() };
-    let holds = fill(
+    let probe = fill(
         include_str!("configure/key_probe.sh"),
         &[("CA", &CA), ("CERT", &CERT), ("KEYS", &keys), ("KEY", &KEY)],
     );
     let change = format!("set -e\nchown root:etcd {keys}\nchmod 0640 {keys}\n");
-    Task::new(STEP, "key", "Let etcd read its key", Script::new(holds), Script::new(change))
+    Task::new(STEP, "key", "Let etcd read its key", Script::new(probe), Script::new(change))
         .undone_by(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 
 pub(super) fn settings(node: &NodeContext<'_>) -> Task {
     let path = env_file::PATH;
-    let holds = format!(
+    let probe = format!(
         "[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n{read} {path} | {compared}",
         read = env_file::READ,
         compared = env_file::compared(node, "is:        ", &[]),
     );
     let change = env_file::note_removed(node.facts)
-        + &written(path, "root:root", "0644", node.facts, |new| env_file::written(node, new));
-    Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(holds), Script::new(change))
+        + &written(path, "root:root", "0644", node.facts, |temp| env_file::written(node, temp));
+    Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(probe), Script::new(change))
         .undone_by(format!("[ -e {path} ] || exit 0\n{}", env_file::taken_back(node.facts)))
 }

@@ -1,4 +1,4 @@
-//! etcd's data directory. Only its folder `member` belongs to etcd; everything else there stays.
+//! Tasks for etcd's data directory. Only the `member` subdirectory is ever moved.
 
 use std::time::Duration;
 
@@ -8,21 +8,22 @@ use crate::{
     steps::{Script, Task, survey::wal, task::script::quote},
 };
 
-/// What a data directory can already contain: files of etcd or the file system, and data moved aside.
+/// Matches the entries allowed in a data directory: etcd's, the file system's, and data moved
+/// aside.
 pub(crate) const KNOWN: &str = r"member|lost\+found|aside\..*";
 
 pub(crate) fn dir(cluster: &Cluster) -> String {
     quote(&cluster.data_dir.to_string_lossy()).into_owned()
 }
 
-/// True if etcd has created a log there.
+/// Returns a shell condition that is true once etcd has created its write-ahead log (WAL).
 #[must_use]
 pub fn has_log(cluster: &Cluster) -> String {
     format!("[ -d {}/member/wal ]", dir(cluster))
 }
 
-/// Moves `member` into a new, dated directory: beside the data directory, or in it if that is a file
-/// system of its own.
+/// Moves `member` into a new, dated directory next to the data directory, or inside it if the data
+/// directory is a mount point.
 fn member_aside(cluster: &Cluster) -> String {
     format!(
         "dir=$(readlink -f {dir})\n\
@@ -35,25 +36,30 @@ fn member_aside(cluster: &Cluster) -> String {
     )
 }
 
-/// True unless the directory has the data of another cluster, or of a `removed` member.
+/// Returns a probe that fails if the directory has data of another cluster or a `removed` member.
 ///
-/// The log names the owner, as in the survey. So running the text again does not move our own data.
+/// Like the survey, the probe reads the IDs from the WAL, so a rerun never moves this cluster's
+/// data.
 #[must_use]
-pub fn no_other_data(cluster: &Cluster, own: ClusterId, removed: Option<MemberId>) -> String {
-    let ours = wal::cluster_id_hex(own);
+pub fn no_other_data(
+    cluster: &Cluster,
+    cluster_id: ClusterId,
+    removed: Option<MemberId>,
+) -> String {
+    let cluster_hex = wal::cluster_id_hex(cluster_id);
     let removed = removed.map_or_else(String::new, |id| {
-        let theirs = wal::ids_hex(id, own);
+        let member_hex = wal::ids_hex(id, cluster_id);
         let dir = dir(cluster);
-        format!("\x20 *{theirs}*) echo {dir} has the data of member {id}, which was removed; exit 1 ;;\n")
+        format!("\x20 *{member_hex}*) echo {dir} has the data of member {id}, which was removed; exit 1 ;;\n")
     });
     let dir = dir(cluster);
-    let nobodys = wal::nobodys(&dir);
+    let has_no_owner = wal::nobodys(&dir);
     format!(
         "[ -d {dir}/member ] || exit 0\n\
-         {nobodys} && exit 0\n\
+         {has_no_owner} && exit 0\n\
          set -- {dir}/member/wal/*.wal\n\
          case $(od -An -v -tx1 -N 256 \"$1\" 2>/dev/null | tr -d ' \\n') in\n{removed}\
-         \x20 *{ours}*) ;;\n\
+         \x20 *{cluster_hex}*) ;;\n\
          \x20 *) echo {dir} has the data of another cluster; exit 1 ;;\n\
          esac\n"
     )
@@ -61,7 +67,7 @@ pub fn no_other_data(cluster: &Cluster, own: ClusterId, removed: Option<MemberId
 
 /// Moves aside the data that [`no_other_data`] finds.
 #[must_use]
-pub fn aside(cluster: &Cluster, own: ClusterId, removed: Option<MemberId>) -> Task {
+pub fn aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<MemberId>) -> Task {
     let change = format!("set -e\nsystemctl stop etcd\n{}", member_aside(cluster));
     Task::new(
         Step::Configure,
@@ -71,17 +77,17 @@ pub fn aside(cluster: &Cluster, own: ClusterId, removed: Option<MemberId>) -> Ta
         } else {
             "Move another cluster's data aside"
         },
-        Script::new(no_other_data(cluster, own, removed)),
+        Script::new(no_other_data(cluster, cluster_id, removed)),
         Script::new(change).within(Duration::from_mins(2)),
     )
     .and_learns()
 }
 
-/// Creates the directory, for etcd only.
+/// Creates the data directory, accessible only to the `etcd` user.
 #[must_use]
 pub fn made(cluster: &Cluster) -> Task {
     let dir = dir(cluster);
-    let holds = format!(
+    let probe = format!(
         "[ -d {dir} ] || {{ echo {dir} does not exist; exit 1; }}\n\
          owner=$(stat -L -c '%U %a' {dir})\n\
          [ \"$owner\" = 'etcd 700' ] || {{ echo \"{dir} is $owner, should be etcd 700\"; exit 1; }}\n\
@@ -102,7 +108,7 @@ pub fn made(cluster: &Cluster) -> Task {
         Step::Configure,
         "data-dir",
         "Create the data directory, for etcd only",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change),
     )
 }
@@ -110,13 +116,13 @@ pub fn made(cluster: &Cluster) -> Task {
 /// Moves the data aside, for `reset`.
 #[must_use]
 pub fn reset(cluster: &Cluster) -> Task {
-    let holds =
+    let probe =
         format!("[ ! -e {0}/member ] || {{ echo {0}/member is there; exit 1; }}\n", dir(cluster));
     Task::new(
         Step::Reset,
         "data",
         "Move the data aside",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(format!("set -e\n{}", member_aside(cluster))),
     )
 }

@@ -1,4 +1,4 @@
-//! `/etc/default/etcd`: etcd's settings, and the user's own.
+//! Reads, compares and writes `/etc/default/etcd`, preserving the settings that the user added.
 
 use std::{borrow::Cow, collections::BTreeSet, sync::LazyLock};
 
@@ -18,14 +18,14 @@ use crate::{
 /// Where the unit's `EnvironmentFile=` points (Debian's `etcd.service`).
 pub const PATH: &str = "/etc/default/etcd";
 
-/// The settings that quorate writes, as a regular expression. All others are the user's own, except
-/// for those that would make etcd ignore ours, or remove the other members at its next start.
+/// Matches the settings that quorate manages: those it writes, and those it removes because etcd
+/// would ignore the file or drop the other members at its next start. The rest belong to the user.
 pub(crate) const OURS: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADVERTISE_CLIENT_URLS\
                     |INITIAL_(ADVERTISE_PEER_URLS|CLUSTER|CLUSTER_STATE|CLUSTER_TOKEN)\
                     |(PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|TRUSTED_CA_FILE)\
                     |FORCE_NEW_CLUSTER|CONFIG_FILE|DISCOVERY|DISCOVERY_SRV)";
 
-/// Whether a variable matches [`OURS`].
+/// Whether a variable matches [`OURS`] or is a bootstrap setting.
 pub(crate) fn is_ours(variable: &str) -> bool {
     static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| expand(OURS));
     NAMES.contains(variable) || first_start_only(variable)
@@ -41,18 +41,19 @@ fn expand(pattern: &str) -> BTreeSet<String> {
     choices.flat_map(|choice| expand(&format!("{prefix}{choice}{suffix}"))).collect()
 }
 
-/// The line before what comes from `[etcd.settings]` names it: a key that is later taken out of the
-/// cluster file is taken out here too, and all others stay.
+/// Starts the comment that lists the keys from `[etcd.settings]`. The list tells a key that was
+/// later removed from the cluster file apart from one that the user added on the node.
 pub const MARK: &str = "# Set by the cluster file:";
 
-const MEMBERS: &str = "ETCD_INITIAL_CLUSTER";
-const STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
+const INITIAL_CLUSTER: &str = "ETCD_INITIAL_CLUSTER";
+const INITIAL_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
 
-/// Prints the `ETCD_` settings of the files named after it, as systemd reads them (systemd.exec(5),
-/// `EnvironmentFile=`): without quotes, continued lines as one, the last value of each.
+/// A command that prints the `ETCD_` settings of its file arguments as systemd parses them
+/// (systemd.exec(5), `EnvironmentFile=`): quotes are stripped, continued lines are joined, and the
+/// last value wins.
 pub const READ: &str = include_str!("env_file/read.sh").trim_ascii_end();
 
-/// etcd's settings for a member, in the lab's order.
+/// Returns a member's base settings, in the order that the lessons use.
 #[must_use]
 pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String)> {
     let local = format!("https://localhost:{}", crate::cluster::CLIENT_PORT);
@@ -77,38 +78,38 @@ pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String
     ]
 }
 
-/// What a member's settings say once it has joined. With its data, etcd ignores both. Without, it
-/// refuses to start: as a new member, it would vote again on what it has forgotten.
+/// The bootstrap settings of a member that has joined. etcd ignores them while it has data. Without
+/// data, they keep it from starting as a new member and voting twice in the same term.
 fn joined(member: &Member) -> [(&'static str, String); 2] {
     [
-        (MEMBERS, format!("{}={}", member.name, member.address.peer_url())),
-        (STATE, "existing".to_owned()),
+        (INITIAL_CLUSTER, format!("{}={}", member.name, member.address.peer_url())),
+        (INITIAL_CLUSTER_STATE, "existing".to_owned()),
     ]
 }
 
-/// Whether only an etcd without data reads that setting.
+/// Whether etcd reads the setting only when it starts without data.
 pub(crate) fn first_start_only(key: &str) -> bool {
     key.starts_with("ETCD_INITIAL_CLUSTER")
 }
 
-/// A setting and its value.
+/// A variable name and its value.
 type Setting = (Cow<'static, str>, String);
 
-/// The file's lines, quoted as the lab quotes them. No value can hold a quote: the types of a
-/// cluster do not allow it.
+/// Renders the settings as `KEY="value"` lines. Validation ensures that no value contains a quote.
 fn content(node: &NodeContext<'_>) -> String {
     let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
     let names: String = node.facts.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
     let mark = if names.is_empty() { names } else { format!("{MARK}{names}\n") };
-    let own: String =
+    let generated: String =
         own_settings(node.cluster, node.member, node.facts).iter().map(line).collect();
-    own + &mark + &from_file(node.facts).map(|setting| line(&setting)).collect::<String>()
+    generated + &mark + &from_file(node.facts).map(|setting| line(&setting)).collect::<String>()
 }
 
-/// The names in a [`MARK`] line, without its `#`.
+/// Parses the variable names from a [`MARK`] line.
 pub(crate) fn marked(line: &str) -> BTreeSet<String> {
-    let plain = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
-    let names = line.split(' ').filter(|word| word.starts_with("ETCD_") && word.chars().all(plain));
+    let is_name_char = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
+    let names =
+        line.split(' ').filter(|word| word.starts_with("ETCD_") && word.chars().all(is_name_char));
     names.map(str::to_owned).collect()
 }
 
@@ -124,22 +125,23 @@ pub(crate) fn dropped(facts: &Facts) -> impl Iterator<Item = &String> {
         .filter(|key| !facts.etcd.variables().any(|(wanted, _)| wanted == **key))
 }
 
-/// The settings that are quorate's on that node, as a regular expression.
+/// A regular expression for the settings managed on this node, including `[etcd.settings]`.
 fn ours(facts: &Facts) -> Cow<'static, str> {
-    let more: BTreeSet<_> =
+    let extra_keys: BTreeSet<_> =
         facts.etcd.variables().map(|(key, _)| key).chain(dropped(facts).cloned()).collect();
-    if more.is_empty() {
+    if extra_keys.is_empty() {
         return OURS.into();
     }
-    format!("({OURS}|{})", more.into_iter().collect::<Vec<_>>().join("|")).into()
+    format!("({OURS}|{})", extra_keys.into_iter().collect::<Vec<_>>().join("|")).into()
 }
 
 /// Whether a node's file differs from `[etcd.settings]`.
 #[must_use]
 pub fn lacks_settings(facts: &Facts) -> bool {
-    let has = |line: &str| facts.settings_lines.iter().any(|is| is.starts_with(line));
+    let has_prefix =
+        |line: &str| facts.settings_lines.iter().any(|actual| actual.starts_with(line));
     from_file(facts).any(|(key, value)| !facts.settings_lines.contains(&format!("{key}={value}")))
-        || dropped(facts).any(|key| has(&format!("{key}=")))
+        || dropped(facts).any(|key| has_prefix(&format!("{key}=")))
 }
 
 /// Remembers removed settings until etcd has restarted, because a run may be interrupted before that.
@@ -149,17 +151,17 @@ pub fn note_removed(facts: &Facts) -> String {
     if names.is_empty() {
         return String::new();
     }
-    format!("echo {} >>{REMOVED}\n", names.join(" "))
+    format!("echo {} >>{REMOVED_KEYS_FILE}\n", names.join(" "))
 }
 
-/// The names of removed settings. After a reboot, etcd has restarted anyway.
-const REMOVED: &str = "/run/quorate-removed-settings";
+/// Lists the names of removed settings. `/run` is enough, because a reboot restarts etcd anyway.
+const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
 
-/// Exits if `$MainPID` still runs with a removed setting.
+/// Returns a probe that fails if `$MainPID` still runs with a removed setting.
 #[must_use]
 pub fn runs_with_removed() -> String {
     format!(
-        r#"for key in $(cat {REMOVED} 2>/dev/null); do
+        r#"for key in $(cat {REMOVED_KEYS_FILE} 2>/dev/null); do
   ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" {PATH} ||
     {{ echo "etcd still runs with $key"; exit 1; }}
 done
@@ -172,29 +174,29 @@ fn first_start(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting
     own_settings(cluster, member, facts).into_iter().chain(from_file(facts)).collect()
 }
 
-/// The settings that quorate makes for a node's first start. A member that joins a running cluster names exactly those
-/// that are in it, by their peer URLs; of the labels, only its own counts.
+/// The generated settings for a node's first start. A member that joins a running cluster must list
+/// exactly the current members' peer URLs. etcd ignores all names in that list except its own.
 fn own_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
-    let mut all: Vec<Setting> =
+    let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
     if facts.etcd.client_ca.is_some() {
-        let clients = all.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
+        let clients = entries.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
         clients.for_each(|(_, value)| CLIENT_CA.clone_into(value));
     }
     let running = facts.existing.as_ref().and_then(|existing| existing.members.as_ref());
     let joins = facts.data.is_none() || facts.foreign_data(cluster).is_some();
-    let Some(members) = running.filter(|_| joins) else { return all };
+    let Some(members) = running.filter(|_| joins) else { return entries };
     let own = member.address.peer_url();
-    let entries = members.iter().flat_map(|known| {
+    let peers = members.iter().flat_map(|known| {
         let own = known.peer_urls.contains(&own);
         let label = if own { member.name.to_string() } else { known.id.to_string() };
         known.peer_urls.iter().map(move |url| format!("{label}={url}"))
     });
-    let members = entries.collect::<Vec<_>>().join(",");
-    with(all, [(MEMBERS, members), (STATE, "existing".to_owned())])
+    let members = peers.collect::<Vec<_>>().join(",");
+    with(entries, [(INITIAL_CLUSTER, members), (INITIAL_CLUSTER_STATE, "existing".to_owned())])
 }
 
-/// The settings as they are written on that node.
+/// Returns the settings that the node's file should contain.
 #[must_use]
 pub fn planned(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
     let has_data = facts.data.is_some() && facts.foreign_data(cluster).is_none();
@@ -202,30 +204,33 @@ pub fn planned(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting
     if has_data { with(first, joined(member)) } else { first }
 }
 
-fn with(mut all: Vec<Setting>, new: [(&'static str, String); 2]) -> Vec<Setting> {
-    for (key, value) in new {
-        all.iter_mut().filter(|(known, _)| *known == key).for_each(|(_, v)| v.clone_from(&value));
+fn with(mut entries: Vec<Setting>, overrides: [(&'static str, String); 2]) -> Vec<Setting> {
+    for (key, value) in overrides {
+        entries
+            .iter_mut()
+            .filter(|(known, _)| *known == key)
+            .for_each(|(_, v)| v.clone_from(&value));
     }
-    all
+    entries
 }
 
-/// Whether a node's file has settings that quorate would write, and they are not the planned ones.
+/// Whether a node's file already has managed settings that differ from the planned ones.
 #[must_use]
 pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts) -> bool {
     let wanted = own_settings(cluster, member, facts);
-    let ours = |line: &String| {
+    let is_generated = |line: &String| {
         line.split_once('=').is_some_and(|(key, _)| wanted.iter().any(|(known, _)| *known == key))
     };
     // The settings for joining an existing cluster are rewritten each time.
     let first_start = facts.data.is_none() && facts.existing.is_none();
-    let counts = |key: &str| first_start || !first_start_only(key);
-    facts.settings_lines.iter().any(ours)
+    let is_compared = |key: &str| first_start || !first_start_only(key);
+    facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
-            counts(key) && !facts.settings_lines.contains(&format!("{key}={value}"))
+            is_compared(key) && !facts.settings_lines.contains(&format!("{key}={value}"))
         })
 }
 
-/// The address in a node's file, where other members called it when it was set up.
+/// The address from the advertised peer URL in a node's file.
 #[must_use]
 pub fn address(facts: &Facts) -> Option<Address> {
     Address::in_url(value(facts, "ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
@@ -242,17 +247,17 @@ pub(crate) fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
     facts.settings_lines.iter().find_map(|line| line.strip_prefix(key)?.strip_prefix('='))
 }
 
-/// Whether a node has joined this cluster, as its settings say, and its data is gone.
+/// Whether a node has no data although its settings show that it joined this cluster.
 #[must_use]
 pub fn lost_its_data(node: &NodeContext<'_>) -> bool {
-    let says = |(key, value)| node.facts.settings_lines.contains(&format!("{key}={value}"));
-    node.facts.data.is_none() && joined(node.member).into_iter().all(says)
+    let has_setting = |(key, value)| node.facts.settings_lines.contains(&format!("{key}={value}"));
+    node.facts.data.is_none() && joined(node.member).into_iter().all(has_setting)
 }
 
-/// Compares the settings on standard input with the plan's. What differs is printed after the word
-/// `is`, and makes it exit 1. Keys that another file has `overridden` are left out.
+/// Returns a command that compares the settings on standard input with the planned ones. It prints
+/// each mismatch after `label` and exits with 1. Keys `overridden` by another file are skipped.
 #[must_use]
-pub fn compared(node: &NodeContext<'_>, is: &str, overridden: &[String]) -> String {
+pub fn compared(node: &NodeContext<'_>, label: &str, overridden: &[String]) -> String {
     let wanted: String = first_start(node.cluster, node.member, node.facts)
         .into_iter()
         .filter(|(key, _)| !overridden.iter().any(|other| other == key))
@@ -263,7 +268,7 @@ pub fn compared(node: &NodeContext<'_>, is: &str, overridden: &[String]) -> Stri
     fill(
         include_str!("env_file/compare.sh"),
         &[
-            ("LABEL", &is),
+            ("LABEL", &label),
             ("HAS_LOG", &data_dir::has_log(node.cluster)),
             ("DROPPED", &dropped),
             ("WANTED", &here_doc(&wanted)),
@@ -271,12 +276,12 @@ pub fn compared(node: &NodeContext<'_>, is: &str, overridden: &[String]) -> Stri
     )
 }
 
-/// Prints the rest of the file: comments, and the user's own settings.
+/// Returns a command that prints the file's comments and the user's own settings.
 #[must_use]
 pub fn rest(facts: &Facts) -> String {
-    let ours = ours(facts);
-    let mark = if ours == OURS { String::new() } else { format!("|^{MARK}") };
-    without(&ours, &mark)
+    let pattern = ours(facts);
+    let mark = if pattern == OURS { String::new() } else { format!("|^{MARK}") };
+    without(&pattern, &mark)
 }
 
 fn without(keys: &str, others: &str) -> String {
@@ -286,25 +291,25 @@ fn without(keys: &str, others: &str) -> String {
     )
 }
 
-/// Writes the settings to `new`, followed by the rest of the file.
+/// Returns a script that writes the managed settings to `temp`, followed by the user's lines.
 #[must_use]
-pub fn written(node: &NodeContext<'_>, new: &str) -> String {
+pub fn written(node: &NodeContext<'_>, temp: &str) -> String {
     format!(
-        "{}# Comments and your own settings stay.\n[ ! -e {PATH} ] || {} >>{new}\n",
-        ours_written(node, new),
+        "{}# Comments and your own settings stay.\n[ ! -e {PATH} ] || {} >>{temp}\n",
+        ours_written(node, temp),
         rest(node.facts),
     )
 }
 
-/// Writes only the settings that come from the cluster file to `new`.
-pub(crate) fn ours_written(node: &NodeContext<'_>, new: &str) -> String {
+/// Returns a script that writes only the managed settings to `temp`.
+pub(crate) fn ours_written(node: &NodeContext<'_>, temp: &str) -> String {
     let [(members_key, members), (state_key, state)] = joined(node.member);
     format!(
-        "cat >{new} {doc}\n\
+        "cat >{temp} {doc}\n\
          # A member that has data must never start as a new one again.\n\
          ! {has_log} ||\n\
          \x20 sed -i -e 's|^{members_key}=.*|{members_key}=\"{members}\"|' \\\n\
-         \x20   -e 's|^{state_key}=.*|{state_key}=\"{state}\"|' {new}\n",
+         \x20   -e 's|^{state_key}=.*|{state_key}=\"{state}\"|' {temp}\n",
         doc = here_doc(&content(node)),
         has_log = data_dir::has_log(node.cluster),
     )
@@ -314,7 +319,7 @@ fn joined_lines(member: &Member) -> [String; 2] {
     joined(member).map(|(key, value)| format!("{key}=\"{value}\""))
 }
 
-/// Exits if the settings of a member that has joined would let it start as a new one.
+/// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.
 #[must_use]
 pub fn says_joined(member: &Member) -> String {
     let [members, state] = joined_lines(member);
@@ -324,43 +329,43 @@ pub fn says_joined(member: &Member) -> String {
     )
 }
 
-/// Notes in the settings that the member has joined.
+/// Returns a script that records in the settings that the member has joined.
 #[must_use]
 pub fn say_joined(member: &Member) -> String {
-    let new = "/etc/default/.etcd.new.$$";
+    let temp = "/etc/default/.etcd.new.$$";
     format!(
         "# It has joined. If it ever loses its data, it must not start as a new member.\n\
          set -e\n\
-         {rest} >{new}\n\
-         cat >>{new} {doc}\n\
-         chmod 0644 {new}\n\
-         sync {new}\n\
-         mv -f {new} {PATH}\n",
+         {rest} >{temp}\n\
+         cat >>{temp} {doc}\n\
+         chmod 0644 {temp}\n\
+         sync {temp}\n\
+         mv -f {temp} {PATH}\n",
         rest = without("ETCD_INITIAL_CLUSTER(_STATE)?", ""),
         doc = here_doc(&(joined_lines(member).join("\n") + "\n")),
     )
 }
 
-/// Removes our settings from the file, and keeps a dated copy.
+/// Returns a script that removes the managed settings and keeps a dated copy of the file.
 #[must_use]
 pub fn taken_back(facts: &Facts) -> String {
-    let new = "/etc/default/.etcd.new.$$";
+    let temp = "/etc/default/.etcd.new.$$";
     format!(
         "set -e\n\
-         {rest} >{new}\n\
-         chmod 0644 {new}\n\
-         {keep}mv -f {new} {PATH}\n",
+         {rest} >{temp}\n\
+         chmod 0644 {temp}\n\
+         {keep}mv -f {temp} {PATH}\n",
         rest = rest(facts),
         keep = crate::steps::task::move_aside::keep(PATH)
     )
 }
 
-/// Exits 1 if the file contains our settings.
+/// Returns a probe that fails if the file contains managed settings.
 #[must_use]
 pub fn has_none_of_ours(facts: &Facts) -> String {
-    let ours = ours(facts);
+    let pattern = ours(facts);
     format!(
-        "[ ! -e {PATH} ] || ! grep -qE '^[[:space:]]*{ours}[[:space:]]*=' {PATH} || {{ echo '{PATH} has settings'; exit 1; }}\n"
+        "[ ! -e {PATH} ] || ! grep -qE '^[[:space:]]*{pattern}[[:space:]]*=' {PATH} || {{ echo '{PATH} has settings'; exit 1; }}\n"
     )
 }
 
@@ -375,7 +380,7 @@ mod tests {
         steps::{Material, reconcile::Existing},
     };
 
-    /// A node's file and data directory, and texts that are run there by a real shell.
+    /// A temporary settings file and data directory, for running scripts in a real shell.
     struct Node {
         dir: tempfile::TempDir,
         cluster: Cluster,
@@ -405,11 +410,12 @@ mod tests {
             fs::read_to_string(self.dir.path().join("etcd")).unwrap()
         }
 
-        fn runs(&self, text: &str) -> (i32, String) {
-            let at = |name: &str| self.dir.path().join(name).display().to_string();
-            let text = text.replace(PATH, &at("etcd")).replace("/etc/default/.etcd", &at(".etcd"));
-            let out = Command::new("/bin/sh").args(["-c", &text]).output().unwrap();
-            assert!(out.stderr.is_empty(), "{out:?}\n{text}");
+        fn runs(&self, script: &str) -> (i32, String) {
+            let path = |name: &str| self.dir.path().join(name).display().to_string();
+            let script =
+                script.replace(PATH, &path("etcd")).replace("/etc/default/.etcd", &path(".etcd"));
+            let out = Command::new("/bin/sh").args(["-c", &script]).output().unwrap();
+            assert!(out.stderr.is_empty(), "{out:?}\n{script}");
             (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap())
         }
 
@@ -419,8 +425,8 @@ mod tests {
         }
 
         fn write(&self) {
-            let text = written(&self.context(), "/etc/default/.etcd.new");
-            assert_eq!(self.runs(&format!("{text}mv /etc/default/.etcd.new {PATH}\n")).0, 0);
+            let script = written(&self.context(), "/etc/default/.etcd.new");
+            assert_eq!(self.runs(&format!("{script}mv /etc/default/.etcd.new {PATH}\n")).0, 0);
         }
     }
 
@@ -433,10 +439,10 @@ mod tests {
         assert_eq!(expand(OURS), keys.chain(dangerous).map(str::to_owned).collect::<BTreeSet<_>>());
     }
 
-    /// Each as systemd 252 reads it.
+    /// The expected values are those of systemd 252.
     #[test]
-    fn settings_mean_what_systemd_takes_them_to_mean() {
-        for (file, means) in [
+    fn settings_are_parsed_as_systemd_parses_them() {
+        for (file, expected) in [
             ("ETCD_NAME=a\n", "a"),
             ("ETCD_NAME=\"a\"  \n", "a"),
             ("  ETCD_NAME = 'a'\n", "a"),
@@ -449,22 +455,22 @@ mod tests {
             ("ETCD_NAME=it's\n", "it's"),
         ] {
             let read = Node::new(file).runs(&format!("{READ} {PATH}\n")).1;
-            assert_eq!(read, format!("ETCD_NAME={means}\n"), "{file:?}");
+            assert_eq!(read, format!("ETCD_NAME={expected}\n"), "{file:?}");
         }
         assert_eq!(Node::new("# ETCD_NAME=a\nPATH=/bin\n").runs(&format!("{READ} {PATH}\n")).1, "");
     }
 
     #[test]
-    fn a_persons_own_settings_survive_and_are_no_difference() {
+    fn user_settings_are_preserved_and_not_compared() {
         let own = "# Package's words.\nETCD_QUOTA_BACKEND_BYTES=8589934592\n\
                    ETCD_NAME='old' \\\n  still\nETCD_LISTEN_METRICS_URLS=\"http://a\"\n";
         let node = Node::new(own);
-        let (status, said) = node.differs();
+        let (status, output) = node.differs();
         assert_eq!(status, 1);
         assert!(
-            said.contains("is: ETCD_NAME=") && said.contains("should be: ETCD_NAME=icc-etcd-1")
+            output.contains("is: ETCD_NAME=") && output.contains("should be: ETCD_NAME=icc-etcd-1")
         );
-        assert!(!said.contains("QUOTA"), "{said}");
+        assert!(!output.contains("QUOTA"), "{output}");
         node.write();
         assert_eq!(node.differs(), (0, String::new()));
         for kept in [
@@ -481,8 +487,8 @@ mod tests {
     }
 
     #[test]
-    fn what_leaves_the_cluster_file_leaves_the_node_and_own_settings_stay() {
-        let wanting = |settings: &[(&str, &str)]| {
+    fn settings_removed_from_the_cluster_file_are_removed_from_the_node() {
+        let etcd_with = |settings: &[(&str, &str)]| {
             let pairs =
                 settings.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
             std::sync::Arc::new(crate::cluster::Etcd {
@@ -491,12 +497,14 @@ mod tests {
             })
         };
         let mut node = Node::new("ETCD_LOG_LEVEL=warn\nETCD_SNAPSHOT_COUNT=5\n");
-        node.facts = Facts::default().wanting(&wanting(&[
+        node.facts = Facts::default().wanting(&etcd_with(&[
             ("quota-backend-bytes", "8589934592"),
             ("snapshot-count", "10000"),
         ]));
-        let said = node.differs().1;
-        assert!(said.contains("is: ETCD_SNAPSHOT_COUNT=5\nshould be: ETCD_SNAPSHOT_COUNT=10000\n"));
+        let output = node.differs().1;
+        assert!(
+            output.contains("is: ETCD_SNAPSHOT_COUNT=5\nshould be: ETCD_SNAPSHOT_COUNT=10000\n")
+        );
         node.write();
         assert_eq!(node.differs(), (0, String::new()), "{}", node.file());
         assert_eq!(node.file().matches("SNAPSHOT_COUNT=").count(), 1, "{}", node.file());
@@ -506,11 +514,11 @@ mod tests {
             .lines()
             .find_map(|line| line.strip_prefix("# ").filter(|l| MARK.contains(&l[..8])));
         node.facts.set_by_file = marked(mark.unwrap());
-        node.facts.etcd = wanting(&[("quota-backend-bytes", "1")]);
-        let said = node.differs().1;
+        node.facts.etcd = etcd_with(&[("quota-backend-bytes", "1")]);
+        let output = node.differs().1;
         assert!(
-            said.contains("is: ETCD_SNAPSHOT_COUNT=10000\nshould be: no ETCD_SNAPSHOT_COUNT\n"),
-            "{said}"
+            output.contains("is: ETCD_SNAPSHOT_COUNT=10000\nshould be: no ETCD_SNAPSHOT_COUNT\n"),
+            "{output}"
         );
         node.write();
         assert_eq!(node.differs(), (0, String::new()), "{}", node.file());
@@ -524,34 +532,37 @@ mod tests {
     #[test]
     fn once_it_has_data_a_member_never_starts_as_a_new_one() {
         let node = Node::new("");
-        let m = &node.cluster.members[0];
+        let member = &node.cluster.members[0];
         node.write();
         assert!(node.file().contains("ETCD_INITIAL_CLUSTER_STATE=\"new\""));
-        assert_eq!(node.runs(&says_joined(m)).0, OUTDATED);
+        assert_eq!(node.runs(&says_joined(member)).0, OUTDATED);
         node.has_data();
-        node.runs(&say_joined(m));
-        assert_eq!(node.runs(&says_joined(m)), (0, String::new()));
+        node.runs(&say_joined(member));
+        assert_eq!(node.runs(&says_joined(member)), (0, String::new()));
         assert_eq!(node.differs(), (0, String::new()));
         assert_eq!(node.file().lines().count(), 17);
-        // Whatever is the reason to write it again.
+        // Rewriting the file keeps the member marked as joined.
         node.write();
-        assert_eq!(node.runs(&says_joined(m)), (0, String::new()));
-        // Its data is gone: now they count.
+        assert_eq!(node.runs(&says_joined(member)), (0, String::new()));
+        // Without data, the bootstrap settings are compared again.
         fs::remove_dir_all(&node.cluster.data_dir).unwrap();
-        let said = node.differs().1;
-        assert!(said.contains("is: ETCD_INITIAL_CLUSTER_STATE=existing"), "{said}");
+        let output = node.differs().1;
+        assert!(output.contains("is: ETCD_INITIAL_CLUSTER_STATE=existing"), "{output}");
     }
 
-    /// It would throw out all other members at its next start.
+    /// With this flag, etcd would remove all other members at its next start.
     #[test]
-    fn a_forgotten_force_flag_is_a_difference_and_is_not_kept() {
+    fn a_leftover_force_flag_is_reported_and_removed() {
         let node = Node::new("");
         node.write();
         fs::write(node.dir.path().join("etcd"), node.file() + "ETCD_FORCE_NEW_CLUSTER='true'\n")
             .unwrap();
-        let (status, said) = node.differs();
+        let (status, output) = node.differs();
         assert_eq!(status, 1);
-        assert_eq!(said, "is: ETCD_FORCE_NEW_CLUSTER=true\nshould be: no ETCD_FORCE_NEW_CLUSTER\n");
+        assert_eq!(
+            output,
+            "is: ETCD_FORCE_NEW_CLUSTER=true\nshould be: no ETCD_FORCE_NEW_CLUSTER\n"
+        );
         node.write();
         assert_eq!(node.differs(), (0, String::new()));
     }
@@ -559,10 +570,10 @@ mod tests {
     #[test]
     fn a_member_that_joins_names_itself_and_the_others_by_id() {
         let cluster = lab();
-        let known = |id: u64, at: usize| KnownMember {
+        let known = |id: u64, index: usize| KnownMember {
             id: MemberId(id),
             name: String::new(),
-            peer_urls: vec![cluster.members[at].address.peer_url()],
+            peer_urls: vec![cluster.members[index].address.peer_url()],
             client_urls: Vec::new(),
             learner: false,
         };
@@ -573,8 +584,8 @@ mod tests {
         };
         let facts = Facts { existing: Some(Arc::new(existing)), ..Facts::default() };
         let settings = own_settings(&cluster, &cluster.members[1], &facts);
-        let (_, members) = settings.iter().find(|(key, _)| key == MEMBERS).unwrap();
-        let [first, own] = [0, 1].map(|at| cluster.members[at].address.peer_url());
+        let (_, members) = settings.iter().find(|(key, _)| key == INITIAL_CLUSTER).unwrap();
+        let [first, own] = [0, 1].map(|index| cluster.members[index].address.peer_url());
         assert_eq!(*members, format!("{}={first},{}={own}", MemberId(10), cluster.members[1].name));
     }
 }

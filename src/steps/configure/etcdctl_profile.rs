@@ -1,9 +1,9 @@
-//! `etcdctl` on a node: without flags, it asks the node's own etcd, with the node's certificates.
+//! Makes a plain `etcdctl` on a node connect to the local etcd with the node's certificates.
 //!
-//! Nothing is exported into a person's shell: etcdctl refuses a flag whose variable is set as well,
-//! and `snapshot save` takes one endpoint alone. So a function fills in what neither flags nor
-//! variables say, for each call. A program of the same name does it for `sudo`, scripts and
-//! `ssh NODE etcdctl`, which read no profile.
+//! Nothing is exported into the user's shell: etcdctl rejects a flag whose variable is also set,
+//! and `snapshot save` accepts only one endpoint. Instead, a shell function supplies the defaults
+//! for each call. A wrapper script does the same for `sudo`, scripts and `ssh NODE etcdctl`, which
+//! read no profile.
 
 use crate::{
     cluster::{Cluster, Digest, EtcdVersion},
@@ -19,18 +19,18 @@ use crate::{
     },
 };
 
-/// The file with the function, for login shells.
+/// Defines the `etcdctl` function for login shells.
 pub const PROFILE: &str = "/etc/profile.d/etcdctl.sh";
-/// The program, for everything else. It comes before `/usr/bin` in every usual `PATH`, and upgrades of
-/// the package do not touch it.
-const PROGRAM: &str = "/usr/local/bin/etcdctl";
-/// How quorate 0.1's version of [`PROFILE`] begins, which exported variables.
-const BEFORE: &str = "# etcdctl talks to the cluster ";
-/// How this version begins.
-const BEGINS: &str = "# etcdctl asks the etcd on this machine";
+/// The wrapper for callers that read no profile. It precedes `/usr/bin` in the usual `PATH`, and
+/// package upgrades do not touch it.
+const WRAPPER: &str = "/usr/local/bin/etcdctl";
+/// The start of [`PROFILE`] as written by quorate 0.1, which exported variables.
+const LEGACY_HEADER: &str = "# etcdctl talks to the cluster ";
+/// The start of [`PROFILE`] as written by this version.
+const HEADER: &str = "# etcdctl asks the etcd on this machine";
 
-/// etcd's own etcdctl comes first in its `PATH`, so that it can never call itself.
-fn program_text(cluster: &Cluster, facts: &Facts) -> String {
+/// The wrapper puts the real etcdctl first in `PATH`, so that it never calls itself.
+fn wrapper_script(cluster: &Cluster, facts: &Facts) -> String {
     let etcdctl = tarball::program(cluster, facts, "etcdctl");
     let dir = etcdctl.trim_end_matches("/etcdctl");
     format!(
@@ -48,18 +48,18 @@ etcdctl \"$@\"
 /// The content of [`PROFILE`].
 #[must_use]
 pub fn profile(node: &NodeContext<'_>) -> String {
-    // 3.3 speaks API 2 unless told; 3.6 warns of the variable.
-    let old = node
+    // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
+    let defaults_to_v2 = node
         .facts
         .installed
         .or(node.facts.offered)
         .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
     let [cert, key] = client_pair(&node.facts.etcd);
-    let api = if old { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
+    let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
     fill(
         include_str!("etcdctl_profile/profile.sh"),
         &[
-            ("HEADER", &BEGINS),
+            ("HEADER", &HEADER),
             ("KEY", &key),
             ("EXPORT_API", &api),
             ("URL", &node.member.address.client_url()),
@@ -69,31 +69,31 @@ pub fn profile(node: &NodeContext<'_>) -> String {
     )
 }
 
-/// Whether a file at [`PROFILE`] that begins so was written by quorate, in this version or another.
+/// Whether the first line of [`PROFILE`] was written by any version of quorate.
 #[must_use]
 pub fn by_quorate(first_line: &str) -> bool {
-    first_line.starts_with(BEFORE) || first_line.starts_with(BEGINS)
+    first_line.starts_with(LEGACY_HEADER) || first_line.starts_with(HEADER)
 }
 
-/// A condition: the file at [`PROFILE`] was written by quorate.
+/// Returns a shell condition that is true if quorate wrote [`PROFILE`].
 #[must_use]
 pub fn is_ours() -> String {
     format!(
         "head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}",
-        quote(&format!("^{BEFORE}")),
-        quote(&format!("^{BEGINS}"))
+        quote(&format!("^{LEGACY_HEADER}")),
+        quote(&format!("^{HEADER}"))
     )
 }
 
-fn program_is_ours() -> String {
-    format!("sed -n 2p {PROGRAM} | grep -aq '^# From quorate'")
+fn wrapper_is_managed() -> String {
+    format!("sed -n 2p {WRAPPER} | grep -aq '^# From quorate'")
 }
 
-/// Writes both. If the user has their own etcdctl at `PROGRAM`, it stays in use.
+/// Writes the profile and the wrapper. A user's own etcdctl at the wrapper's path is left in place.
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
-    let (profile, program) = (profile(node), program_text(node.cluster, node.facts));
-    let holds = fill(
+    let (profile, wrapper) = (profile(node), wrapper_script(node.cluster, node.facts));
+    let probe = fill(
         include_str!("etcdctl_profile/probe.sh"),
         &[
             ("PROFILE", &PROFILE),
@@ -101,45 +101,45 @@ pub fn task(node: &NodeContext<'_>) -> Task {
             ("PROFILE_IS_MANAGED", &is_ours()),
             ("OUTDATED", &OUTDATED),
             ("CHECK_MODE", &open_to_all(PROFILE)),
-            ("WRAPPER_MATCHES", &same_content(PROGRAM, &Digest::of(program.as_bytes()))),
-            ("WRAPPER", &PROGRAM),
-            ("WRAPPER_IS_MANAGED", &program_is_ours()),
+            ("WRAPPER_MATCHES", &same_content(WRAPPER, &Digest::of(wrapper.as_bytes()))),
+            ("WRAPPER", &WRAPPER),
+            ("WRAPPER_IS_MANAGED", &wrapper_is_managed()),
         ],
     );
     let file = |text: &str| {
         let doc = here_doc(text);
-        move |new: &str| format!("cat >{new} {doc}\n")
+        move |temp: &str| format!("cat >{temp} {doc}\n")
     };
     let change = format!(
         "{profile}\
-         [ ! -e {PROGRAM} ] || {program_ours} || exit 0\n\
-         {program}",
+         [ ! -e {WRAPPER} ] || {is_managed} || exit 0\n\
+         {wrapper}",
         profile = written(PROFILE, "root:root", "0644", node.facts, file(&profile)),
-        program_ours = program_is_ours(),
-        program = written(PROGRAM, "root:root", "0755", node.facts, file(&program)),
+        is_managed = wrapper_is_managed(),
+        wrapper = written(WRAPPER, "root:root", "0755", node.facts, file(&wrapper)),
     );
     let title = "Set up etcdctl";
-    Task::new(Step::Configure, "etcdctl", title, Script::new(holds), Script::new(change))
+    Task::new(Step::Configure, "etcdctl", title, Script::new(probe), Script::new(change))
         .undone_by(removed())
 }
 
-/// Removes both. The program is deleted, since nobody has written it by hand.
+/// Moves the profile aside and deletes the wrapper, which is only generated code.
 fn removed() -> String {
     format!(
-        "{profile}[ ! -e {PROGRAM} ] || ! {program_ours} || rm {PROGRAM}\n",
+        "{profile}[ ! -e {WRAPPER} ] || ! {is_managed} || rm {WRAPPER}\n",
         profile = move_aside::take_away(PROFILE),
-        program_ours = program_is_ours(),
+        is_managed = wrapper_is_managed(),
     )
 }
 
-/// The same for `reset`.
+/// Removes the profile and the wrapper, for `reset`.
 #[must_use]
 pub fn reset() -> Task {
-    let holds = format!(
+    let probe = format!(
         "[ ! -e {PROFILE} ] || {{ echo '{PROFILE} is there'; exit 1; }}\n\
-         [ ! -e {PROGRAM} ] || ! {program_ours} || {{ echo '{PROGRAM} is there'; exit 1; }}\n",
-        program_ours = program_is_ours(),
+         [ ! -e {WRAPPER} ] || ! {is_managed} || {{ echo '{WRAPPER} is there'; exit 1; }}\n",
+        is_managed = wrapper_is_managed(),
     );
     let title = format!("Move {PROFILE} aside");
-    Task::new(Step::Reset, "etcdctl", &title, Script::new(holds), Script::new(removed()))
+    Task::new(Step::Reset, "etcdctl", &title, Script::new(probe), Script::new(removed()))
 }
