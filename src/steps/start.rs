@@ -1,12 +1,12 @@
-//! Step 5: all members are started together, one of them a moment before the others.
+//! Step 5: starts all members together, giving one a short head start.
 //!
-//! etcd tells systemd that it is ready when a quorum stands, so a start one by one hangs at the
-//! first. Here every node is told to start without waiting, and then each waits for its own.
+//! etcd reports readiness to systemd only once there is a quorum, so starting members one by one
+//! would hang at the first. Instead, every node starts etcd without blocking, and then waits.
 //!
-//! A new member asks its peers in turn whether the cluster is there already, and gives each a second
-//! (etcd `server/etcdserver/cluster_util.go`, `isMemberBootstrapped`); an etcd listens before it
-//! answers. Started at the very same moment, five wait for each other, up to four seconds. So the one
-//! that all ask first is let come to where it answers.
+//! A new member asks each peer in turn whether the cluster exists, with a one-second timeout (etcd
+//! `server/etcdserver/cluster_util.go`, `isMemberBootstrapped`). etcd listens before it can
+//! respond, so five members started at once wait up to four seconds for each other. To avoid that,
+//! the others wait until the member that they ask first can respond.
 
 pub mod restart_guard;
 
@@ -22,14 +22,14 @@ use super::{
 };
 use crate::{event::Step, plan::Kind};
 
-/// Sets `ActiveState` and `MainPID`: two words, by one question.
-const UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
-/// The same, and `SubState`. The unit of a release is never `failed` at first: it tries again.
-const UNIT_OF_RELEASE: &str = "eval \"$(systemctl show etcd -p ActiveState,SubState,MainPID)\"\n";
-/// systemd gives etcd 90 s (`DefaultTimeoutStartSec=`), and may have begun before.
-const WAIT: Duration = Duration::from_secs(100);
+/// Sets `$ActiveState` and `$MainPID` with a single call to systemd.
+const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
+/// Also sets `$SubState`, because an upstream release's unit restarts instead of becoming `failed`.
+const READ_RELEASE_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,SubState,MainPID)\"\n";
+/// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
+const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
-/// The task whose probe says whether etcd needs a start or a restart.
+/// The name of the task whose probe detects whether etcd needs a start or a restart.
 pub const STARTED: &str = "started";
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
@@ -37,20 +37,20 @@ pub const STARTED: &str = "started";
 #[must_use]
 pub fn await_environment() -> Script {
     Script::new(format!(
-        "{UNIT}while [ -e \"/proc/$MainPID/exe\" ] && ! grep -q . \"/proc/$MainPID/environ\"; do sleep 0.02; done\n"
+        "{READ_UNIT}while [ -e \"/proc/$MainPID/exe\" ] && ! grep -q . \"/proc/$MainPID/environ\"; do sleep 0.02; done\n"
     ))
 }
 
-/// Settings loaded, started now, started at boot, ready.
+/// Returns the tasks that reload systemd, start and enable etcd, and wait for a quorum.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    // Enabling takes the machines longest, and the members need a moment to elect: at the same time.
+    // Enabling the unit is slow, so it overlaps with the leader election.
     vec![loaded(), started(node), enabled(), ready(node)]
 }
 
 pub(super) fn loaded() -> Task {
     // systemd does not notice the first drop-in of a unit by itself.
-    let holds = format!(
+    let probe = format!(
         "case $(systemctl show etcd -p NeedDaemonReload,DropInPaths) in\n\
          \x20 *NeedDaemonReload=yes*) ;;\n\
          \x20 *{unit}*) exit 0 ;;\n\
@@ -64,24 +64,25 @@ pub(super) fn loaded() -> Task {
         Step::Start,
         "loaded",
         "Reload systemd's unit files",
-        Script::new(holds),
+        Script::new(probe),
         Script::new("systemctl daemon-reload\n"),
     )
 }
 
-/// Lets a member forget the others, and keep its data. etcd does that when it is told so at its start, and
-/// must not be told again: others may have joined since. So it runs once outside of its unit.
+/// Turns a member into a single-member cluster that keeps its data. `--force-new-cluster` must not
+/// apply to later starts, when others may have joined, so etcd runs once in a transient unit.
 ///
-/// First it starts as usual. If there is a quorum after all, it finds it; if it was removed, it ends.
+/// A normal start comes first, to detect that there is a quorum after all or the member was
+/// removed.
 pub(super) fn alone(node: &NodeContext<'_>) -> Task {
     let read = Question::Read.etcdctl(node.member.address, client_pair(&node.facts.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
-    let holds = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
+    let probe = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
     let change = fill(
         include_str!("start/force_new_cluster.sh"),
         &[
-            ("READ_UNIT", &UNIT),
+            ("READ_UNIT", &READ_UNIT),
             ("CAN_READ", &read),
             ("EXECUTABLE", &tarball::executable(node.cluster, node.facts)),
         ],
@@ -90,38 +91,37 @@ pub(super) fn alone(node: &NodeContext<'_>) -> Task {
         Step::Start,
         "alone",
         "Let it forget the other members",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change).within(restart_guard::LIMIT),
     )
 }
 
 pub(super) fn enabled() -> Task {
-    let holds = "state=$(systemctl is-enabled etcd 2>/dev/null)\n\
+    let probe = "state=$(systemctl is-enabled etcd 2>/dev/null)\n\
                  [ \"$state\" = enabled ] || \
                  { echo \"etcd is ${state:-unknown} at boot, should be enabled\"; exit 1; }\n";
     Task::new(
         Step::Start,
         "enabled",
         "Start etcd at boot",
-        Script::new(holds),
-        // The links for SysV's init are the package's business; tending them takes 0.3 s, and two
-        // reloads of systemd.
-        // With `--no-reload`, `systemctl status` would still say "disabled".
+        Script::new(probe),
+        // The package manages the SysV init links. Updating them costs 0.3 s and two systemd
+        // reloads. With `--no-reload`, `systemctl status` would still print "disabled".
         Script::new("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd\n"),
     )
     .undone_by("systemctl disable etcd\n")
 }
 
-/// The running etcd is compared with the plan by its own environment: a unit that was started
-/// before its settings were written is green and wrong. It also reads the CA file only at its start.
+/// The probe compares the process's environment with the plan, because a unit started before its
+/// settings were written is active but misconfigured. etcd also reads the CA file only at startup.
 ///
-/// What another environment file sets is left out: no restart would change it.
+/// Settings overridden by another environment file are skipped, since no restart would change them.
 pub(super) fn started(node: &NodeContext<'_>) -> Task {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
-    let (release, executable) =
+    let (is_release, executable) =
         (node.facts.release(node.cluster).is_some(), tarball::executable(node.cluster, node.facts));
-    let version = if release {
+    let executable_check = if is_release {
         format!(
             "exe=$(readlink \"/proc/$MainPID/exe\")\n\
              [ \"$exe\" = {executable} ] || {{ echo \"etcd runs from ${{exe:-nowhere}}, should be {executable}\"; exit 1; }}\n"
@@ -129,19 +129,19 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
     } else {
         String::new()
     };
-    let older = |ca: &str| {
+    let check_ca = |ca: &str| {
         format!(
             "[ \"$(stat -c %Y {ca})\" -le \"$start\" ] ||\n\
              \x20 {{ echo 'etcd runs with an older {ca}: it reads that only at its start'; exit 1; }}\n"
         )
     };
-    let mut cas = older(CA);
+    let mut ca_checks = check_ca(CA);
     if node.facts.etcd.client_ca.is_some() {
-        cas += &older(CLIENT_CA);
+        ca_checks += &check_ca(CLIENT_CA);
     }
-    let restart = node.facts.request.restart_unix.map_or_else(String::new, |since| {
+    let restart_check = node.facts.request.restart_unix.map_or_else(String::new, |since| {
         let since_ms = since * 1000 + node.facts.ahead_ms;
-        // Exact to a tick of 10 ms: a new process has its start in the same ticks.
+        // Accurate to one 10 ms tick: etcd's start time is compared with that of a new process.
         format!(
             "age=$(awk '{{ sub(/.*\\) /, \"\"); age = $20 - age }} END {{ printf \"%.0f\", age }}' \\\n\
              \x20 \"/proc/$MainPID/stat\" /proc/self/stat)\n\
@@ -149,43 +149,42 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
              \x20 {{ echo 'etcd has not been restarted yet'; exit 1; }}\n"
         )
     });
-    let holds = fill(
+    let probe = fill(
         include_str!("start/start_probe.sh"),
         &[
-            ("READ_UNIT", &UNIT),
-            ("CHECK_EXECUTABLE", &version),
+            ("READ_UNIT", &READ_UNIT),
+            ("CHECK_EXECUTABLE", &executable_check),
             ("COMPARE_SETTINGS", &env_file::compared(node, "runs with: ", &overridden)),
             ("CHECK_REMOVED_SETTINGS", &env_file::runs_with_removed()),
-            ("CHECK_CAS", &cas),
-            ("CHECK_RESTARTED", &restart),
+            ("CHECK_CAS", &ca_checks),
+            ("CHECK_RESTARTED", &restart_check),
         ],
     );
-    // restart, not start: an etcd that runs with other settings would go on with them. Then, until
-    // its process is there: systemd stops the old one, forks, and becomes etcd, all after the
-    // command has returned.
-    // A starting member asks this one whether there is a cluster already.
+    // A starting member asks this member first whether the cluster exists.
     let first = node.cluster.asked_first().map(|first| &first.name);
-    let answers = if first == Some(&node.member.name) {
-        // It answers once it has asked the others itself, and then creates its log.
+    let wal_check = if first == Some(&node.member.name) {
+        // etcd responds to peers once it has queried them itself, and then creates its WAL.
         format!(" &&\n    {}", data_dir::has_log(node.cluster))
     } else {
         String::new()
     };
     // A member may have come up since it was observed, unless there is no quorum that it could be part of.
-    let serves = node
+    let may_be_serving = node
         .facts
         .stage
         .as_ref()
         .is_none_or(|stage| !matches!(stage.kind, Kind::StartQuorum | Kind::BringBackAddress));
-    let not_restarting = if release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
-    let is_running = format!(r#"[ "$(readlink "/proc/$MainPID/exe")" = {executable} ]{answers}"#);
+    let not_restarting = if is_release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
+    let is_running = format!(r#"[ "$(readlink "/proc/$MainPID/exe")" = {executable} ]{wal_check}"#);
+    // The script uses `restart`, because `start` would leave a running etcd with its old settings.
+    // It then polls for the new process, since systemd acts only after `systemctl` returns.
     let change = fill(
         include_str!("start/start.sh"),
         &[
-            ("READ_UNIT", &if release { UNIT_OF_RELEASE } else { UNIT }),
+            ("READ_UNIT", &if is_release { READ_RELEASE_UNIT } else { READ_UNIT }),
             (
                 "RESTART_IF_SERVING",
-                &if serves { restart_guard::if_serving(node) } else { String::new() },
+                &if may_be_serving { restart_guard::if_serving(node) } else { String::new() },
             ),
             ("AWAIT_OLD_PROCESS", &restart_guard::old_one_ends(node.facts)),
             ("NOT_FAILED", &format!("[ \"$ActiveState\" != failed ]{not_restarting}")),
@@ -196,7 +195,7 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
         Step::Start,
         STARTED,
         "Start etcd, without waiting",
-        Script::new(holds),
+        Script::new(probe),
         Script::new(change).within(restart_guard::LIMIT),
     )
     .undone_by("systemctl stop etcd\n")
@@ -204,13 +203,13 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
 }
 
 fn ready(node: &NodeContext<'_>) -> Task {
-    let holds = format!(
+    let probe = format!(
         "state=$(systemctl is-active etcd)\n\
          [ \"$state\" = active ] || {{ echo \"etcd is $state\"; exit 1; }}\n{}",
         env_file::says_joined(node.member)
     );
-    // Joins the start that is under way, and ends when etcd says it is ready.
-    // The unit of a release waits for ever.
+    // `systemctl start` joins the pending start job, and returns once etcd is ready.
+    // An upstream release's unit has no start timeout of its own.
     let start = if node.facts.release(node.cluster).is_some() {
         "timeout 90 systemctl start etcd || { echo 'etcd is not ready'; exit 1; }\n"
     } else {
@@ -221,7 +220,7 @@ fn ready(node: &NodeContext<'_>) -> Task {
         Step::Start,
         "ready",
         "Wait for a quorum",
-        Script::new(holds),
-        Script::new(change).within(WAIT),
+        Script::new(probe),
+        Script::new(change).within(READY_TIMEOUT),
     )
 }

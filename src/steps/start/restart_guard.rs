@@ -1,4 +1,4 @@
-//! The restart of a member that serves: only while the cluster has a quorum without it.
+//! Restarts a running member only if the cluster has a quorum without it.
 
 use std::time::Duration;
 
@@ -12,37 +12,37 @@ use crate::{
     },
 };
 
-/// How long the other members may take to answer before it, and all of them after it, in seconds.
-const PATIENCE: u64 = 30;
-/// That twice, and what systemd gives etcd to start.
-pub const LIMIT: Duration = Duration::from_secs(2 * PATIENCE + 120);
+/// How long to wait for healthy members, both before and after the restart.
+const HEALTH_TIMEOUT_SECS: u64 = 30;
+/// Covers both health checks and systemd's start timeout.
+pub const LIMIT: Duration = Duration::from_secs(2 * HEALTH_TIMEOUT_SECS + 120);
 
-/// How long an etcd that stops may take, in seconds.
-const STOPS: u64 = 20;
-/// The same if its address is gone: it waits for answers that never come.
-const STOPS_CUT_OFF: u64 = 3;
+/// How long etcd may take to stop before it is killed.
+const STOP_TIMEOUT_SECS: u64 = 20;
+/// Shorter, because an etcd that has lost its address waits for responses that never arrive.
+const STRANDED_STOP_TIMEOUT_SECS: u64 = 3;
 
-/// Comes after `systemctl restart --no-block etcd`, and waits until the old process, `$MainPID`, has ended.
+/// Waits for the old process, `$MainPID`, to exit after `systemctl restart --no-block etcd`.
 ///
-/// systemd would kill it only after 90 s.
+/// Kills the process after a timeout, because systemd would wait 90 s.
 pub(crate) fn old_one_ends(facts: &Facts) -> String {
-    let limit = if facts.is_stranded() { STOPS_CUT_OFF } else { STOPS };
+    let timeout = if facts.is_stranded() { STRANDED_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS };
     format!(
         "\
 # An etcd that has lost its address may wait for answers to it. What it has acknowledged is on its disk.
-[ \"$MainPID\" = 0 ] || timeout {limit} tail -s 0.1 --pid=\"$MainPID\" -f /dev/null || kill -KILL \"$MainPID\"
+[ \"$MainPID\" = 0 ] || timeout {timeout} tail -s 0.1 --pid=\"$MainPID\" -f /dev/null || kill -KILL \"$MainPID\"
 "
     )
 }
 
 /// The client URLs of all members, as one quoted word.
 pub(crate) fn endpoints(node: &NodeContext<'_>) -> String {
-    let file = node.cluster.members.iter().map(|member| member.address.client_url());
-    // Those that will move are still at their old addresses.
+    let configured = node.cluster.members.iter().map(|member| member.address.client_url());
+    // Members that are about to move are still at their old addresses.
     let known = node.facts.existing.iter().flat_map(|existing| existing.members.iter().flatten());
     let known = known.flat_map(|member| member.client_urls.iter().cloned());
-    let mut urls: Vec<_> = file.collect();
-    // Before a takeover, their certificates may be valid only for their names.
+    let mut urls: Vec<_> = configured.collect();
+    // Before a takeover, certificates may be valid only for the members' host names.
     for url in known.filter(|url| Address::in_url(url).is_some() || node.facts.is_foreign()) {
         if !urls.contains(&url) {
             urls.push(url);
@@ -58,16 +58,16 @@ pub(crate) fn quorum_check(node: &NodeContext<'_>) -> String {
         &[
             ("FUNCTIONS", &quorum_check::functions(node.cluster, node.facts)),
             ("URLS", &endpoints(node)),
-            ("TIMEOUT", &PATIENCE),
+            ("TIMEOUT", &HEALTH_TIMEOUT_SECS),
         ],
     )
 }
 
-/// For a start that finds its member serving after all, as an exported script may. Restarts it, and exits: with 0 once all members are
-/// healthy again, with 1 and the reason if it must not be restarted. Needs `$ActiveState` and
-/// `$MainPID`.
+/// Handles a start that finds its member already serving, as an exported script may. Restarts the
+/// member and exits with 0 once the cluster is healthy again, or with 1 and the reason if a restart
+/// is unsafe. Needs `$ActiveState` and `$MainPID`.
 ///
-/// Whom to ask is what the members say, not the plan. Each answers a read that needs a quorum.
+/// The members to check come from the live member list. Each must serve a linearizable read.
 #[must_use]
 pub fn if_serving(node: &NodeContext<'_>) -> String {
     fill(
@@ -75,9 +75,9 @@ pub fn if_serving(node: &NodeContext<'_>) -> String {
         &[
             ("FUNCTIONS", &quorum_check(node)),
             ("HAS_LOG", &data_dir::has_log(node.cluster)),
-            ("TIMEOUT", &PATIENCE),
+            ("TIMEOUT", &HEALTH_TIMEOUT_SECS),
             ("URLS", &endpoints(node)),
-            // A member that has moved is listed with one of them first.
+            // During an address change, the member list may have only one of the new URLs.
             (
                 "OWN_URLS",
                 &quote(&format!(
