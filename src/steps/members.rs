@@ -1,6 +1,6 @@
-//! Changes to the member list of an existing cluster, made on a member that answers.
+//! Tasks that change the member list of an existing cluster. They run on a member that is up.
 //!
-//! Whether the others have a quorum is checked by the text itself, right before the change.
+//! The scripts check the quorum themselves, right before the change.
 
 pub(crate) mod quorum_check;
 
@@ -13,22 +13,22 @@ use crate::{
 };
 
 /// etcd refuses changes until all members have been connected for five seconds.
-const TRIES: u32 = 30;
-/// Each try, and before them a call to every member that does not answer.
-const LIMIT: Duration = Duration::from_mins(3);
+const MAX_ATTEMPTS: u32 = 30;
+/// Covers all retries, plus the health checks of members that are down.
+const TIMEOUT: Duration = Duration::from_mins(3);
 
-/// The member on whose node the texts run.
+/// The member on whose node the scripts run.
 #[derive(Clone, Copy, Debug)]
 pub struct Host<'a> {
     pub cluster: &'a Cluster,
     pub member: &'a Member,
     pub facts: &'a Facts,
-    /// Where it answers clients.
+    /// The address on which the member currently serves clients.
     pub address: Address,
 }
 
 impl Host<'_> {
-    /// Defines `$own`, the member's URL, and `$members`: what it lists.
+    /// Defines `$own`, the member's client URL, and `$members`, the output of `member list`.
     fn members(&self) -> String {
         format!(
             "{}own={}\nmembers=$(ctl $own member list) || exit 1\n",
@@ -37,14 +37,14 @@ impl Host<'_> {
         )
     }
 
-    fn task(&self, name: &str, title: &str, holds: &str, change: &str) -> Task {
-        let text = |text: &str| Script::new(self.members() + text).within(LIMIT);
-        Task::new(Step::Members, name, title, text(holds), text(change))
+    fn task(&self, name: &str, title: &str, probe: &str, change: &str) -> Task {
+        let script = |script: &str| Script::new(self.members() + script).within(TIMEOUT);
+        Task::new(Step::Members, name, title, script(probe), script(change))
     }
 }
 
-/// Defines `answering ID`: how many voters answer a consistent read, without that one.
-const ANSWERING: &str = r#"answering() {
+/// Defines `answering ID`, which counts the voters other than `ID` that serve a linearizable read.
+const COUNT_HEALTHY_VOTERS: &str = r#"answering() {
   voters | {
     while read -r id url _; do
       [ "$id" = "$1" ] || { answers "$url" && echo up; } &
@@ -54,12 +54,11 @@ const ANSWERING: &str = r#"answering() {
 }
 "#;
 
-/// Runs `ctl` with these words until etcd accepts them, as long as its answer has one of the `patterns`
-/// of `sh`.
-fn patiently(words: &str, patterns: &str) -> String {
+/// Runs `ctl` with `args`, and retries while the error matches one of the shell `patterns`.
+fn with_retry(args: &str, patterns: &str) -> String {
     format!(
-        "for try in $(seq {TRIES}); do\n\
-         \x20 said=$(ctl $own {words} 2>&1) && {{ echo \"$said\"; exit 0; }}\n\
+        "for try in $(seq {MAX_ATTEMPTS}); do\n\
+         \x20 said=$(ctl $own {args} 2>&1) && {{ echo \"$said\"; exit 0; }}\n\
          \x20 case $said in {patterns}) sleep 1 ;; *) break ;; esac\n\
          done\n\
          echo \"$said\"\n\
@@ -67,16 +66,16 @@ fn patiently(words: &str, patterns: &str) -> String {
     )
 }
 
-const UNSETTLED: &str = "*'unhealthy cluster'*";
+const UNHEALTHY_CLUSTER: &str = "*'unhealthy cluster'*";
 
 /// Removes a member from the list. A leader hands over first, so that writes continue.
 #[must_use]
-pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, who: &str) -> Task {
-    let holds = format!(
+pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task {
+    let probe = format!(
         "! echo \"$members\" | grep -q '^{id}, ' || {{ echo 'member {id} is in the cluster'; exit 1; }}\n"
     );
     let change = format!(
-        r#"{ANSWERING}left=$(voters | grep -cv '^{id} ')
+        r#"{COUNT_HEALTHY_VOTERS}left=$(voters | grep -cv '^{id} ')
 up=$(answering {id})
 [ "$up" -gt $((left / 2)) ] ||
   {{ echo "only $up of the other $left members answer, which is no quorum"; exit 1; }}
@@ -85,83 +84,85 @@ if ctl $own endpoint status -w fields | grep -qx '"Leader" : {decimal}'; then
 fi
 {remove}"#,
         decimal = id.0,
-        remove = patiently(&format!("member remove {id}"), UNSETTLED),
+        remove = with_retry(&format!("member remove {id}"), UNHEALTHY_CLUSTER),
     );
-    host.task(&format!("remove-{id}"), &format!("Remove {who} from the cluster"), &holds, &change)
+    host.task(&format!("remove-{id}"), &format!("Remove {name} from the cluster"), &probe, &change)
 }
 
-/// Adds a member that has no data yet: without a vote, if this etcd knows learners.
+/// Adds a member that has no data yet, as a learner if this etcd version supports learners.
 #[must_use]
 pub fn add(host: &Host<'_>, new: &Member) -> Task {
-    let learns = host.facts.installed.is_none_or(EtcdVersion::knows_learners);
+    let as_learner = host.facts.installed.is_none_or(EtcdVersion::knows_learners);
     let (name, url) = (&new.name, new.address.peer_url());
-    let holds = format!(
+    let probe = format!(
         "echo \"$members\" | awk -F', ' -v url={url} 'index(\",\" $4 \",\", \",\" url \",\") \
          {{ found = 1 }} END {{ exit !found }}' ||\n\
          \x20 {{ echo '{name} is not in the cluster'; exit 1; }}\n"
     );
-    let (flag, title) = if learns {
+    let (flag, title) = if as_learner {
         ("--learner ", format!("Add {name} to the cluster, without a vote"))
     } else {
         ("", format!("Add {name} to the cluster"))
     };
-    let change = patiently(&format!("member add {name} {flag}--peer-urls={url}"), UNSETTLED);
-    host.task(&format!("add-{name}"), &title, &holds, &change)
+    let change =
+        with_retry(&format!("member add {name} {flag}--peer-urls={url}"), UNHEALTHY_CLUSTER);
+    host.task(&format!("add-{name}"), &title, &probe, &change)
 }
 
 /// Promotes a learner, once it has caught up.
 #[must_use]
 pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
-    let holds = format!(
+    let probe = format!(
         "echo \"$members\" | grep -q '^{id}, .*, false$' || {{ echo '{name} has no vote yet'; exit 1; }}\n"
     );
     let change = format!(
-        r#"{ANSWERING}all=$(voters | wc -l)
+        r#"{COUNT_HEALTHY_VOTERS}all=$(voters | wc -l)
 up=$(answering {id})
 [ "$all" = 1 ] || [ "$up" -gt $(((all + 1) / 2)) ] ||
   {{ echo "only $up of $all members answer: with one more, that is no quorum"; exit 1; }}
 {promote}"#,
-        promote = patiently(
+        promote = with_retry(
             &format!("member promote {id}"),
-            &format!("{UNSETTLED} | *'in sync with leader'*")
+            &format!("{UNHEALTHY_CLUSTER} | *'in sync with leader'*")
         ),
     );
-    host.task(&format!("promote-{name}"), &format!("Give {name} its vote"), &holds, &change)
+    host.task(&format!("promote-{name}"), &format!("Give {name} its vote"), &probe, &change)
 }
 
-/// Writes a member's peer URL into the list. Until it listens there, only its own calls reach the others, so
-/// they need a quorum without it.
+/// Updates a member's peer URL. The others cannot reach the member until it listens on the new URL,
+/// so they need a quorum without it.
 #[must_use]
-pub fn update(host: &Host<'_>, id: MemberId, who: &str, url: &str) -> Task {
-    let holds = format!(
+pub fn update(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> Task {
+    let probe = format!(
         "echo \"$members\" | awk -F', ' '$1 == \"{id}\" && $4 == \"{url}\" {{ found = 1 }} END {{ exit !found }}' ||\n\
          \x20 {{ echo 'member {id} has another peer URL'; exit 1; }}\n"
     );
-    let new = Address::in_url(url);
-    let listens = new.map_or("false".to_owned(), |new| quorum_check::listens(new, PEER_PORT));
+    let address = Address::in_url(url);
+    let listens =
+        address.map_or("false".to_owned(), |address| quorum_check::listens(address, PEER_PORT));
     let change = format!(
-        r#"{ANSWERING}all=$(voters | wc -l)
+        r#"{COUNT_HEALTHY_VOTERS}all=$(voters | wc -l)
 if [ "$all" -gt 2 ] && ! {listens}; then
   up=$(answering {id})
   [ "$up" -gt $((all / 2)) ] ||
     {{ echo "only $up of the other members answer, which is no quorum"; exit 1; }}
 fi
 {update}"#,
-        // Members that do not find each other yet may disturb the leader. A second time changes nothing.
-        update = patiently(
+        // Members that cannot reach each other yet may trigger elections. Retrying is idempotent.
+        update = with_retry(
             &format!("member update {id} --peer-urls={url}"),
-            &format!("{UNSETTLED} | *'timed out'* | *'leader changed'* | *'no leader'*")
+            &format!("{UNHEALTHY_CLUSTER} | *'timed out'* | *'leader changed'* | *'no leader'*")
         ),
     );
     host.task(
         &format!("address-{id}"),
-        &format!("Tell the cluster where {who} is: {url}"),
-        &holds,
+        &format!("Tell the cluster where {name} is: {url}"),
+        &probe,
         &change,
     )
 }
 
-/// The peer URL of a member that gives its address up. Nobody can be reached there.
+/// An unreachable peer URL, for a member that has to give up its address.
 #[must_use]
 pub fn placeholder_url(id: MemberId) -> String {
     format!("https://member-{id}.invalid:{PEER_PORT}")
@@ -170,13 +171,13 @@ pub fn placeholder_url(id: MemberId) -> String {
 /// Lets clients write again after a database was full.
 #[must_use]
 pub fn disarm(host: &Host<'_>) -> Task {
-    let holds =
+    let probe =
         "! ctl $own alarm list | grep -q NOSPACE || { echo 'the alarm NOSPACE is set'; exit 1; }\n";
     // etcdctl can only clear all alarms at once.
     let change = "alarms=$(ctl $own alarm list) || exit 1\n\
                   ! echo \"$alarms\" | grep CORRUPT || exit 1\n\
                   ctl $own alarm disarm\n";
-    host.task("disarm", "Clear the alarm NOSPACE", holds, change)
+    host.task("disarm", "Clear the alarm NOSPACE", probe, change)
 }
 
 #[cfg(test)]
@@ -186,7 +187,7 @@ mod tests {
     use super::*;
     use crate::cluster::file::tests::lab;
 
-    /// An `etcdctl` that has three members; the third does not answer, and the second leads.
+    /// A mock `etcdctl` with three members: the second is the leader, and the third is down.
     const ETCDCTL: &str = r#"#!/bin/sh
 while [ "$1" != --endpoints ]; do shift; done
 url=$2; shift 2
@@ -203,77 +204,83 @@ case "$*" in
 esac
 "#;
 
-    fn host<'a>(c: &'a Cluster, facts: &'a Facts) -> Host<'a> {
-        let member = &c.members[0];
-        Host { cluster: c, member, facts, address: member.address }
+    fn host<'a>(cluster: &'a Cluster, facts: &'a Facts) -> Host<'a> {
+        let member = &cluster.members[0];
+        Host { cluster, member, facts, address: member.address }
     }
 
-    /// Runs a text with that program; its status, what it said, and what it asked of etcd.
-    fn run(dir: &std::path::Path, text: &str) -> (i32, String, String) {
+    /// Runs a script against the mock. Returns its exit status, its output and the changes
+    /// requested.
+    fn run(dir: &std::path::Path, script: &str) -> (i32, String, String) {
         let program = dir.join("etcdctl");
         fs::write(&program, ETCDCTL).unwrap();
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
-        let text =
-            text.replace("/usr/bin/etcdctl", program.to_str().unwrap()).replace("exec 3<>", ": ");
-        let out = Command::new("sh").args(["-c", &text]).output().unwrap();
-        assert!(out.stderr.is_empty(), "{out:?}\n{text}");
-        let asked = fs::read_to_string(dir.join("etcdctl.log")).unwrap_or_default();
-        let asked =
-            asked.lines().filter(|l| !l.contains("endpoint") && !l.ends_with("member list"));
-        let asked = asked.map(|l| l.split_once(' ').unwrap().1).collect::<Vec<_>>().join("; ");
-        (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap(), asked)
+        let script =
+            script.replace("/usr/bin/etcdctl", program.to_str().unwrap()).replace("exec 3<>", ": ");
+        let out = Command::new("sh").args(["-c", &script]).output().unwrap();
+        assert!(out.stderr.is_empty(), "{out:?}\n{script}");
+        let requests = fs::read_to_string(dir.join("etcdctl.log")).unwrap_or_default();
+        let requests =
+            requests.lines().filter(|l| !l.contains("endpoint") && !l.ends_with("member list"));
+        let requests =
+            requests.map(|l| l.split_once(' ').unwrap().1).collect::<Vec<_>>().join("; ");
+        (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap(), requests)
     }
 
     #[test]
     fn promise_12_a_member_leaves_only_while_the_others_have_a_quorum() {
-        let (c, facts) = (lab(), Facts::default());
-        let host = host(&c, &facts);
+        let (cluster, facts) = (lab(), Facts::default());
+        let host = host(&cluster, &facts);
         let change = |id: u64| remove(&host, MemberId(1), MemberId(id), "it").change.text;
-        let ran = |id| run(tempfile::tempdir().unwrap().path(), &change(id));
-        assert_eq!(ran(3), (0, "done\n".to_owned(), "member remove 3".to_owned()));
-        let (status, said, asked) = ran(2);
-        assert_eq!((status, asked.as_str()), (1, ""));
-        assert_eq!(said, "only 1 of the other 2 members answer, which is no quorum\n");
-        assert_eq!(ran(9).0, 1, "etcd's own refusal is told");
+        let run_remove = |id| run(tempfile::tempdir().unwrap().path(), &change(id));
+        assert_eq!(run_remove(3), (0, "done\n".to_owned(), "member remove 3".to_owned()));
+        let (status, output, requests) = run_remove(2);
+        assert_eq!((status, requests.as_str()), (1, ""));
+        assert_eq!(output, "only 1 of the other 2 members answer, which is no quorum\n");
+        assert_eq!(run_remove(9).0, 1, "etcd's own refusal is told");
     }
 
     #[test]
     fn a_leader_hands_over_before_it_leaves() {
-        let (c, facts) = (lab(), Facts::default());
-        let host = host(&c, &facts);
+        let (cluster, facts) = (lab(), Facts::default());
+        let host = host(&cluster, &facts);
         let dir = tempfile::tempdir().unwrap();
         let all_answer = ETCDCTL.replace("[ \"$url\" != https://10.0.0.3:2379 ]", ":");
-        let text = remove(&host, MemberId(1), MemberId(2), "it").change.text;
+        let script = remove(&host, MemberId(1), MemberId(2), "it").change.text;
         fs::write(dir.path().join("other"), &all_answer).unwrap();
         fs::set_permissions(dir.path().join("other"), fs::Permissions::from_mode(0o755)).unwrap();
         let other = dir.path().join("other");
-        let text =
-            text.replace("/usr/bin/etcdctl", other.to_str().unwrap()).replace("exec 3<>", ": ");
-        assert_eq!(run(dir.path(), &text).0, 0);
-        let asked = fs::read_to_string(dir.path().join("other.log")).unwrap();
-        let last: Vec<_> = asked.lines().rev().take(2).collect();
-        assert_eq!(last[1], "https://10.0.0.2:2379 move-leader 1", "{asked}");
-        assert!(last[0].ends_with("member remove 2"), "{asked}");
+        let script =
+            script.replace("/usr/bin/etcdctl", other.to_str().unwrap()).replace("exec 3<>", ": ");
+        assert_eq!(run(dir.path(), &script).0, 0);
+        let requests = fs::read_to_string(dir.path().join("other.log")).unwrap();
+        let last: Vec<_> = requests.lines().rev().take(2).collect();
+        assert_eq!(last[1], "https://10.0.0.2:2379 move-leader 1", "{requests}");
+        assert!(last[0].ends_with("member remove 2"), "{requests}");
     }
 
     #[test]
     fn a_learner_gets_its_vote_only_if_the_larger_quorum_does_not_need_it() {
-        let (c, facts) = (lab(), Facts::default());
-        let host = host(&c, &facts);
+        let (cluster, facts) = (lab(), Facts::default());
+        let host = host(&cluster, &facts);
         let dir = tempfile::tempdir().unwrap();
         let task = promote(&host, MemberId(3), "c");
         assert_eq!(run(dir.path(), &task.holds.text).0, 0, "it votes");
         fs::write(dir.path().join("etcdctl.learner"), "").unwrap();
         assert_eq!(run(dir.path(), &task.holds.text).0, 1);
         assert_eq!(run(dir.path(), &task.change.text).2, "member promote 3");
-        // The list has the URL of a member that was added.
-        let mut new = c.members[1].clone();
+        // The probe of `add` passes once the peer URL is in the member list.
+        let mut new = cluster.members[1].clone();
         new.address = "10.0.0.3".parse().unwrap();
         assert_eq!(run(dir.path(), &add(&host, &new).holds.text).0, 0);
         new.address = "10.0.0.4".parse().unwrap();
         assert_eq!(run(dir.path(), &add(&host, &new).holds.text).0, 1);
         assert!(add(&host, &new).change.text.contains("--learner"));
-        let told = |url| run(dir.path(), &update(&host, MemberId(3), "c", url).holds.text).0;
-        assert_eq!((told("https://10.0.0.3:2380"), told("https://10.0.0.4:2380")), (0, 1));
+        let probe_status =
+            |url| run(dir.path(), &update(&host, MemberId(3), "c", url).holds.text).0;
+        assert_eq!(
+            (probe_status("https://10.0.0.3:2380"), probe_status("https://10.0.0.4:2380")),
+            (0, 1)
+        );
     }
 }

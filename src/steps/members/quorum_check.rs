@@ -1,5 +1,4 @@
-//! Asks the members of a running cluster, right before something changes there. Shared by the restart and by
-//! changes to the member list.
+//! Shell functions that check the quorum right before a restart or a membership change.
 
 use crate::{
     cluster::{Address, Cluster},
@@ -12,19 +11,19 @@ use crate::{
 };
 
 /// Whether anything listens at the URL `$1`. etcdctl would wait 5 s for a machine that is off.
-const LISTENS: &str = r#"timeout 2 bash -c 'at=${0#*://}; at=${at//[][]/}; exec 3<>"/dev/tcp/${at%:*}/${at##*:}"' "$1""#;
+const URL_IS_LISTENING: &str = r#"timeout 2 bash -c 'at=${0#*://}; at=${at//[][]/}; exec 3<>"/dev/tcp/${at%:*}/${at##*:}"' "$1""#;
 
-/// The same for an address.
+/// Returns a shell condition that is true if the port accepts TCP connections.
 pub(crate) fn listens(address: Address, port: u16) -> String {
     format!("timeout 2 bash -c 'exec 3<>/dev/tcp/{address}/{port}' 2>/dev/null")
 }
 
-/// Defines, for `sh`:
+/// Defines these shell functions:
 ///
-/// - `ctl URL WORDS…` asks a member.
-/// - `voters` prints those in `$members`, the output of `member list`: ID, URL, peer URLs, name. The URL is one
-///   where others call it.
-/// - `answers URL`: the member answers a consistent read, so it has a quorum.
+/// - `ctl URL ARGS…` runs etcdctl against a member.
+/// - `voters` prints the ID, external client URL, peer URLs and name of each voter in `$members`,
+///   the output of `member list`.
+/// - `answers URL` succeeds if the member serves a linearizable read, which needs a quorum.
 #[must_use]
 pub(crate) fn functions(cluster: &Cluster, facts: &Facts) -> String {
     let etcdctl = match facts.stage.as_ref().filter(|stage| stage.kind.switches()) {
@@ -32,17 +31,17 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts) -> String {
         Some(_) => tarball::path(facts.release(cluster), "etcdctl"),
         None => tarball::program(cluster, facts, "etcdctl"),
     };
-    let ask = |[cert, key]: [&str; 2]| {
+    let command = |[cert, key]: [&str; 2]| {
         format!(
             "  ETCDCTL_API=3 timeout 10 {etcdctl} --cacert {CA} --cert {cert} --key {key} --endpoints \"$@\""
         )
     };
-    // Where clients get a CA of their own, some members accept its certificates already, and the others still
-    // those of the members' CA.
+    // While a separate client CA is rolled out, some members still trust only the members' CA.
     let (client, member) = (client_pair(&facts.etcd), [CERT, KEY]);
-    let more = if client == member { String::new() } else { format!(" ||\n{}", ask(member)) };
+    let fallback =
+        if client == member { String::new() } else { format!(" ||\n{}", command(member)) };
     fill(
         include_str!("quorum_check.sh"),
-        &[("ETCDCTL", &ask(client)), ("FALLBACK", &more), ("LISTENS", &LISTENS)],
+        &[("ETCDCTL", &command(client)), ("FALLBACK", &fallback), ("LISTENS", &URL_IS_LISTENING)],
     )
 }
