@@ -1,5 +1,5 @@
-//! Takes back what the steps made: data and files are moved aside, unit state is put back,
-//! packages stay unless asked.
+//! Undoes the setup: stops and disables etcd, and moves its data and files aside. Packages are
+//! removed only on request.
 
 use std::time::Duration;
 
@@ -14,13 +14,13 @@ use crate::event::Step;
 
 const STEP: Step = Step::Reset;
 
-/// In the reverse order of the steps. The settings go before the data: they say that this member has
-/// joined, and without its data that would be a member that has lost it.
+/// Returns the tasks in reverse setup order. The settings are removed before the data. Otherwise,
+/// an interrupted reset would look like a member that has lost its data.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    let released = apt::released(STEP).and_learns();
+    let unmask = apt::released(STEP).and_learns();
     let mut tasks =
-        vec![stopped(), released, disabled(), etcdctl_profile::reset(), settings(node.facts)];
+        vec![stopped(), unmask, disabled(), etcdctl_profile::reset(), settings(node.facts)];
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
     let files = [("key", KEY), ("certificate", CERT), ("ca", CA)];
     tasks.extend(files.map(|(name, path)| file(name, path)));
@@ -37,29 +37,29 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 }
 
 fn stopped() -> Task {
-    let holds = "state=$(systemctl is-active etcd)\n\
+    let probe = "state=$(systemctl is-active etcd)\n\
                  case $state in inactive|failed|unknown) ;; *) echo \"etcd is $state\"; exit 1 ;; esac\n";
-    Task::new(STEP, "stopped", "Stop etcd", Script::new(holds), {
+    Task::new(STEP, "stopped", "Stop etcd", Script::new(probe), {
         Script::new("systemctl stop etcd\n").within(Duration::from_secs(100))
     })
 }
 
 fn disabled() -> Task {
-    let holds = "[ \"$(systemctl is-enabled etcd 2>/dev/null)\" != enabled ] || \
+    let probe = "[ \"$(systemctl is-enabled etcd 2>/dev/null)\" != enabled ] || \
                  { echo 'etcd starts at boot'; exit 1; }\n";
     Task::new(
         STEP,
         "disabled",
         "Stop etcd from starting at boot",
-        Script::new(holds),
+        Script::new(probe),
         Script::new("systemctl disable etcd\n"),
     )
 }
 
 fn settings(facts: &Facts) -> Task {
     let change = Script::new(env_file::taken_back(facts));
-    let holds = Script::new(env_file::has_none_of_ours(facts));
-    Task::new(STEP, "settings", "Move the settings aside", holds, change)
+    let probe = Script::new(env_file::has_none_of_ours(facts));
+    Task::new(STEP, "settings", "Move the settings aside", probe, change)
 }
 
 fn file(name: &str, path: &str) -> Task {
@@ -73,14 +73,14 @@ fn file(name: &str, path: &str) -> Task {
 }
 
 fn packages() -> Task {
-    let removed = apt::REMOVED;
-    let holds = format!(
-        "for p in {removed}; do\n\
+    let names = apt::REMOVED;
+    let probe = format!(
+        "for p in {names}; do\n\
          \x20 [ \"$(dpkg-query -W -f '${{db:Status-Status}}' $p 2>/dev/null)\" != installed ] || \
          {{ echo \"package $p is installed\"; exit 1; }}\n\
          done\n"
     );
-    Task::new(STEP, "packages", "Remove the packages", Script::new(holds), {
+    Task::new(STEP, "packages", "Remove the packages", Script::new(probe), {
         Script::new(apt::removed()).within(Duration::from_mins(5))
     })
 }
