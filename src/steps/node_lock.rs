@@ -1,6 +1,6 @@
-//! Only one run at a time may change a node: the text that locks it, and its answer if another run has.
+//! Locks a node, so that only one run at a time can change it.
 //!
-//! The lock belongs to the connection, so a run that vanishes blocks no other.
+//! The lock is tied to the SSH connection, so a crashed run does not block others.
 
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use super::{
 };
 use crate::cluster::ClusterName;
 
-const TEXT: &str = include_str!("node_lock.sh");
+const LOCK_SCRIPT: &str = include_str!("node_lock.sh");
 /// The lock file on the node. It does not survive a reboot.
-const FILE: &str = "/run/quorate.lock";
-/// A connection that has been idle for so long has lost its lock, in seconds.
-const QUIET: u64 = 60;
+const LOCK_FILE: &str = "/run/quorate.lock";
+/// A connection loses its lock after being idle for this long.
+const IDLE_TIMEOUT_SECS: u64 = 60;
 
 /// How a run identifies itself on the nodes that it locks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeLock {
     /// The run's ID. Earlier runs sort first.
     pub run: String,
-    /// Who started it.
+    /// The local user who started the run.
     pub user: String,
     pub host: String,
     pub cluster: ClusterName,
@@ -30,57 +30,57 @@ pub struct NodeLock {
 /// The run that has locked a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// Its connection is lost, and its last text is still running there.
+    /// The holder's connection is gone, but its last script is still running.
     pub ends: bool,
-    /// How long it has had the lock, by the node's clock.
+    /// Measured by the node's clock.
     pub since: Duration,
     pub by: NodeLock,
 }
 
 impl NodeLock {
-    /// Locks the node. It fails if another run has locked it, and says which.
+    /// Returns a script that locks the node, or prints the current holder and fails.
     #[must_use]
     pub fn take(&self) -> Script {
-        self.filled(TEXT, FILE)
+        self.render(LOCK_SCRIPT, LOCK_FILE)
     }
 
     /// Unlocks the node before the connection ends.
     #[must_use]
     pub fn release(&self) -> Script {
         let text = "read -r run holder _ <@FILE@\n[ \"$run\" != @RUN@ ] || kill -9 \"$holder\"\n";
-        self.filled(text, FILE)
+        self.render(text, LOCK_FILE)
     }
 
-    fn filled(&self, text: &str, file: &str) -> Script {
-        let who = [self.user.as_str(), &self.host, self.cluster.as_str()].map(word).join(" ");
+    fn render(&self, text: &str, file: &str) -> Script {
+        let identity = [self.user.as_str(), &self.host, self.cluster.as_str()].map(word).join(" ");
         let text = fill(
             text,
             &[
                 ("FILE", &quote(file)),
-                ("QUIET", &QUIET),
+                ("QUIET", &IDLE_TIMEOUT_SECS),
                 ("RUN", &quote(&word(&self.run))),
-                ("WHO", &quote(&who)),
+                ("WHO", &quote(&identity)),
             ],
         );
         Script::new(text)
     }
 }
 
-/// One word of a line that is split at spaces.
+/// Makes a value safe to use as a field of the space-separated lock file.
 fn word(text: &str) -> String {
-    let plain = |c: char| if c.is_alphanumeric() || ".-_@\\".contains(c) { c } else { '_' };
-    let word: String = text.chars().take(64).map(plain).collect();
+    let sanitize = |c: char| if c.is_alphanumeric() || ".-_@\\".contains(c) { c } else { '_' };
+    let word: String = text.chars().take(64).map(sanitize).collect();
     if word.is_empty() { "unknown".to_owned() } else { word }
 }
 
-/// Reads who has locked the node, from the answer of [`NodeLock::take`].
+/// Parses the lock's holder from the output of [`NodeLock::take`].
 #[must_use]
-pub fn holder(said: &str) -> Option<Holder> {
-    let words: Vec<_> = said.lines().next_back()?.split_whitespace().collect();
-    let [state, run, since, who @ ..] = words.as_slice() else { return None };
-    let (user, host, cluster) = match who {
+pub fn holder(output: &str) -> Option<Holder> {
+    let fields: Vec<_> = output.lines().next_back()?.split_whitespace().collect();
+    let [state, run, since, identity @ ..] = fields.as_slice() else { return None };
+    let (user, host, cluster) = match identity {
         [user, host, cluster, ..] => (*user, *host, cluster.parse().ok()?),
-        // It has just locked the node, and has not identified itself yet.
+        // The holder has just locked the node, and has not identified itself yet.
         _ => ("somebody", "another computer", "unknown".parse().ok()?),
     };
     let (run, user, host) = ((*run).to_owned(), user.to_owned(), host.to_owned());
@@ -105,10 +105,10 @@ mod tests {
         NodeLock { run, user, host, cluster: "k8s-prod".parse().unwrap() }
     }
 
-    /// The shell of a connection.
-    struct Line(Child, BufReader<ChildStdout>);
+    /// A local shell that stands in for an SSH connection.
+    struct Connection(Child, BufReader<ChildStdout>);
 
-    impl Line {
+    impl Connection {
         fn new() -> Self {
             let mut shell = Command::new("sh");
             let mut shell =
@@ -117,91 +117,92 @@ mod tests {
             Self(shell, out)
         }
 
-        /// Runs a text as on a node; what it said, and then its status.
+        /// Runs a script as on a node. Returns its output followed by its exit status.
         fn run(&mut self, text: &str) -> String {
             let framed = format!("run() {{ :\n{text}\n}}\n( run ) </dev/null; echo \"$?.\"\n");
             self.0.stdin.as_mut().unwrap().write_all(framed.as_bytes()).unwrap();
-            let mut said = String::new();
-            while !said.ends_with(".\n") && self.1.read_line(&mut said).unwrap() > 0 {}
-            said
+            let mut output = String::new();
+            while !output.ends_with(".\n") && self.1.read_line(&mut output).unwrap() > 0 {}
+            output
         }
 
-        /// The connection is gone: the shell reads its end, and ends after what it runs.
-        fn hangs_up(mut self) {
+        /// Closes standard input, as a lost connection does, and waits for the shell to exit.
+        fn disconnect(mut self) {
             drop(self.0.stdin.take());
             self.0.wait().unwrap();
         }
 
         /// Waits until the shell is killed, though its connection is still there.
-        fn ends_killed(mut self) {
+        fn assert_killed(mut self) {
             assert_eq!(self.1.read_line(&mut String::new()).unwrap(), 0);
             assert!(!self.0.wait().unwrap().success());
         }
     }
 
     #[test]
-    fn one_run_has_a_node_until_its_connection_ends() {
+    fn a_run_holds_the_lock_until_it_disconnects() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("a lock").display().to_string();
-        let take = |lock: &NodeLock| lock.filled(TEXT, &file).text;
+        let take = |lock: &NodeLock| lock.render(LOCK_SCRIPT, &file).text;
         let (ours, theirs) = (lock("1", "jo"), lock("2", "x; rm"));
 
-        let mut first = Line::new();
+        let mut first = Connection::new();
         assert_eq!(first.run(&take(&ours)), "0.\n");
         assert_eq!(first.run(&take(&ours)), "0.\n", "a run may take what it has");
-        let mut second = Line::new();
-        let said = second.run(&take(&theirs));
-        let holder = holder(said.strip_suffix("1.\n").unwrap()).unwrap();
+        let mut second = Connection::new();
+        let output = second.run(&take(&theirs));
+        let holder = holder(output.strip_suffix("1.\n").unwrap()).unwrap();
         assert!(!holder.ends);
         assert_eq!(holder.by, NodeLock { host: "lap_top".to_owned(), ..ours.clone() });
 
-        // Its own connection was lost and made anew, before the node has noticed.
-        let mut again = Line::new();
-        assert_eq!(again.run(&take(&ours)), "0.\n");
-        first.ends_killed();
+        // The run reconnects before the node notices that the first connection is lost.
+        let mut reconnected = Connection::new();
+        assert_eq!(reconnected.run(&take(&ours)), "0.\n");
+        first.assert_killed();
         assert!(second.run(&take(&theirs)).ends_with("1.\n"));
 
-        again.hangs_up();
+        reconnected.disconnect();
         assert_eq!(second.run(&take(&theirs)), "0.\n");
         assert_eq!(
-            second.run(&theirs.filled("read -r run _ <@FILE@; echo $run", &file).text),
+            second.run(&theirs.render("read -r run _ <@FILE@; echo $run", &file).text),
             "2\n0.\n"
         );
-        second.hangs_up();
+        second.disconnect();
     }
 
     #[test]
-    fn of_many_that_begin_at_once_one_has_the_node() {
+    fn only_one_concurrent_run_gets_the_lock() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("lock").display().to_string();
-        let mut lines: Vec<_> = (0..8).map(|n| (lock(&n.to_string(), "jo"), Line::new())).collect();
+        let mut connections: Vec<_> =
+            (0..8).map(|n| (lock(&n.to_string(), "jo"), Connection::new())).collect();
         let answers: Vec<_> = std::thread::scope(|scope| {
-            let threads: Vec<_> = lines
+            let threads: Vec<_> = connections
                 .iter_mut()
-                .map(|(lock, line)| {
-                    let text = lock.filled(TEXT, &file).text;
-                    scope.spawn(move || line.run(&text))
+                .map(|(lock, connection)| {
+                    let text = lock.render(LOCK_SCRIPT, &file).text;
+                    scope.spawn(move || connection.run(&text))
                 })
                 .collect();
             threads.into_iter().map(|thread| thread.join().unwrap()).collect()
         });
-        assert_eq!(answers.iter().filter(|said| *said == "0.\n").count(), 1, "{answers:?}");
-        for (_, line) in lines {
-            line.hangs_up();
+        assert_eq!(answers.iter().filter(|output| *output == "0.\n").count(), 1, "{answers:?}");
+        for (_, connection) in connections {
+            connection.disconnect();
         }
     }
 
     #[test]
-    fn whoever_sends_nothing_any_more_has_no_node() {
+    fn an_idle_connection_loses_the_lock() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("lock").display().to_string();
-        let text = TEXT.replace("sleep 5", "sleep 0.1").replace("@QUIET@", "10");
-        let (mut first, mut second) = (Line::new(), Line::new());
-        assert_eq!(first.run(&lock("1", "jo").filled(&text, &file).text), "0.\n");
-        // A text that takes its time is no silence.
+        let text = LOCK_SCRIPT.replace("sleep 5", "sleep 0.1").replace("@QUIET@", "10");
+        let (mut first, mut second) = (Connection::new(), Connection::new());
+        assert_eq!(first.run(&lock("1", "jo").render(&text, &file).text), "0.\n");
+        // A long-running script does not count as idle time.
         assert_eq!(first.run("sleep 1"), "0.\n");
-        first.ends_killed();
-        assert_eq!(second.run(&lock("2", "al").filled(TEXT, &file).text), "0.\n");
-        second.hangs_up();
+        first.assert_killed();
+        assert_eq!(second.run(&lock("2", "al").render(LOCK_SCRIPT, &file).text), "0.\n");
+        second.disconnect();
     }
 }
