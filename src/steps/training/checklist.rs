@@ -1,39 +1,40 @@
-//! The checklist for steps that are done by hand: what should be done, how it is checked, and hints.
+//! The checklist for steps done by hand: each task's goal, how it is checked, and hints.
 
 use crate::event::{Step, TaskId, TaskPlan};
 
 /// A task on the checklist.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChecklistItem {
-    /// The result: `starts at boot`.
+    /// The desired state, such as `starts at boot`.
     pub so: &'static str,
-    /// How it is checked.
+    /// A short description of the probe.
     pub looks: &'static str,
-    /// A hint in words.
+    /// A hint that does not give away the whole command.
     pub hint: &'static str,
-    /// The whole line to type; `None`: it is a whole file, which `x` shows.
+    /// The command to type. `None` if the task needs a whole script, which the `x` key shows.
     pub line: Option<String>,
 }
 
-/// The item for that task, if it can be done by hand.
+/// Returns the task's checklist item, or `None` if the task cannot be done by hand.
 #[must_use]
 pub fn checklist_item(task: &TaskPlan) -> Option<ChecklistItem> {
-    let (so, looks, hint, line) = words(&task.id)?;
-    let line = match line {
+    let (goal, check, hint, command) = row(&task.id)?;
+    let command = match command {
         "" => None,
         "PACKAGES" => {
             let names = task.title.trim_start_matches("Install ").replace(',', "");
             Some(format!("apt-get install -y {names}"))
         }
-        line => Some(line.to_owned()),
+        command => Some(command.to_owned()),
     };
-    Some(ChecklistItem { so, looks, hint, line })
+    Some(ChecklistItem { so: goal, looks: check, hint, line: command })
 }
 
-type Words = (&'static str, &'static str, &'static str, &'static str);
+/// The goal, check, hint and command of a [`ChecklistItem`].
+type Row = (&'static str, &'static str, &'static str, &'static str);
 
 #[expect(clippy::too_many_lines, reason = "one row per task")]
-fn words(id: &TaskId) -> Option<Words> {
+fn row(id: &TaskId) -> Option<Row> {
     Some(match (id.step, id.name.as_str()) {
         (Step::Certificates, "directory") => (
             "/etc/etcd exists",

@@ -1,6 +1,6 @@
 //! The drill: stops a member as in a power cut, and starts it again.
 //!
-//! Before that, its node gets a timer that restarts it, in case this program or the connection fails.
+//! A timer is set on the node first, and restarts the member if quorate or the connection fails.
 
 use std::time::Duration;
 
@@ -13,17 +13,17 @@ use crate::{
     steps::{Script, Task, verify::ApiRequest},
 };
 
-/// The prefix of all keys of drills. Each drill adds its own word, and deletes only its own keys.
+/// The prefix of all drill keys. Each drill appends its own ID, and deletes only its own keys.
 pub const PREFIX: &str = "quorate/drill/";
 /// The timer restarts the member after this many seconds.
 pub const BACK_S: u64 = 60;
 /// How many keys are read at once.
 pub const PAGE: u64 = 1_000;
 
-/// Stops a member.
+/// Sets the restart timer and kills etcd.
 #[must_use]
 pub fn stop() -> Task {
-    let holds = "\
+    let probe = "\
 [ \"$(systemctl is-active etcd)\" != active ] || { echo 'etcd is running'; exit 1; }
 systemctl is-active -q quorate-drill.timer || { echo 'there is no timer to restart it'; exit 1; }
 ";
@@ -38,13 +38,13 @@ systemctl stop etcd
 "
     );
     let title = "Stop etcd; a timer restarts it";
-    Task::new(Step::Drill, "stop", title, Script::new(holds), Script::new(change))
+    Task::new(Step::Drill, "stop", title, Script::new(probe), Script::new(change))
 }
 
-/// Starts it again.
+/// Starts etcd and cancels the restart timer.
 #[must_use]
 pub fn start() -> Task {
-    let holds = "\
+    let probe = "\
 [ \"$(systemctl is-active etcd)\" = active ] || { echo 'etcd is not running'; exit 1; }
 ! systemctl is-active -q quorate-drill.timer || { echo 'its timer is still active'; exit 1; }
 ";
@@ -55,7 +55,7 @@ systemctl stop quorate-drill.timer 2>/dev/null
 systemctl start etcd
 ";
     let change = Script::new(change).within(Duration::from_secs(100));
-    Task::new(Step::Drill, "start", "Start etcd, and remove the timer", Script::new(holds), change)
+    Task::new(Step::Drill, "start", "Start etcd, and remove the timer", Script::new(probe), change)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,13 +67,13 @@ pub enum May {
     Never,
 }
 
-/// Whether one more of `all` may be stopped, if `stopped` are.
+/// Decides whether another of `total` members may be stopped while `stopped` are down.
 #[must_use]
-pub fn may_stop(all: usize, stopped: usize, practice: bool) -> May {
-    let (quorum, left) = (quorum(all), all.saturating_sub(stopped + 1));
-    if left >= quorum {
+pub fn may_stop(total: usize, stopped: usize, practice: bool) -> May {
+    let (quorum, remaining) = (quorum(total), total.saturating_sub(stopped + 1));
+    if remaining >= quorum {
         May::Safe
-    } else if practice && left + 1 == quorum {
+    } else if practice && remaining + 1 == quorum {
         May::Typed
     } else {
         May::Never
@@ -86,18 +86,18 @@ pub fn key(prefix: &str, n: u64) -> String {
     format!("{prefix}{n:08}")
 }
 
-/// The `n`th write.
+/// Builds the request that writes the `n`th key.
 #[must_use]
 pub fn write(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
     let (key, value) = (encode(&key(prefix, n)), encode(&n.to_string()));
     (format!("{}/kv/put", version.gateway()), format!(r#"{{"key":"{key}","value":"{value}"}}"#))
 }
 
-/// Reads the `n`th write: through a quorum, or one member's own copy.
+/// Reads the `n`th key through a quorum or, if `serializable`, from the member's local copy.
 #[must_use]
-pub fn read(version: EtcdVersion, prefix: &str, n: u64, plain: bool) -> ApiRequest {
+pub fn read(version: EtcdVersion, prefix: &str, n: u64, serializable: bool) -> ApiRequest {
     let key = encode(&key(prefix, n));
-    let body = format!(r#"{{"key":"{key}","serializable":{plain}}}"#);
+    let body = format!(r#"{{"key":"{key}","serializable":{serializable}}}"#);
     (format!("{}/kv/range", version.gateway()), body)
 }
 
@@ -117,19 +117,20 @@ pub fn take_away(version: EtcdVersion, prefix: &str) -> ApiRequest {
     (format!("{}/kv/deleterange", version.gateway()), body)
 }
 
-/// The writes an answer to [`read`] or [`page`] holds, each as its number if key and value agree.
+/// Returns the numbers of the writes in a [`read`] or [`page`] response whose key and value match.
 #[must_use]
-pub fn held(answer: &Value, prefix: &str) -> Vec<u64> {
-    let all = answer.get("kvs").and_then(Value::as_array).into_iter().flatten();
-    all.filter_map(|kv| {
-        let text = |name| {
-            let bytes = decode_block(kv.get(name)?.as_str()?).ok()?;
-            String::from_utf8(bytes).ok()
-        };
-        let n: u64 = text("value")?.parse().ok()?;
-        (text("key")? == key(prefix, n)).then_some(n)
-    })
-    .collect()
+pub fn held(response: &Value, prefix: &str) -> Vec<u64> {
+    let entries = response.get("kvs").and_then(Value::as_array).into_iter().flatten();
+    entries
+        .filter_map(|kv| {
+            let text = |name| {
+                let bytes = decode_block(kv.get(name)?.as_str()?).ok()?;
+                String::from_utf8(bytes).ok()
+            };
+            let n: u64 = text("value")?.parse().ok()?;
+            (text("key")? == key(prefix, n)).then_some(n)
+        })
+        .collect()
 }
 
 fn encode(text: &str) -> String {
@@ -141,22 +142,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn never_beyond_what_a_quorum_allows_but_one_on_practice_machines() {
+    fn only_practice_clusters_may_lose_their_quorum() {
         use May::{Never, Safe, Typed};
-        for (all, practice, want) in [
+        for (total, practice, want) in [
             (5, false, [Safe, Safe, Never, Never]),
             (5, true, [Safe, Safe, Typed, Never]),
             (3, false, [Safe, Never, Never, Never]),
             (3, true, [Safe, Typed, Never, Never]),
             (1, false, [Never, Never, Never, Never]),
         ] {
-            let got = [0, 1, 2, 3].map(|stopped| may_stop(all, stopped, practice));
-            assert_eq!(got, want, "{all} {practice}");
+            let got = [0, 1, 2, 3].map(|stopped| may_stop(total, stopped, practice));
+            assert_eq!(got, want, "{total} {practice}");
         }
     }
 
     #[test]
-    fn a_write_is_held_only_if_key_and_value_agree() {
+    fn a_write_counts_only_if_key_and_value_match() {
         let kv = |k: &str, v: &str| serde_json::json!({"key": encode(k), "value": encode(v)});
         let kvs = [kv("p/00000001", "1"), kv("p/00000002", "3"), kv("q/00000004", "4")];
         assert_eq!(held(&serde_json::json!({ "kvs": kvs }), "p/"), [1]);

@@ -1,5 +1,4 @@
-//! Faults for practice. Each breaks practice machines as real ones break, and the user finds and repairs
-//! it.
+//! Realistic faults to inject into practice machines, for the user to diagnose and repair.
 
 use crate::{
     cluster::{Cluster, MemberName},
@@ -34,7 +33,7 @@ impl Mishap {
         Self::ExpiredCertificate,
     ];
 
-    /// Its name in the menu.
+    /// The label in the menu.
     #[must_use]
     pub fn title(self) -> &'static str {
         match self {
@@ -47,13 +46,13 @@ impl Mishap {
         }
     }
 
-    /// How many members it affects. The others keep a quorum.
+    /// How many members the fault affects. The others keep a quorum.
     #[must_use]
     pub fn members(self) -> usize {
         if self == Self::TwoStopped { 2 } else { 1 }
     }
 
-    /// Where to look.
+    /// Tells the user where to start investigating.
     #[must_use]
     pub fn hint(self, node: &MemberName) -> String {
         match self {
@@ -68,7 +67,8 @@ impl Mishap {
         }
     }
 
-    /// Breaks an affected node. Nothing is deleted. `expired` makes a certificate for it that has expired.
+    /// Returns the script that injects the fault on `node`. Nothing is deleted. `issue_expired`
+    /// returns an expired certificate for the node.
     ///
     /// # Errors
     /// If the expired certificate cannot be issued.
@@ -76,7 +76,7 @@ impl Mishap {
         self,
         cluster: &Cluster,
         node: &MemberName,
-        expired: impl FnOnce() -> Result<String, E>,
+        issue_expired: impl FnOnce() -> Result<String, E>,
     ) -> Result<Script, E> {
         let others = cluster.members.iter().filter(|member| member.name != *node);
         Ok(Script::new(match self {
@@ -96,9 +96,9 @@ impl Mishap {
                 others.map(|other| format!("ip route add blackhole {}\n", other.address)).collect()
             }
             Self::FullDisk => fill(FULL_DISK, &[("DATA", &data_dir::dir(cluster))]),
-            // It is for the same key, and open connections stay.
+            // The expired certificate uses the same key, and open connections are not affected.
             Self::ExpiredCertificate => {
-                let cert = expired()?;
+                let cert = issue_expired()?;
                 let facts = Facts::default();
                 public_file(Step::Certificates, "certificate", "", CERT, &cert, &facts).change.text
             }

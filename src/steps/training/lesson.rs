@@ -1,8 +1,6 @@
 //! The lesson for each step, from one Markdown file each.
 //!
-//! Pure, and not a Markdown renderer: it only splits a lesson into sections and blocks. The screen
-//! wraps
-//! the lines.
+//! This module only splits a lesson into sections and blocks. The screen styles and wraps them.
 
 use std::sync::LazyLock;
 
@@ -11,15 +9,14 @@ use crate::event::Step;
 /// The explanation of a step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lesson<'a> {
-    /// `Install`.
     pub title: &'a str,
     /// Why the step exists.
     pub why: Vec<Block<'a>>,
-    /// The commands in the lab.
+    /// The commands in the original lab exercise.
     pub lab: Vec<Block<'a>>,
     /// The commands that quorate runs instead; `…` stands for omitted words.
     pub commands: Vec<Block<'a>>,
-    /// Why the two differ.
+    /// Why quorate's commands differ from the lab's.
     pub because: Vec<Block<'a>>,
     /// The command to type by hand, and what to know about it.
     pub by_hand: Vec<Block<'a>>,
@@ -56,7 +53,7 @@ pub enum Block<'a> {
 /// A mistake in the lab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Defect<'a> {
-    /// 1 to 13; other places refer to it.
+    /// A stable number from 1 to 13, used in cross-references.
     pub number: u8,
     /// The mistake and its effect. Line breaks count as spaces.
     pub says: &'a str,
@@ -64,7 +61,6 @@ pub struct Defect<'a> {
     pub handled_by: &'a str,
 }
 
-/// The lesson of a step.
 #[must_use]
 pub fn lesson(step: Step) -> Lesson<'static> {
     read(match step {
@@ -83,11 +79,11 @@ pub fn lesson(step: Step) -> Lesson<'static> {
 /// The glossary: ten terms and their meanings.
 #[must_use]
 pub fn words() -> &'static [(&'static str, &'static str)] {
-    static WORDS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
+    static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
         let text = include_str!("../../../assets/lessons/words.md");
         text.lines().filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
     });
-    &WORDS
+    &GLOSSARY
 }
 
 /// Splits a lesson into sections; unknown ones are ignored.
@@ -117,8 +113,8 @@ fn read(text: &str) -> Lesson<'_> {
 fn blocks(body: &str) -> Vec<Block<'_>> {
     let fenced = body.split("```").enumerate();
     fenced
-        .flat_map(|(at, part)| {
-            if at % 2 == 1 {
+        .flat_map(|(index, part)| {
+            if index % 2 == 1 {
                 return vec![Block::Code(part.trim_matches('\n'))];
             }
             let paragraphs = part.split("\n\n").map(str::trim).filter(|text| !text.is_empty());
@@ -129,9 +125,9 @@ fn blocks(body: &str) -> Vec<Block<'_>> {
 
 fn defect(text: &str) -> Option<Defect<'_>> {
     let (number, rest) = text.split_once("\n  - says: ")?;
-    let (says, handled_by) = rest.split_once("\n  - handled by: ")?;
+    let (description, handled_by) = rest.split_once("\n  - handled by: ")?;
     let number = number.trim().parse().ok()?;
-    Some(Defect { number, says: says.trim(), handled_by: handled_by.trim() })
+    Some(Defect { number, says: description.trim(), handled_by: handled_by.trim() })
 }
 
 #[cfg(test)]

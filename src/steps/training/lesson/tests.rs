@@ -32,11 +32,11 @@ fn prose<'a>(lesson: &Lesson<'a>) -> Vec<&'a str> {
         &lesson.try_it,
         &lesson.question,
     ];
-    let texts = fields.into_iter().flatten().filter_map(|block| match block {
+    let passages = fields.into_iter().flatten().filter_map(|block| match block {
         Block::Text(text) => Some(*text),
         Block::Code(_) => None,
     });
-    texts.chain(lesson.defects.iter().flat_map(|d| [d.says, d.handled_by])).collect()
+    passages.chain(lesson.defects.iter().flat_map(|d| [d.says, d.handled_by])).collect()
 }
 
 #[test]
@@ -70,32 +70,34 @@ fn every_defect_of_the_lab_is_named_once_and_handled() {
     assert_eq!(numbers.len(), 13);
 }
 
-/// What a lesson says is run, is run: each line is in the texts of that step, `…` standing for
-/// words left out.
+/// In a quoted command, `…` matches any omitted words.
 #[test]
-fn what_a_lesson_quotes_is_in_the_texts_that_are_run() {
-    let c = lab();
-    let m = c.members.first().unwrap();
-    let material =
+fn quoted_commands_appear_in_the_real_scripts() {
+    let cluster = lab();
+    let member = cluster.members.first().unwrap();
+    let files =
         Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), std::sync::Arc::default());
     let facts = Facts::assumed(Release::Bookworm);
-    let materials = [(m.name.clone(), material.clone())].into();
-    let all_facts = [(m.name.clone(), facts.clone())].into();
+    let all_files = [(member.name.clone(), files.clone())].into();
+    let all_facts = [(member.name.clone(), facts.clone())].into();
     for (step, lesson) in all() {
-        let texts = match step {
-            Step::Preflight => survey(&c, m).text,
-            Step::Verify => {
-                shell_script::as_sh(&c, &materials, &all_facts, Basis::Assumed(Release::Bookworm))
-            }
+        let passages = match step {
+            Step::Preflight => survey(&cluster, member).text,
+            Step::Verify => shell_script::as_sh(
+                &cluster,
+                &all_files,
+                &all_facts,
+                Basis::Assumed(Release::Bookworm),
+            ),
             _ => {
-                let node = NodeContext { cluster: &c, member: m, files: &material, facts: &facts };
+                let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts };
                 let tasks = tasks(step, &node);
                 tasks.iter().map(|t| format!("{}{}", t.holds.text, t.change.text)).collect()
             }
         };
         for line in code(&lesson.commands) {
             let parts: Vec<_> = line.split('…').map(str::trim).collect();
-            let found = texts.lines().any(|text| {
+            let found = passages.lines().any(|text| {
                 let mut rest = Some(text);
                 for part in &parts {
                     rest = rest.and_then(|r| r.split_once(part)).map(|(_, after)| after);
@@ -109,10 +111,11 @@ fn what_a_lesson_quotes_is_in_the_texts_that_are_run() {
 
 #[test]
 fn lessons_explain_every_setting() {
-    let c = lab();
+    let cluster = lab();
     let lesson = lesson(Step::Configure);
     let quoted = code(&lesson.more);
-    for (key, value) in crate::steps::configure::env_file::settings(&c, c.members.first().unwrap())
+    for (key, value) in
+        crate::steps::configure::env_file::settings(&cluster, cluster.members.first().unwrap())
     {
         let line = format!("{key}=\"{value}\"");
         let found = quoted.iter().any(|quoted| match quoted.split_once('…') {
@@ -124,29 +127,29 @@ fn lessons_explain_every_setting() {
 }
 
 #[test]
-fn lessons_speak_calmly() {
+fn lessons_avoid_filler_words_and_long_sentences() {
     for (step, lesson) in all() {
         for text in prose(&lesson) {
             assert!(!text.contains('!'), "{step}: {text}");
-            let words = text.split(|c: char| !c.is_alphabetic()).map(str::to_lowercase);
+            let words = text.split(|cluster: char| !cluster.is_alphabetic()).map(str::to_lowercase);
             for word in words {
                 assert!(!matches!(word.as_str(), "simply" | "just" | "please"), "{step}: {text}");
             }
             for sentence in text.split(['.', '?', ':', ';']) {
-                let long = sentence.split_whitespace().count();
-                assert!(long <= 36, "{step}: {long} words: {sentence}");
+                let word_count = sentence.split_whitespace().count();
+                assert!(word_count <= 36, "{step}: {word_count} words: {sentence}");
             }
         }
     }
 }
 
 #[test]
-fn there_are_ten_words_and_lessons_use_them() {
+fn lessons_use_all_ten_glossary_terms() {
     assert_eq!(words().len(), 10);
     let text: String =
         all().flat_map(|(_, lesson)| prose(&lesson)).collect::<Vec<_>>().join(" ").to_lowercase();
-    for (word, means) in words() {
-        assert!(means.ends_with('.'), "{word}");
+    for (word, definition) in words() {
+        assert!(definition.ends_with('.'), "{word}");
         assert!(text.contains(&word.to_lowercase()), "{word}");
     }
 }
