@@ -1,5 +1,4 @@
-//! What Kubernetes needs to know of the cluster: texts for kubeadm, and for an API server that is set
-//! up by hand.
+//! Renders the cluster's connection settings for kubeadm and for a manually configured API server.
 
 use std::{fmt::Write, path::Path};
 
@@ -8,7 +7,6 @@ use crate::{
     steps::task::script::quote,
 };
 
-/// kubeadm's configuration.
 pub const CONFIGURATION: &str = "kubeadm-config.yaml";
 /// The flags for an API server without kubeadm.
 pub const FLAGS: &str = "kube-apiserver.flags";
@@ -17,7 +15,7 @@ const CA: &str = "/etc/kubernetes/pki/etcd/ca.crt";
 const CERT: &str = "/etc/kubernetes/pki/apiserver-etcd-client.crt";
 const KEY: &str = "/etc/kubernetes/pki/apiserver-etcd-client.key";
 
-/// What kubeadm says to an etcd of that version if it does not accept it.
+/// Returns kubeadm's error message if it rejects this etcd version.
 #[must_use]
 pub fn refusal(version: EtcdVersion) -> Option<String> {
     (!kubeadm::accepts(version))
@@ -53,7 +51,7 @@ pub fn flags(cluster: &Cluster) -> String {
     )
 }
 
-/// Where the files in that folder go, and what to run first.
+/// Explains where to install the files in `folder`, and how to test them.
 #[must_use]
 pub fn directions(cluster: &Cluster, folder: &Path) -> String {
     let mut text = "On each control plane node, the files go here:\n".to_owned();
@@ -86,18 +84,18 @@ mod tests {
     use crate::cluster::file::tests::lab;
 
     #[test]
-    fn kubeadm_takes_no_etcd_of_a_debian_release() {
+    fn kubeadm_rejects_the_etcd_of_every_debian_release() {
         for release in crate::cluster::Release::ALL {
-            let says = refusal(release.etcd()).unwrap();
-            let wanted = "only supports external etcd version >= 3.5.24-0. Current version: 3.";
-            assert!(says.contains(wanted), "{says}");
+            let message = refusal(release.etcd()).unwrap();
+            let expected = "only supports external etcd version >= 3.5.24-0. Current version: 3.";
+            assert!(message.contains(expected), "{message}");
         }
         assert_eq!(refusal(kubeadm::OLDEST), None);
         assert_eq!(refusal(EtcdVersion::new(3, 6, 0)), None);
     }
 
     #[test]
-    fn both_ways_name_every_member_and_the_same_files() {
+    fn config_and_flags_list_the_same_members_and_files() {
         let (yaml, flags) = (configuration(&lab()), flags(&lab()));
         for member in &lab().members {
             let url = member.address.client_url();

@@ -1,6 +1,6 @@
-//! `quorate plan`: what would be done where, for a person to read and sign.
+//! Renders the output of `quorate plan`: the tasks of each node, for the user to review.
 //!
-//! Pure: tasks in, a text out. What comes out of it all, the table, is drawn by its own module.
+//! The member table is drawn by [`crate::event::table`].
 
 mod files;
 pub mod review;
@@ -23,12 +23,12 @@ use crate::{
     },
 };
 
-/// What a plan is based on. Reads on from "For ".
+/// The source of a plan's facts. Its display form completes a sentence that starts with "For".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Basis {
-    /// No machine was asked: each is taken for a fresh one of that release.
+    /// No node was surveyed. Each is assumed to be a fresh installation of this release.
     Assumed(Release),
-    /// Every machine was asked.
+    /// Every node was surveyed.
     Asked,
 }
 
@@ -47,7 +47,7 @@ impl fmt::Display for Basis {
     }
 }
 
-/// A plan: for each step, what is to be done on each node.
+/// A printable plan, with the tasks of each step on each node.
 #[derive(Clone, Debug)]
 pub struct PlanText<'a> {
     cluster: &'a Cluster,
@@ -56,32 +56,32 @@ pub struct PlanText<'a> {
     aside: Vec<String>,
     /// The nodes where apt's package cache is cleaned.
     cleaned: Vec<&'a str>,
-    /// What each machine is, apart from what we make of it: a clause.
+    /// Each machine's operating system and etcd version.
     machines: Vec<(&'a Member, String)>,
     files: Vec<FileChange>,
-    /// The etcd that the nodes will run; `None` where apt has not said yet.
+    /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
     version: Option<EtcdVersion>,
     existing: Option<Arc<Existing>>,
     /// `None` for a new cluster.
     changes: Option<Changes<'a>>,
 }
 
-/// What happens to an existing cluster, instead of the steps.
+/// The changes to an existing cluster, shown instead of the setup steps.
 #[derive(Clone, Debug)]
 struct Changes<'a> {
     plan: Plan,
     lines: Vec<String>,
-    /// The tasks of each change, as far as the current facts tell.
+    /// The tasks of each change, predicted from the current facts.
     tasks: Vec<Vec<(&'a Member, Task)>>,
     costs: Vec<Finding>,
 }
 
 impl<'a> PlanText<'a> {
-    /// The plan for the members that have material and facts.
+    /// Builds the plan for the members that have both files and facts.
     #[must_use]
     pub fn new(
         cluster: &'a Cluster,
-        materials: &BTreeMap<MemberName, Material>,
+        node_files: &BTreeMap<MemberName, Material>,
         facts: &BTreeMap<MemberName, Facts>,
         basis: Basis,
     ) -> Self {
@@ -89,17 +89,17 @@ impl<'a> PlanText<'a> {
             .members
             .iter()
             .filter_map(|member| {
-                let (files, facts) = (materials.get(&member.name)?, facts.get(&member.name)?);
+                let (files, facts) = (node_files.get(&member.name)?, facts.get(&member.name)?);
                 Some((member, NodeContext { cluster, member, files, facts }))
             })
             .collect();
-        let of = |step: Step| {
-            let each = nodes.iter().flat_map(|&(member, node)| {
-                let facts = &at_entry(node.facts, step);
+        let step_tasks = |step: Step| {
+            let node_tasks = nodes.iter().flat_map(|&(member, node)| {
+                let facts = &facts_before(node.facts, step);
                 let tasks = tasks(step, &NodeContext { facts, ..node });
                 tasks.into_iter().map(move |task| (member, task))
             });
-            (step, each.collect())
+            (step, node_tasks.collect())
         };
         let aside = nodes.iter().flat_map(|(member, node)| {
             let paths = preflight::in_the_way(node).into_iter();
@@ -114,7 +114,7 @@ impl<'a> PlanText<'a> {
         let version = nodes.iter().find_map(|(_, node)| {
             node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
         });
-        let steps = Step::BOOTSTRAP.map(of).into();
+        let steps = Step::BOOTSTRAP.map(step_tasks).into();
         Self {
             cluster,
             basis,
@@ -133,8 +133,8 @@ impl<'a> PlanText<'a> {
     #[must_use]
     pub fn with_changes(
         self,
-        materials: &BTreeMap<MemberName, Material>,
-        all: &BTreeMap<MemberName, Facts>,
+        node_files: &BTreeMap<MemberName, Material>,
+        all_facts: &BTreeMap<MemberName, Facts>,
         assessment: &Assessment,
         plan: Plan,
     ) -> Self {
@@ -142,9 +142,9 @@ impl<'a> PlanText<'a> {
         if self.existing.is_none() || plan.has(Kind::SetUp) {
             return self;
         }
-        let of_node = |(name, stage): (MemberName, reconcile::Stage)| {
+        let node_tasks = |(name, stage): (MemberName, reconcile::Stage)| {
             let (member, files, facts) =
-                (cluster.member(&name)?, materials.get(&name)?, all.get(&name)?);
+                (cluster.member(&name)?, node_files.get(&name)?, all_facts.get(&name)?);
             let node = NodeContext { cluster, member, files, facts };
             let steps = Step::BOOTSTRAP.into_iter().chain([Step::Members]);
             let tasks: Vec<_> =
@@ -158,12 +158,12 @@ impl<'a> PlanText<'a> {
                 actions,
                 nodes: change.nodes.clone(),
             });
-            let stages =
-                rounds.filter_map(|round| reconcile::stages(cluster, assessment, all, &round));
-            stages.flatten().filter_map(of_node).flatten().collect()
+            let stages = rounds
+                .filter_map(|round| reconcile::stages(cluster, assessment, all_facts, &round));
+            stages.flatten().filter_map(node_tasks).flatten().collect()
         });
         let changes = Changes {
-            lines: reconcile::describe(cluster, all, &plan),
+            lines: reconcile::describe(cluster, all_facts, &plan),
             tasks: tasks.collect(),
             costs: reconcile::costs(cluster, assessment, &plan),
             plan,
@@ -177,13 +177,13 @@ impl<'a> PlanText<'a> {
         self.changes.as_ref().map_or(&[], |changes| &changes.lines)
     }
 
-    /// What becomes of each file on each node.
+    /// The diff of each file on each node.
     #[must_use]
     pub fn files(&self) -> &[FileChange] {
         &self.files
     }
 
-    /// The member table as it will be.
+    /// The member table expected after the run.
     #[must_use]
     pub fn table(&self) -> String {
         let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
@@ -201,7 +201,7 @@ impl<'a> PlanText<'a> {
         member_table(&predicted(&members), knows_learners)
     }
 
-    /// The plan as it is kept with a ticket: all that changes, file by file, and how to begin.
+    /// Renders the plan for a change ticket, with file diffs and the command that runs it.
     #[must_use]
     pub fn ticket(&self) -> String {
         format!(
@@ -222,46 +222,49 @@ impl<'a> PlanText<'a> {
     /// The steps, each with the tasks of every node, as they are logged.
     #[must_use]
     pub fn steps(&self) -> Vec<(Step, Vec<(&MemberName, TaskPlan)>)> {
-        let each = |tasks: &[(&'a Member, Task)]| {
+        let task_plans = |tasks: &[(&'a Member, Task)]| {
             tasks.iter().map(|(m, task)| (&m.name, task.plan())).collect()
         };
-        self.steps.iter().map(|(step, tasks)| (*step, each(tasks))).collect()
+        self.steps.iter().map(|(step, tasks)| (*step, task_plans(tasks))).collect()
     }
 
-    /// A short number that changes with any text of the plan and with what the machines are, and
-    /// with nothing else: `7f3a-19c2`.
+    /// A short fingerprint of the plan's scripts, changes and machines, such as `7f3a-19c2`.
     #[must_use]
     pub fn number(&self) -> String {
-        let machines = self.machines.iter().flat_map(|(m, is)| [m.name.to_string(), is.clone()]);
+        let machines = self
+            .machines
+            .iter()
+            .flat_map(|(m, description)| [m.name.to_string(), description.clone()]);
         let machines = machines.chain(self.aside.iter().cloned());
-        // Their order depends on who leads.
+        // The order of the changes depends on the current leader.
         let mut changes = self.change_lines().to_vec();
         changes.sort();
         let machines = machines.chain(changes);
-        // The lengths keep apart what would else read the same.
-        let all: String = self
+        // Length prefixes make the concatenation unambiguous.
+        let input: String = self
             .steps
             .iter()
             .flat_map(|(_, tasks)| tasks)
             .flat_map(|(m, task)| {
                 let undo = task.undo.as_ref().map_or("", |script| &script.text);
-                let texts = [&task.holds.text, &task.change.text, undo];
+                let scripts = [&task.holds.text, &task.change.text, undo];
                 let heads = [m.name.to_string(), task.id.to_string()];
-                heads.into_iter().chain(texts.map(str::to_owned))
+                heads.into_iter().chain(scripts.map(str::to_owned))
             })
             .chain(machines)
             .map(|text| format!("{} {text}\n", text.len()))
             .collect();
-        let digest = Digest::of(all.as_bytes());
+        let digest = Digest::of(input.as_bytes());
         let (first, second) = digest.short().split_at(4);
         format!("{first}-{second}")
     }
 
-    /// The plan in words; `texts` adds what is run. `table` is what will come out.
+    /// Renders the plan, ending with the member `table`.
     #[must_use]
-    pub fn text(&self, table: &str, texts: bool) -> String {
-        let c = self.cluster;
-        let (members, quorum, can_fail) = (c.members.len(), c.quorum(), c.tolerates());
+    pub fn text(&self, table: &str, show_scripts: bool) -> String {
+        let cluster = self.cluster;
+        let (members, quorum, can_fail) =
+            (cluster.members.len(), cluster.quorum(), cluster.tolerates());
         let steps: String = self
             .steps
             .iter()
@@ -269,11 +272,12 @@ impl<'a> PlanText<'a> {
             .map(|((step, tasks), number)| {
                 let title = step.title();
                 let about = about(*step);
-                format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, texts))
+                format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, show_scripts))
             })
             .collect();
-        let steps = self.changes.as_ref().map_or(steps, |changes| self.changes(changes, texts));
-        let current = self.changes.as_ref().is_some_and(|changes| changes.lines.is_empty());
+        let steps =
+            self.changes.as_ref().map_or(steps, |changes| self.changes(changes, show_scripts));
+        let is_up_to_date = self.changes.as_ref().is_some_and(|changes| changes.lines.is_empty());
         let aside = if self.aside.is_empty() {
             "nothing".to_owned()
         } else {
@@ -287,7 +291,7 @@ impl<'a> PlanText<'a> {
             Some(_) => "A member that does not serve after its restart is rolled back.".to_owned(),
             None => format!(
                 "Tasks that are already done are skipped. To undo everything: quorate reset {}",
-                c.name
+                cluster.name
             ),
         };
         let rules = format!("{deleted}. Moved aside: {aside}.\n{undo}\n");
@@ -302,17 +306,18 @@ impl<'a> PlanText<'a> {
              {table}\n",
             basis = self.basis,
             machines = self.machines(),
-            rules = if current { "" } else { rules.as_str() },
-            tense = if current { "as it is" } else { "you will get" },
+            rules = if is_up_to_date { "" } else { rules.as_str() },
+            tense = if is_up_to_date { "as it is" } else { "you will get" },
             kubernetes = self.kubernetes(),
             number = self.number(),
-            name = c.name,
-            id = self.existing.as_ref().map_or_else(|| Identity::predict(c).cluster, |e| e.id),
+            name = cluster.name,
+            id =
+                self.existing.as_ref().map_or_else(|| Identity::predict(cluster).cluster, |e| e.id),
             table = table.trim_end(),
         )
     }
 
-    fn changes(&self, changes: &Changes<'_>, texts: bool) -> String {
+    fn changes(&self, changes: &Changes<'_>, show_scripts: bool) -> String {
         if changes.lines.is_empty() {
             let verdict = match changes.plan.left {
                 None => "No changes: the machines are as the cluster file says",
@@ -322,7 +327,7 @@ impl<'a> PlanText<'a> {
         }
         let lines =
             changes.lines.iter().zip(&changes.tasks).zip(1..).map(|((line, tasks), number)| {
-                let tasks = if texts { self.tasks(tasks, true) } else { String::new() };
+                let tasks = if show_scripts { self.tasks(tasks, true) } else { String::new() };
                 format!("    {number}. {line}\n{tasks}")
             });
         let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
@@ -334,69 +339,72 @@ impl<'a> PlanText<'a> {
         )
     }
 
-    /// Whether kubeadm accepts this etcd, and what it says if not.
+    /// States whether kubeadm accepts this etcd version, with its error message if not.
     fn kubernetes(&self) -> String {
         let Some(version) = self.version else { return String::new() };
         if kubeadm::accepts(version) {
             return format!("kubeadm {}.\n", kubeadm::verdict(version));
         }
-        // A cluster that runs keeps its version.
-        let instead = if self.existing.is_none() {
+        // Only a new cluster can choose its version freely.
+        let advice = if self.existing.is_none() {
             format!("For Kubernetes, set version = \"{}\" in [etcd]: ", kubeadm::RECOMMENDED)
         } else {
             String::new()
         };
-        format!("{instead}kubeadm would refuse etcd {version}:\n    {}\n", kubeadm::refusal())
+        format!("{advice}kubeadm would refuse etcd {version}:\n    {}\n", kubeadm::refusal())
     }
 
-    /// What the machines are; those that are alike share a line.
+    /// Lists the machines. Identical ones share a line.
     fn machines(&self) -> String {
-        let machines = self.machines.iter().map(|(m, is)| (&m.name, is));
-        let groups = alike(machines, |a, b| a == b);
-        groups.iter().map(|(is, who)| format!("    {}: {is}\n", who.join(", "))).collect()
+        let machines = self.machines.iter().map(|(m, description)| (&m.name, description));
+        let groups = group_nodes(machines, |a, b| a == b);
+        groups
+            .iter()
+            .map(|(description, nodes)| format!("    {}: {description}\n", nodes.join(", ")))
+            .collect()
     }
 
-    /// A step's tasks, a line each.
-    fn tasks(&self, tasks: &[(&Member, Task)], texts: bool) -> String {
+    /// Lists a step's tasks, one per line.
+    fn tasks(&self, tasks: &[(&Member, Task)], show_scripts: bool) -> String {
         let named = tasks.iter().map(|(m, task)| (&m.name, task));
-        alike(named, |a, b| a.id == b.id && a.title == b.title)
+        group_nodes(named, |a, b| a.id == b.id && a.title == b.title)
             .iter()
-            .map(|(task, who)| {
+            .map(|(task, nodes)| {
                 let id = task.id.to_string();
-                let line = format!("    {id:<27} {}{}\n", task.title, self.only(who));
+                let line = format!("    {id:<27} {}{}\n", task.title, self.only(nodes));
                 let same = tasks.iter().filter(|(_, t)| t.id == task.id);
-                line + &if texts { self.texts(same) } else { String::new() }
+                line + &if show_scripts { self.texts(same) } else { String::new() }
             })
             .collect()
     }
 
-    /// ` (icc-etcd-3 only)`, if not all members are meant.
-    fn only(&self, who: &[&str]) -> String {
-        if who.len() == self.cluster.members.len() {
+    /// Returns a suffix such as ` (icc-etcd-3 only)`, or nothing if `nodes` covers all members.
+    fn only(&self, nodes: &[&str]) -> String {
+        if nodes.len() == self.cluster.members.len() {
             String::new()
         } else {
-            format!(" ({} only)", who.join(", "))
+            format!(" ({} only)", nodes.join(", "))
         }
     }
 
-    /// What is looked at and run for one task; nodes with the same texts share them.
+    /// Renders a task's probe and change, once for each group of nodes with identical scripts.
     fn texts<'t>(&self, tasks: impl Iterator<Item = &'t (&'t Member, Task)>) -> String {
         let lines = |mark: &str, script: &Script| -> String {
             script.text.lines().map(|line| format!("        {mark} {line}\n")).collect()
         };
         let named = tasks.map(|(m, task)| (&m.name, task));
-        alike(named, |a, b| a.holds == b.holds && a.change == b.change)
+        group_nodes(named, |a, b| a.holds == b.holds && a.change == b.change)
             .iter()
-            .map(|(task, who)| {
-                let who = self.only(who);
-                let head = if who.is_empty() { who } else { format!("       {who}\n") };
+            .map(|(task, nodes)| {
+                let nodes = self.only(nodes);
+                let head = if nodes.is_empty() { nodes } else { format!("       {nodes}\n") };
                 head + &lines("?", &task.holds) + &lines("$", &task.change)
             })
             .collect()
     }
 }
 
-/// What a machine is before we make anything of it: a run that goes on finds the same.
+/// Describes a machine only by facts that a run does not change, so a resumed plan still matches.
 fn machine(facts: &Facts) -> String {
     let etcd = facts.installed.or(facts.offered).map_or_else(
         || {
@@ -412,8 +420,8 @@ fn machine(facts: &Facts) -> String {
     format!("{}, {etcd}", facts.system())
 }
 
-/// What earlier steps will have made of a node.
-fn at_entry(facts: &Facts, step: Step) -> Facts {
+/// Predicts a node's facts after all steps before `step`.
+fn facts_before(facts: &Facts, step: Step) -> Facts {
     let before = Step::BOOTSTRAP.into_iter().take_while(|s| *s < step);
     before.fold(facts.clone(), Facts::after)
 }
@@ -427,16 +435,16 @@ fn about(step: Step) -> &'static str {
     }
 }
 
-/// What is alike, in the order in which it comes, with the nodes that have it.
-fn alike<'t, T>(
-    all: impl Iterator<Item = (&'t MemberName, &'t T)>,
+/// Groups nodes by equal values, in order of first appearance.
+fn group_nodes<'t, T>(
+    items: impl Iterator<Item = (&'t MemberName, &'t T)>,
     same: impl Fn(&T, &T) -> bool,
 ) -> Vec<(&'t T, Vec<&'t str>)> {
     let mut groups: Vec<(&T, Vec<&str>)> = Vec::new();
-    for (node, one) in all {
-        match groups.iter_mut().find(|(first, _)| same(first, one)) {
-            Some((_, who)) => who.push(node.as_str()),
-            None => groups.push((one, vec![node.as_str()])),
+    for (node, value) in items {
+        match groups.iter_mut().find(|(first, _)| same(first, value)) {
+            Some((_, nodes)) => nodes.push(node.as_str()),
+            None => groups.push((value, vec![node.as_str()])),
         }
     }
     groups
@@ -449,10 +457,10 @@ mod tests {
     use super::*;
     use crate::cluster::file::tests::lab;
 
-    fn plan(c: &Cluster, mend: impl Fn(&Member, &mut Facts)) -> PlanText<'_> {
+    fn plan(cluster: &Cluster, customize: impl Fn(&Member, &mut Facts)) -> PlanText<'_> {
         let facts = |m: &Member| {
             let mut facts = Facts::assumed(Release::Bookworm);
-            mend(m, &mut facts);
+            customize(m, &mut facts);
             (m.name.clone(), facts)
         };
         let material = |m: &Member| {
@@ -461,43 +469,43 @@ mod tests {
                 Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default()),
             )
         };
-        let materials = c.members.iter().map(material).collect();
+        let node_files = cluster.members.iter().map(material).collect();
         let basis = Basis::Assumed(Release::Bookworm);
-        PlanText::new(c, &materials, &c.members.iter().map(facts).collect(), basis)
+        PlanText::new(cluster, &node_files, &cluster.members.iter().map(facts).collect(), basis)
     }
 
     #[test]
     fn a_plan_of_fresh_machines_reads_well() {
-        let c = lab();
-        let plan = plan(&c, |_, _| ());
-        // The number is that of all texts: it has a test of its own.
+        let cluster = lab();
+        let plan = plan(&cluster, |_, _| ());
+        // The plan number changes with every script, so it is tested separately.
         let text = plan.text("(the table)", false).replace(&plan.number(), "7f3a-19c2");
         insta::assert_snapshot!(text);
     }
 
     #[test]
-    fn the_number_changes_with_the_texts_only() {
-        let c = lab();
-        let number = plan(&c, |_, _| ()).number();
+    fn the_number_changes_only_with_the_scripts() {
+        let cluster = lab();
+        let number = plan(&cluster, |_, _| ()).number();
         assert_eq!(number.len(), 9);
-        assert_eq!(plan(&c, |_, f| f.ahead_ms = 900).number(), number);
+        assert_eq!(plan(&cluster, |_, f| f.ahead_ms = 900).number(), number);
         let mut other = lab();
         other.token = "another".parse().unwrap();
         assert_ne!(plan(&other, |_, _| ()).number(), number);
-        assert_ne!(plan(&c, |_, f| f.offers_etcd = true).number(), number);
+        assert_ne!(plan(&cluster, |_, f| f.offers_etcd = true).number(), number);
     }
 
     #[test]
-    fn what_differs_on_one_node_says_so() {
-        let c = lab();
-        let odd = |m: &Member, f: &mut Facts| {
+    fn node_specific_tasks_name_their_node() {
+        let cluster = lab();
+        let break_third = |m: &Member, f: &mut Facts| {
             if m.name.as_str() == "icc-etcd-3" {
                 f.dpkg_broken = true;
                 f.data = Some(crate::steps::survey::facts::Data::Unknown);
                 f.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
             }
         };
-        let text = plan(&c, odd).text("", false);
+        let text = plan(&cluster, break_third).text("", false);
         assert!(text.contains("Finish the interrupted installation (icc-etcd-3 only)\n"), "{text}");
         assert!(text.contains("Create /etc/etcd\n"), "{text}");
         let aside = "Moved aside: /var/lib/etcd on icc-etcd-3, /etc/etcd/ca.pem on icc-etcd-3;";
@@ -505,9 +513,9 @@ mod tests {
     }
 
     #[test]
-    fn the_texts_are_shown_whole() {
-        let c = lab();
-        let plan = plan(&c, |_, _| ());
+    fn scripts_are_shown_in_full() {
+        let cluster = lab();
+        let plan = plan(&cluster, |_, _| ());
         let text = plan.text("", true);
         for (_, task) in plan.steps.iter().flat_map(|(_, tasks)| tasks) {
             for line in task.holds.text.lines().chain(task.change.text.lines()) {

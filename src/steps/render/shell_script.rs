@@ -1,7 +1,7 @@
-//! `plan --as sh`: one script for a workstation that does with plain `ssh` what the engine does.
+//! `plan --as sh`: exports the setup as one shell script that needs only `ssh`.
 //!
-//! Pure: texts in, a text out. The tasks are the engine's own; a key's content is not in the
-//! script, but piped from its file to the place of its placeholder.
+//! The script runs the same tasks as the engine. It contains no keys: each is read from its file at
+//! run time and inserted at its placeholder.
 
 mod preflight;
 #[cfg(test)]
@@ -23,24 +23,24 @@ use crate::{
 
 const WORKSTATION: &str = include_str!("shell_script/workstation.sh");
 const FRAME: &str = include_str!("shell_script/frame.sh");
-const RUN: &str = include_str!("shell_script/run.sh");
+const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 
-/// The script.
+/// Renders the script that sets up the cluster.
 ///
-/// Every member needs its material and facts; without them it is left out. The script reads each
-/// key from [`crate::steps::LocalFile::path`] when it runs, so the paths should be absolute. `bytes` and
-/// digest of a key are those of its lines, each ended by a newline, as a here-document has them.
+/// Members without files or facts are skipped. The script reads each key from
+/// [`crate::steps::LocalFile::path`] at run time, so the paths should be absolute. A key's size and
+/// digest must include a final newline, because it is sent in a here-document.
 #[must_use]
 pub fn as_sh(
     cluster: &Cluster,
-    materials: &BTreeMap<MemberName, Material>,
+    node_files: &BTreeMap<MemberName, Material>,
     facts: &BTreeMap<MemberName, Facts>,
     basis: Basis,
 ) -> String {
     // The script itself checks the state of apt and dpkg when it runs.
     let unchecked = |facts: &Facts| Facts { has_lists: false, dpkg_broken: true, ..facts.clone() };
     let facts = facts.iter().map(|(name, facts)| (name.clone(), unchecked(facts))).collect();
-    let nodes: Vec<_> = NodeContext::all(cluster, materials, &facts).collect();
+    let nodes: Vec<_> = NodeContext::all(cluster, node_files, &facts).collect();
     let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();
     let for_all = |name: &str, text: &dyn Fn(&NodeContext<'_>) -> String| {
         function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))
@@ -57,7 +57,7 @@ pub fn as_sh(
     let starts_first =
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
     let (first, others): (Vec<_>, Vec<_>) = names.iter().copied().partition(starts_first);
-    let run = fill(RUN, &[("FIRST", &first.join(" ")), ("OTHERS", &others.join(" "))]);
+    let run = fill(RUN_STEPS, &[("FIRST", &first.join(" ")), ("OTHERS", &others.join(" "))]);
     let writer = names.first().copied().unwrap_or_default();
     format!("{script}{run}left={writer}\nstep verify\nbarrier 'the end'\n")
 }
@@ -68,8 +68,9 @@ fn waits(task: &Task) -> bool {
 }
 
 fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
-    let who = Identity::predict(cluster);
-    let id = |m: &Member| who.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
+    let identity = Identity::predict(cluster);
+    let id =
+        |m: &Member| identity.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
     let members: Vec<_> = cluster
         .members
         .iter()
@@ -83,7 +84,7 @@ fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
     fill(
         WORKSTATION,
         &[
-            ("CLUSTER", &format!("{} ({})", cluster.name, who.cluster)),
+            ("CLUSTER", &format!("{} ({})", cluster.name, identity.cluster)),
             ("MEMBERS", &members.join("\n")),
             ("NODES", &names.join(" ")),
             ("FRAME", &here_doc(FRAME)),
@@ -93,21 +94,21 @@ fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
     )
 }
 
-/// `ssh`, with what the cluster file says of the login; `~/.ssh/config` fills the rest.
+/// The `ssh` command with the cluster file's login options. `~/.ssh/config` supplies the rest.
 fn ssh(cluster: &Cluster, member: &Member) -> String {
     let login = member.login.or(&cluster.login);
-    let mut words = vec!["-o".to_owned(), "BatchMode=yes".to_owned()];
-    words.extend(["-o".to_owned(), "ConnectTimeout=10".to_owned()]);
-    words.extend(login.port.into_iter().flat_map(|port| ["-p".to_owned(), port.to_string()]));
-    words.extend(login.user.into_iter().flat_map(|user| ["-l".to_owned(), user]));
+    let mut args = vec!["-o".to_owned(), "BatchMode=yes".to_owned()];
+    args.extend(["-o".to_owned(), "ConnectTimeout=10".to_owned()]);
+    args.extend(login.port.into_iter().flat_map(|port| ["-p".to_owned(), port.to_string()]));
+    args.extend(login.user.into_iter().flat_map(|user| ["-l".to_owned(), user]));
     let files = [("IdentityFile", login.identity), ("UserKnownHostsFile", login.known_hosts)];
     for (option, path) in files {
         let setting = |path: &Path| format!("{option}={}", ssh_config_path(path));
-        words.extend(path.iter().flat_map(|path| ["-o".to_owned(), setting(path)]));
+        args.extend(path.iter().flat_map(|path| ["-o".to_owned(), setting(path)]));
     }
-    words.extend(["--".to_owned(), member.host()]);
-    let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
-    format!("ssh {}", words.join(" "))
+    args.extend(["--".to_owned(), member.host()]);
+    let args: Vec<_> = args.iter().map(|arg| quote(arg)).collect();
+    format!("ssh {}", args.join(" "))
 }
 
 /// A path as a value in `ssh_config(5)`: `%` begins a token, and blanks end a word outside quotes.
@@ -116,10 +117,10 @@ fn ssh_config_path(path: &Path) -> String {
     format!("\"{}\"", path.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// A function that prints a node's text. Nodes of the same text share one.
-fn function<'a>(name: &str, texts: impl Iterator<Item = (&'a str, String)>) -> String {
+/// Defines a shell function that prints the script for node `$1`. Identical scripts share a case.
+fn function<'a>(name: &str, scripts: impl Iterator<Item = (&'a str, String)>) -> String {
     let mut arms: Vec<(Vec<&str>, String)> = Vec::new();
-    for (node, text) in texts {
+    for (node, text) in scripts {
         match arms.iter_mut().find(|(_, same)| *same == text) {
             Some((nodes, _)) => nodes.push(node),
             None => arms.push((vec![node], text)),
@@ -135,14 +136,14 @@ fn sent(text: &str) -> String {
     format!("cat {}\n", here_doc(text))
 }
 
-fn changes(tasks: &[Task], which: impl Fn(&Task) -> bool) -> String {
-    tasks.iter().filter(|t| which(t)).map(task).collect()
+fn changes(tasks: &[Task], include: impl Fn(&Task) -> bool) -> String {
+    tasks.iter().filter(|t| include(t)).map(task).collect()
 }
 
 /// Commands that print a task.
 fn task(task: &Task) -> String {
-    let (holds, change) = (&task.holds.text, &task.change);
-    let mut before = format!("# {}\nholds() {{\n{holds}}}\nchange() {{\n", task.title);
+    let (probe, change) = (&task.holds.text, &task.change);
+    let mut before = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
     let mut uploaded = String::new();
     if let Some(Upload { file, to }) = &change.upload {
         let folder = to.rsplit_once('/').map_or("/", |(folder, _)| folder);
@@ -162,8 +163,8 @@ fn task(task: &Task) -> String {
     }
 }
 
-/// Commands that print proofs.
-fn proofs(proofs: &[(&'static str, String)]) -> String {
-    let text = |(name, holds): &(_, String)| format!("holds() {{\n{holds}}}\nproof {name}\n");
-    sent(&proofs.iter().map(text).collect::<String>())
+/// Commands that print read-only checks.
+fn proofs(checks: &[(&'static str, String)]) -> String {
+    let text = |(name, probe): &(_, String)| format!("holds() {{\n{probe}}}\nproof {name}\n");
+    sent(&checks.iter().map(text).collect::<String>())
 }

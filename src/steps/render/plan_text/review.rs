@@ -1,22 +1,22 @@
-//! What has changed since a plan was reviewed.
+//! Compares a reviewed plan with the current one.
 
 use similar::{ChangeTag, TextDiff};
 
 /// The lines in which two plans differ, except those that only name the plan's number.
 #[must_use]
-pub fn differences(reviewed: &str, now: &str) -> Vec<String> {
-    let names_it = |line: &str| line.starts_with("Plan ") || line.contains("--plan ");
-    let diff = TextDiff::from_lines(reviewed, now);
+pub fn differences(reviewed: &str, current: &str) -> Vec<String> {
+    let has_plan_number = |line: &str| line.starts_with("Plan ") || line.contains("--plan ");
+    let diff = TextDiff::from_lines(reviewed, current);
     let lines = diff
         .iter_all_changes()
-        .filter(|change| !names_it(change.value()) && !change.value().trim().is_empty())
+        .filter(|change| !has_plan_number(change.value()) && !change.value().trim().is_empty())
         .filter_map(|change| {
-            let word = match change.tag() {
+            let label = match change.tag() {
                 ChangeTag::Delete => "reviewed",
                 ChangeTag::Insert => "now     ",
                 ChangeTag::Equal => return None,
             };
-            Some(format!("{word}  {}", change.value().trim()))
+            Some(format!("{label}  {}", change.value().trim()))
         });
     let lines: Vec<_> = lines.collect();
     if lines.is_empty() {
@@ -31,10 +31,12 @@ mod tests {
 
     #[test]
     fn differences_are_shown_without_the_number() {
-        let then = "Plan 1 for a\n    icc-etcd-1: Debian 12, etcd 3.4.23\n\nNothing is deleted.\n";
-        let now = "Plan 2 for a\n    icc-etcd-1: Debian 12, etcd 3.5.16\n\nNothing is deleted.\n";
+        let reviewed =
+            "Plan 1 for a\n    icc-etcd-1: Debian 12, etcd 3.4.23\n\nNothing is deleted.\n";
+        let current =
+            "Plan 2 for a\n    icc-etcd-1: Debian 12, etcd 3.5.16\n\nNothing is deleted.\n";
         assert_eq!(
-            differences(then, now),
+            differences(reviewed, current),
             [
                 "reviewed  icc-etcd-1: Debian 12, etcd 3.4.23",
                 "now       icc-etcd-1: Debian 12, etcd 3.5.16"

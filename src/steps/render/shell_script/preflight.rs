@@ -1,5 +1,5 @@
-//! What the exported script looks at before it changes anything: whether a machine is still as it
-//! was when the script was made. The engine surveys; a script can only refuse.
+//! The exported script's preflight checks. Unlike the engine, the script cannot adapt to a machine
+//! that has changed since the export, so it stops.
 
 use crate::{
     cluster::{Cluster, Member},
@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-/// Looks, each a name and a text that holds or says why not.
+/// Returns each check's name and its probe, which prints the reason if it fails.
 #[must_use]
 pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
     let apt = "[ -x /usr/bin/apt-get ] && [ -d /run/systemd/system ] || \
@@ -33,16 +33,15 @@ fn address(member: &Member) -> String {
     )
 }
 
-/// A file that somebody agreed to have moved aside gets a dated name when it is replaced; any other
-/// is not touched.
+/// Fails if a file would be replaced that the user has not agreed to move aside.
 fn files(node: &NodeContext<'_>) -> String {
-    let texts: String = whole_files(node)
+    let probes: String = whole_files(node)
         .iter()
         .filter(|(path, _)| !(node.facts.aside_agreed && node.facts.has_file(path)))
         .map(|(path, digest)| {
-            let ours = if *path == etcdctl_profile::PROFILE { etcdctl_profile::is_ours() } else { "false".to_owned() };
+            let is_managed = if *path == etcdctl_profile::PROFILE { etcdctl_profile::is_ours() } else { "false".to_owned() };
             format!(
-                "if [ -e {path} ] && ! {ours}; then\n\
+                "if [ -e {path} ] && ! {is_managed}; then\n\
                  \x20 sum=$(sha256sum <{path})\n\
                  \x20 [ \"${{sum%% *}}\" = {digest} ] || {{ echo '{path} already exists, with other content'; exit 1; }}\n\
                  fi\n"
@@ -50,21 +49,21 @@ fn files(node: &NodeContext<'_>) -> String {
         })
         .collect();
     if node.facts.aside_agreed && node.facts.has_settings() {
-        return texts + ":\n";
+        return probes + ":\n";
     }
     let (path, read) = (env_file::PATH, env_file::READ);
     let compared = env_file::compared(node, "is:        ", &[]);
-    let without = env_file::has_none_of_ours(node.facts);
-    format!("{texts}( {without}) >/dev/null && exit 0\n{read} {path} | {compared}")
+    let is_unconfigured = env_file::has_none_of_ours(node.facts);
+    format!("{probes}( {is_unconfigured}) >/dev/null && exit 0\n{read} {path} | {compared}")
 }
 
 /// The script works on all nodes at once, so it must not restart members that serve.
 fn restart(node: &NodeContext<'_>) -> String {
     let started = start::tasks(node).into_iter().find(|task| task.id.name == "started");
-    let same = started.map(|task| task.holds.text).unwrap_or_default();
+    let probe = started.map(|task| task.holds.text).unwrap_or_default();
     format!(
         "{has_log} && systemctl is-active -q etcd || exit 0\n\
-         ( {same}) && exit 0\n\
+         ( {probe}) && exit 0\n\
          echo 'etcd would have to restart; quorate up restarts one member at a time'\n\
          exit 1\n",
         has_log = data_dir::has_log(node.cluster),

@@ -10,8 +10,8 @@ use crate::{
     steps::{LocalFile, Script},
 };
 
-/// Fails unless `/bin/sh` can read the whole text.
-fn reads_as_sh(text: &str) {
+/// Panics unless `/bin/sh` can parse the script.
+fn assert_valid_sh(text: &str) {
     let mut sh = Command::new("/bin/sh")
         .arg("-n")
         .stdin(Stdio::piped())
@@ -25,7 +25,7 @@ fn reads_as_sh(text: &str) {
 
 const KEY: &str = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n";
 
-fn material(key: &Path) -> Material {
+fn node_files(key: &Path) -> Material {
     let file = LocalFile {
         path: key.to_owned(),
         name: "kubernetes-key.pem".to_owned(),
@@ -42,17 +42,17 @@ fn material(key: &Path) -> Material {
     }
 }
 
-fn script(c: &Cluster, release: Release, key: &Path) -> String {
-    let all = |m: &Member| m.name.clone();
-    let materials = c.members.iter().map(|m| (all(m), material(key))).collect();
-    let facts = c.members.iter().map(|m| (all(m), Facts::assumed(release))).collect();
-    as_sh(c, &materials, &facts, Basis::Assumed(release))
+fn script(cluster: &Cluster, release: Release, key: &Path) -> String {
+    let name = |m: &Member| m.name.clone();
+    let files = cluster.members.iter().map(|m| (name(m), node_files(key))).collect();
+    let facts = cluster.members.iter().map(|m| (name(m), Facts::assumed(release))).collect();
+    as_sh(cluster, &files, &facts, Basis::Assumed(release))
 }
 
 #[test]
-fn every_text_of_every_task_is_sh() {
-    let c = lab();
-    let mut texts = BTreeSet::new();
+fn every_task_script_is_valid_sh() {
+    let cluster = lab();
+    let mut scripts = BTreeSet::new();
     for release in Release::ALL {
         let assumed = Facts::assumed(release);
         let mut busy = Facts { has_lists: false, dpkg_broken: true, ..assumed.clone() };
@@ -63,58 +63,64 @@ fn every_text_of_every_task_is_sh() {
             std::sync::Arc::new(crate::steps::Request { packages: true, ..Default::default() });
         busy.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
         for facts in &[assumed, busy] {
-            for member in &c.members {
+            for member in &cluster.members {
                 for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
-                    let files = &material(Path::new("/k"));
-                    for t in tasks(step, &NodeContext { cluster: &c, member, files, facts }) {
-                        for text in [Some(&t.holds), Some(&t.change), t.undo.as_ref()] {
+                    let files = &node_files(Path::new("/k"));
+                    for task in
+                        tasks(step, &NodeContext { cluster: &cluster, member, files, facts })
+                    {
+                        for text in [Some(&task.holds), Some(&task.change), task.undo.as_ref()] {
                             let text = text.map_or("", |script| script.text.as_str());
                             assert!(text.is_empty() || text.ends_with('\n'), "{text}");
-                            texts.insert(text.to_owned());
+                            scripts.insert(text.to_owned());
                         }
                     }
                 }
             }
         }
     }
-    assert!(texts.len() > 50, "{}", texts.len());
-    for text in texts {
-        reads_as_sh(&format!("run() {{\n{text}:\n}}\n"));
+    assert!(scripts.len() > 50, "{}", scripts.len());
+    for text in scripts {
+        assert_valid_sh(&format!("run() {{\n{text}:\n}}\n"));
     }
 }
 
-/// Every text of the first member, each with the releases that have it.
+/// Snapshots every script of the first member, labeled with the releases that use it.
 #[test]
-fn what_runs_on_a_node_changes_only_on_purpose() {
-    let c = lab();
-    let mut texts = Vec::<(String, Vec<&str>)>::new();
+fn node_scripts_match_the_snapshot() {
+    let cluster = lab();
+    let mut scripts = Vec::<(String, Vec<&str>)>::new();
     for release in Release::ALL {
-        let (files, facts) = (&material(Path::new("/k")), &Facts::assumed(release));
-        let node = NodeContext { cluster: &c, member: &c.members[0], files, facts };
+        let (files, facts) = (&node_files(Path::new("/k")), &Facts::assumed(release));
+        let node = NodeContext { cluster: &cluster, member: &cluster.members[0], files, facts };
         for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
-            for t in tasks(step, &node) {
-                let undo = t.undo.map(|undo| format!("# {} undo\n{}", t.id, undo.text));
-                let (holds, change) = (t.holds.text, t.change.text);
-                let all =
-                    [format!("# {} holds\n{holds}", t.id), format!("# {} change\n{change}", t.id)];
+            for task in tasks(step, &node) {
+                let undo = task.undo.map(|undo| format!("# {} undo\n{}", task.id, undo.text));
+                let (probe, change) = (task.holds.text, task.change.text);
+                let all = [
+                    format!("# {} holds\n{probe}", task.id),
+                    format!("# {} change\n{change}", task.id),
+                ];
                 for text in all.into_iter().chain(undo) {
-                    match texts.iter_mut().find(|(known, _)| *known == text) {
-                        Some((_, on)) => on.push(release.code_name()),
-                        None => texts.push((text, vec![release.code_name()])),
+                    match scripts.iter_mut().find(|(known, _)| *known == text) {
+                        Some((_, releases)) => releases.push(release.code_name()),
+                        None => scripts.push((text, vec![release.code_name()])),
                     }
                 }
             }
         }
     }
-    let texts = texts.into_iter().map(|(text, on)| format!("# On {}\n{text}\n", on.join(", ")));
-    insta::assert_snapshot!("texts", texts.collect::<String>());
+    let scripts = scripts
+        .into_iter()
+        .map(|(text, releases)| format!("# On {}\n{text}\n", releases.join(", ")));
+    insta::assert_snapshot!("texts", scripts.collect::<String>());
 }
 
 #[test]
-fn the_script_is_sh_and_holds_no_secret() {
+fn the_script_is_valid_sh_and_contains_no_secret() {
     for release in Release::ALL {
         let text = script(&lab(), release, Path::new("/lab/kubernetes-key.pem"));
-        reads_as_sh(&text);
+        assert_valid_sh(&text);
         assert!(!text.contains("<kubernetes-key.pem:"), "a placeholder is left");
         assert!(!text.contains("c2VjcmV0"));
         let piped = format!("key /lab/kubernetes-key.pem {} || return 1\n", KEY.len());
@@ -126,28 +132,27 @@ fn the_script_is_sh_and_holds_no_secret() {
     }
 }
 
-/// Runs the script with an `ssh` that runs a node's text here, with the node's commands replaced:
-/// what is written goes into a directory.
+/// Runs the exported script with a mock `ssh` that records its calls.
 #[test]
-fn paths_that_are_hostile_stay_whole() {
+fn hostile_paths_are_quoted() {
     let dir = tempfile::tempdir().unwrap();
-    let odd = dir.path().join("it's $(touch pwned); \"%h\" `x`");
-    std::fs::create_dir(&odd).unwrap();
-    let key = odd.join("k=e y.pem");
-    // Without its last newline, it still arrives whole.
+    let hostile_dir = dir.path().join("it's $(touch pwned); \"%h\" `x`");
+    std::fs::create_dir(&hostile_dir).unwrap();
+    let key = hostile_dir.join("k=e y.pem");
+    // The key must arrive intact even if its file has no final newline.
     std::fs::write(&key, KEY.trim_end()).unwrap();
-    let mut c = lab();
-    c.login.identity = Some(odd.join("id"));
-    c.login.user = Some("o'brien".to_owned());
-    for m in &mut c.members {
+    let mut cluster = lab();
+    cluster.login.identity = Some(hostile_dir.join("id"));
+    cluster.login.user = Some("o'brien".to_owned());
+    for m in &mut cluster.members {
         m.ssh_host = Some("-oProxyCommand=touch pwned".to_owned());
     }
-    let text = script(&c, Release::Bookworm, &key);
-    reads_as_sh(&text);
+    let text = script(&cluster, Release::Bookworm, &key);
+    assert_valid_sh(&text);
     let bin = dir.path().join("bin");
     std::fs::create_dir(&bin).unwrap();
     let out = dir.path().join("out");
-    // Each call keeps its arguments and what it is sent, and answers 0.
+    // Each call saves its arguments and standard input, and exits with 0.
     let ssh = format!(
         "#!/bin/sh\nat=$(mktemp -d {0}.XXXXXX)\nprintf '%s\\n' \"$@\" >$at/args\ncat >$at/text\n",
         out.display()
@@ -165,25 +170,25 @@ fn paths_that_are_hostile_stay_whole() {
         .spawn()
         .unwrap();
     sh.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
-    let done = sh.wait_with_output().unwrap();
-    assert!(done.status.success() && done.stderr.is_empty(), "{done:?}");
+    let output = sh.wait_with_output().unwrap();
+    assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
     assert!(!dir.path().join("pwned").exists());
 
-    let identity = format!("IdentityFile={}", ssh_config_path(&odd.join("id")));
+    let identity = format!("IdentityFile={}", ssh_config_path(&hostile_dir.join("id")));
     let mut keys = 0;
     let mut calls = 0;
     for entry in std::fs::read_dir(dir.path()).unwrap() {
-        let at = entry.unwrap().path();
-        if !at.file_name().unwrap().to_string_lossy().starts_with("out.") {
+        let call_dir = entry.unwrap().path();
+        if !call_dir.file_name().unwrap().to_string_lossy().starts_with("out.") {
             continue;
         }
         calls += 1;
-        let args = std::fs::read_to_string(at.join("args")).unwrap();
+        let args = std::fs::read_to_string(call_dir.join("args")).unwrap();
         for word in ["BatchMode=yes", "o'brien", &identity, "--", "-oProxyCommand=touch pwned"] {
             assert!(args.lines().any(|arg| arg == word), "{word:?} is not in {args}");
         }
-        let text = std::fs::read_to_string(at.join("text")).unwrap();
-        reads_as_sh(&text);
+        let text = std::fs::read_to_string(call_dir.join("text")).unwrap();
+        assert_valid_sh(&text);
         keys += usize::from(text.contains(&format!("<<'EOF'\n{KEY}EOF\n")));
     }
     assert_eq!((calls, keys), (5 * 6 + 1, 5));
@@ -200,15 +205,15 @@ fn a_node_that_cannot_be_reached_ends_the_script_before_any_change() {
     let file = dir.path().join("script");
     std::fs::write(&file, text).unwrap();
     let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
-    let done = Command::new("/bin/sh").arg(&file).env("PATH", path).output().unwrap();
-    assert_eq!(done.status.code(), Some(1), "{done:?}");
+    let output = Command::new("/bin/sh").arg(&file).env("PATH", path).output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
     assert_eq!(
-        String::from_utf8_lossy(&done.stdout),
+        String::from_utf8_lossy(&output.stdout),
         "icc-etcd-3: preflight FAILED, no connection\n"
     );
-    let said = String::from_utf8_lossy(&done.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(
-        said,
+        stderr,
         "stopped before the first change: failed on icc-etcd-3. Fix that, then run this script \
          again.\n"
     );
@@ -216,14 +221,14 @@ fn a_node_that_cannot_be_reached_ends_the_script_before_any_change() {
     assert!(sent.contains("proof preflight.data") && !sent.contains("change() {"), "{sent}");
 }
 
-/// The text judges by the first bytes of the log, as the survey does.
+/// Like the survey, the probe identifies the cluster by the first bytes of the WAL.
 #[test]
 fn own_data_is_never_moved_aside() {
     let dir = tempfile::tempdir().unwrap();
     let mut c = lab();
     c.data_dir = dir.path().join("etcd");
     let own = Identity::predict(&c).cluster;
-    let holds = |cluster: ClusterId| {
+    let probe = |cluster: ClusterId| {
         let text = crate::steps::configure::data_dir::no_other_data(&c, cluster, None);
         Command::new("/bin/sh")
             .args(["-c", &text])
@@ -232,44 +237,43 @@ fn own_data_is_never_moved_aside() {
             .unwrap()
             .success()
     };
-    assert!(holds(own), "nothing is there");
+    assert!(probe(own), "nothing is there");
     let wal = c.data_dir.join("member/wal");
     std::fs::create_dir_all(&wal).unwrap();
-    assert!(!holds(own), "a directory without a log is nobody's");
+    assert!(!probe(own), "a directory without a log is nobody's");
     let mark = crate::steps::survey::wal::cluster_id_hex(own);
-    let digits = |at: usize| u8::from_str_radix(&mark[at..at + 2], 16).unwrap();
+    let digits = |index: usize| u8::from_str_radix(&mark[index..index + 2], 16).unwrap();
     let mut log = vec![0; 30];
-    log.extend((0..mark.len() / 2).map(|at| digits(at * 2)));
+    log.extend((0..mark.len() / 2).map(|index| digits(index * 2)));
     std::fs::write(wal.join("0000000000000000-0000000000000000.wal"), log).unwrap();
-    assert!(holds(own));
-    assert!(!holds(ClusterId(own.0 + 1)), "another cluster's");
+    assert!(probe(own));
+    assert!(!probe(ClusterId(own.0 + 1)), "another cluster's");
 }
 
 #[test]
 fn a_key_that_has_changed_since_is_not_sent() {
     let dir = tempfile::tempdir().unwrap();
     let (ssh, key) = (dir.path().join("ssh"), dir.path().join("key.pem"));
-    // As a node's sh does: nothing runs unless it can be read to its end.
+    // Like a node's shell, the mock rejects a truncated script.
     std::fs::write(&ssh, "#!/bin/sh\nexec /bin/sh -n\n").unwrap();
     assert!(Command::new("chmod").arg("+x").arg(&ssh).status().unwrap().success());
     std::fs::write(&key, format!("{KEY}more\n")).unwrap();
     let file = dir.path().join("script");
     std::fs::write(&file, script(&lab(), Release::Bookworm, &key)).unwrap();
     let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
-    let done = Command::new("/bin/sh").arg(&file).env("PATH", path).output().unwrap();
-    assert_eq!(done.status.code(), Some(1), "{done:?}");
-    let said = String::from_utf8_lossy(&done.stderr);
+    let output = Command::new("/bin/sh").arg(&file).env("PATH", path).output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
     let refusal = format!("{} has changed since this script was created\n", key.display());
-    assert_eq!(said.matches(&refusal).count(), 5, "{said}");
-    assert!(said.contains("stopped before starting etcd: failed on icc-etcd-"), "{said}");
+    assert_eq!(stderr.matches(&refusal).count(), 5, "{stderr}");
+    assert!(stderr.contains("stopped before starting etcd: failed on icc-etcd-"), "{stderr}");
 }
 
-/// The frame itself, around tasks of our own.
 #[test]
-fn the_frame_looks_changes_and_looks_again() {
-    let run = |holds: &str, change: &str| {
+fn the_frame_probes_before_and_after_a_change() {
+    let run = |probe: &str, change: &str| {
         let text = format!(
-            "node=n\n{FRAME}holds() {{\n{holds}\n}}\nchange() {{\n{change}\n}}\n\
+            "node=n\n{FRAME}holds() {{\n{probe}\n}}\nchange() {{\n{change}\n}}\n\
              task a.b\necho went on\n"
         );
         let out = Command::new("/bin/sh").args(["-c", &text]).output().unwrap();
@@ -282,12 +286,12 @@ fn the_frame_looks_changes_and_looks_again() {
     assert_eq!(run(":", "exit 1"), "n a.b unchanged went on");
     assert_eq!(run(&format!("[ -e {file} ]"), &format!("touch {file}")), "n a.b changed went on");
     assert_eq!(run("echo no; false", "echo did"), "n a.b FAILED n did n no");
-    // set -e counts: what comes after the fault does not run.
+    // `set -e` takes effect: nothing runs after the failed command.
     assert_eq!(run("false", "set -e\nfalse\necho on"), "n a.b FAILED n");
 }
 
 #[test]
-fn a_file_that_a_text_needs_goes_with_the_script() {
+fn uploads_are_sent_with_the_script() {
     let dir = tempfile::tempdir().unwrap();
     let (from, to) = (dir.path().join("it's here"), dir.path().join("new/there it is"));
     let bytes: Vec<u8> = (0..=255).cycle().take(9001).collect();
@@ -299,9 +303,9 @@ fn a_file_that_a_text_needs_goes_with_the_script() {
         digest: Digest::of(&bytes),
     };
     let to = to.display().to_string();
-    let holds = Script::new(format!("[ -e {} ]\n", quote(&to)));
+    let probe = Script::new(format!("[ -e {} ]\n", quote(&to)));
     let change = Script::new("echo changed\n").with_upload(file, to.clone());
-    let task = Task::new(Step::Install, "release", "Install etcd", holds, change);
+    let task = Task::new(Step::Install, "release", "Install etcd", probe, change);
     let commands = super::task(&task);
     let text = Command::new("/bin/sh").args(["-c", &commands]).output().unwrap();
     assert!(text.stderr.is_empty(), "{text:?}");

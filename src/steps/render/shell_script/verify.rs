@@ -1,4 +1,4 @@
-//! The checks in the form a node can run: etcdctl asks every member by name.
+//! The exported script's final checks, which query every member with etcdctl.
 
 use crate::{
     cluster::{Cluster, Identity, Member},
@@ -8,41 +8,41 @@ use crate::{
     },
 };
 
-const TEXT: &str = include_str!("verify.sh");
+const CHECK_MEMBER: &str = include_str!("verify.sh");
 
-/// The lab's own last line: by now it just works.
+/// Prints the member table at the end of the script.
 pub(super) const TABLE: &str =
     "( . /etc/profile.d/etcdctl.sh; etcdctl member list -w table ) </dev/null\n";
 
-/// Proofs, each a name and a text that holds or says why not. They run on one node, whose
-/// `etcdctl` is set up by `/etc/profile.d/etcdctl.sh`; flags would conflict with that from 3.4 on,
-/// so an endpoint is named by the variable too.
+/// Returns each check's name and its probe. All run on one node, with the `etcdctl` from
+/// `/etc/profile.d/etcdctl.sh`. Endpoints are passed by variable, because flags conflict with
+/// variables since etcd 3.4.
 #[must_use]
 pub(super) fn checks(cluster: &Cluster) -> Vec<(&'static str, String)> {
-    let who = Identity::predict(cluster);
-    let mut ids: Vec<_> = who.members.values().map(|id| id.0.to_string()).collect();
+    let identity = Identity::predict(cluster);
+    let mut ids: Vec<_> = identity.members.values().map(|id| id.0.to_string()).collect();
     ids.sort_unstable();
-    let asked = fill(
-        TEXT,
-        &[("CLUSTER_ID", &who.cluster.0), ("SORTED_IDS", &ids.join(" ")), ("KEY", &KEY)],
+    let function = fill(
+        CHECK_MEMBER,
+        &[("CLUSTER_ID", &identity.cluster.0), ("SORTED_IDS", &ids.join(" ")), ("KEY", &KEY)],
     );
-    let each: String = cluster
+    let calls: String = cluster
         .members
         .iter()
-        .filter_map(|m| Some((m, who.members.get(&m.name)?)))
+        .filter_map(|m| Some((m, identity.members.get(&m.name)?)))
         .map(|(m, id)| format!("asked {} {} {} || exit 1\n", m.name, url(m), id.0))
         .collect();
-    let mut checks = vec![("verify.agrees", asked + &each)];
+    let mut checks = vec![("verify.agrees", function + &calls)];
     if let (Some(first), Some(last)) = (cluster.members.first(), cluster.members.last()) {
         let (first, last) = (url(first), url(last));
-        let text = format!(
+        let script = format!(
             ". /etc/profile.d/etcdctl.sh\n\
              value=$(date +%s)-$$\n\
              ETCDCTL_ENDPOINTS={first} etcdctl put {KEY} \"$value\" || exit 1\n\
              read=$(ETCDCTL_ENDPOINTS={last} etcdctl get {KEY} --print-value-only) || exit 1\n\
              [ \"$read\" = \"$value\" ] || {{ echo \"wrote $value, read $read\"; exit 1; }}\n"
         );
-        checks.push(("verify.healthy", text));
+        checks.push(("verify.healthy", script));
     }
     checks
 }
