@@ -1,4 +1,4 @@
-//! Step 4: etcd's settings, its data directory, and the key that it must be able to read.
+//! Step 4: writes etcd's settings, creates its data directory, and lets it read its key.
 
 pub mod data_dir;
 pub mod env_file;
@@ -8,12 +8,13 @@ use super::{
     Facts, NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_KEY, KEY, written},
     survey::facts::Data,
+    task::script::fill,
 };
 use crate::event::Step;
 
 const STEP: Step = Step::Configure;
 
-/// Moves other data aside, and sets up the directory, the key and two files.
+/// Moves foreign data aside, then sets up the data directory, the key, the settings and etcdctl.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
@@ -39,32 +40,24 @@ pub(super) fn data_aside(node: &NodeContext<'_>) -> Option<Task> {
 fn key(facts: &Facts) -> Task {
     let keys =
         if facts.etcd.client_ca.is_some() { format!("{KEY} {CLIENT_KEY}") } else { KEY.to_owned() };
-    let holds = format!(
-        "closed=$(runuser -u etcd -- sh -c '[ -x /etc/etcd ] || {{ echo /etc/etcd; exit; }}\n\
-         for f; do [ -r \"$f\" ] || {{ echo \"$f\"; exit; }}; done' sh {CA} {CERT} {keys}) || exit 1\n\
-         [ -z \"$closed\" ] || closed=\"$closed $(stat -c '%U:%G %a' \"$closed\" 2>&1)\"\n\
-         case $closed in\n\
-         \x20 '') ;;\n\
-         \x20 '/etc/etcd '*) echo \"etcd has no access to /etc/etcd: ${{closed#* }}\"; exit 1 ;;\n\
-         \x20 *) echo \"${{closed%% *}} cannot be read by etcd: ${{closed#* }}\"; exit 1 ;;\n\
-         esac\n\
-         mode=$(stat -c '%U:%G %a' {KEY})\n\
-         case $mode in *0) ;; *) echo \"{KEY} can be read by anyone: $mode\"; exit 1 ;; esac\n"
+    let probe = fill(
+        include_str!("configure/key_probe.sh"),
+        &[("CA", &CA), ("CERT", &CERT), ("KEYS", &keys), ("KEY", &KEY)],
     );
     let change = format!("set -e\nchown root:etcd {keys}\nchmod 0640 {keys}\n");
-    Task::new(STEP, "key", "Let etcd read its key", Script::new(holds), Script::new(change))
+    Task::new(STEP, "key", "Let etcd read its key", Script::new(probe), Script::new(change))
         .undone_by(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 
 pub(super) fn settings(node: &NodeContext<'_>) -> Task {
     let path = env_file::PATH;
-    let holds = format!(
+    let probe = format!(
         "[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n{read} {path} | {compared}",
         read = env_file::READ,
         compared = env_file::compared(node, "is:        ", &[]),
     );
     let change = env_file::note_removed(node.facts)
-        + &written(path, "root:root", "0644", node.facts, |new| env_file::written(node, new));
-    Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(holds), Script::new(change))
+        + &written(path, "root:root", "0644", node.facts, |temp| env_file::written(node, temp));
+    Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(probe), Script::new(change))
         .undone_by(format!("[ -e {path} ] || exit 0\n{}", env_file::taken_back(node.facts)))
 }
