@@ -5,7 +5,7 @@ mod services;
 pub(super) mod wizard;
 
 use std::{
-    io::{self, IsTerminal},
+    io,
     sync::{
         Arc,
         mpsc::{Receiver, channel},
@@ -17,13 +17,10 @@ use color_eyre::eyre::{Report, Result, WrapErr};
 use openssl::x509::X509;
 
 use self::services::Archive;
-use super::{
-    How,
-    commands::{
-        practice::over_ssh,
-        run::{begin_log, begins, vault},
-    },
-    support::find::Found,
+use super::support::{
+    find::Found,
+    launch::{begin_log, begins, vault},
+    machines::over_ssh,
 };
 use crate::{
     engine,
@@ -36,14 +33,6 @@ use crate::{
     screen::{Capabilities, Context, Model, OpenedFrom, RunMode},
     tui,
 };
-
-/// Whether to open the TUI: there is a terminal, and nothing asks for plain output.
-pub(super) fn wanted(how: &How) -> bool {
-    let set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    let dumb = std::env::var_os("TERM").is_none_or(|term| term == "dumb");
-    let told = how.plain || how.json || how.quiet || how.yes || how.verbose;
-    !told && !dumb && !set("ACCESSIBLE") && io::stdin().is_terminal() && io::stdout().is_terminal()
-}
 
 /// The wizard's SSH login. The run reuses it, so that nothing is asked twice.
 pub(super) struct Entrance {

@@ -3,4 +3,6 @@
 pub(super) mod artifacts;
 pub(super) mod find;
 pub(super) mod known_clusters;
+pub(super) mod launch;
 pub(super) mod lock_file;
+pub(super) mod machines;

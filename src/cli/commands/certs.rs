@@ -1,6 +1,7 @@
 //! Certificates: made, and looked at.
 
 pub(crate) mod import;
+mod table;
 
 use std::{
     fmt::Display,
@@ -9,24 +10,81 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use clap::Subcommand;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
+use self::table::rows;
 use crate::{
     cli::{
-        Certs, How, Target, refused,
+        args::{How, Target},
+        error::{refused, wrong},
         support::{
             artifacts::move_aside,
             find::{Found, find},
         },
-        wrong,
     },
     exit::Exit,
     pki::{
-        Authority, BadAuthority, Requirement, Verdict, gitignore, inspect_files,
+        Authority, BadAuthority, Verdict, gitignore, inspect_files,
         missing::{Issued, OldCertificates, Wanted},
     },
     plain::lines::Paint,
 };
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Certs {
+    /// Create the certificates that are missing, and a CA if there is none
+    ///
+    /// If the cluster file has `{member}` in [tls], each member gets a pair of its own, and so do the
+    /// API server, the operator and backups. Existing files are never changed.
+    Issue {
+        #[command(flatten)]
+        target: Target,
+        /// Where the files go
+        #[arg(long, default_value = ".")]
+        into: PathBuf,
+        /// How many days they are valid
+        #[arg(long, default_value_t = 365)]
+        days: u32,
+        /// Create a new CA, even if the cluster has one
+        #[arg(long)]
+        new_ca: bool,
+    },
+    /// Replace a cluster's certificates with new ones from its CA; the old ones are renamed
+    Renew {
+        #[command(flatten)]
+        target: Target,
+        /// How many days they are valid
+        #[arg(long, default_value_t = 365)]
+        days: u32,
+    },
+    /// Check a cluster's certificates
+    Inspect {
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Find the right certificates in a folder, whatever the files are called
+    ///
+    /// For certificates from a CA team, the keys are in the folder `requests` next to the cluster file,
+    /// where `certs request` put them.
+    Sort {
+        /// The folder; files can be PEM, DER, PKCS#7 or PKCS#12
+        folder: PathBuf,
+        #[command(flatten)]
+        target: Target,
+        /// Copy what the cluster needs to this folder, as PEM
+        #[arg(long)]
+        into: Option<PathBuf>,
+    },
+    /// Create keys, signing requests and a letter to your CA team
+    Request {
+        #[command(flatten)]
+        target: Target,
+        /// Where the files go [default: the folder `requests` next to the cluster file]
+        #[arg(long)]
+        into: Option<PathBuf>,
+    },
+}
 
 pub(crate) fn certs(how: &How, verb: &Certs) -> Result<Exit> {
     match verb {
@@ -152,22 +210,4 @@ pub(crate) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
         }
         failed(&error)
     })
-}
-
-/// Writes the rows of one member; what is not right in words.
-pub(crate) fn rows(out: &mut dyn Write, paint: Paint, rows: &[Requirement]) -> io::Result<()> {
-    for row in rows {
-        let sign = match row.verdict {
-            Verdict::Ok => paint.good("✓"),
-            Verdict::Look => paint.look("!"),
-            Verdict::Wrong => paint.bad("✗"),
-        };
-        writeln!(out, "  {sign} {:30} {}", row.check.title(), row.brief)?;
-        if row.verdict != Verdict::Ok {
-            let remedy = row.remedy.iter().map(|text| format!("\n      {text}"));
-            let remedy = remedy.collect::<String>();
-            writeln!(out, "      {}{remedy}", row.says)?;
-        }
-    }
-    Ok(())
 }

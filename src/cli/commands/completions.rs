@@ -2,15 +2,21 @@
 
 use std::io::{self, Write};
 
-use clap::CommandFactory;
+use clap::{Args, Command};
 use color_eyre::eyre::Result;
 
-use crate::{cli::Cli, exit::Exit};
+use crate::exit::Exit;
 
-pub(crate) fn completions(shell: clap_complete::Shell) -> Result<Exit> {
+#[derive(Debug, Args)]
+pub(crate) struct CompletionsArgs {
+    /// Which shell
+    pub shell: clap_complete::Shell,
+}
+
+pub(crate) fn completions(mut command: Command, args: &CompletionsArgs) -> Result<Exit> {
     // A reader that goes away is an error here, where clap would panic.
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "quorate", &mut text);
+    clap_complete::generate(args.shell, &mut command, "quorate", &mut text);
     io::stdout().write_all(&text)?;
     Ok(Exit::Success)
 }

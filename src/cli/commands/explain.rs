@@ -2,13 +2,20 @@
 
 use std::io::{self, Write};
 
+use clap::Args;
 use color_eyre::eyre::Result;
 
-use crate::{cli::wrong, exit::Exit, findings};
+use crate::{cli::error::wrong, exit::Exit, findings};
 
-pub(crate) fn explain(finding: Option<&str>) -> Result<Exit> {
+#[derive(Debug, Args)]
+pub(crate) struct ExplainArgs {
+    /// The name shown with the problem; without it, lists all names
+    pub finding: Option<String>,
+}
+
+pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
     let mut out = io::stdout();
-    let Some(id) = finding else {
+    let Some(id) = args.finding.as_deref() else {
         for id in findings::ids() {
             writeln!(out, "{id}")?;
         }

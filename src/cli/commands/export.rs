@@ -12,7 +12,7 @@ use color_eyre::eyre::Result;
 
 use super::replay::open_log;
 use crate::{
-    cli::{How, support::artifacts, wrong},
+    cli::{args::How, error::wrong, support::artifacts},
     event::Stamped,
     exit::Exit,
     export::{

@@ -7,11 +7,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use clap::Args;
 use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
     cli::{
-        How, Kubernetes, refused,
+        args::{How, Target},
+        error::refused,
         support::{
             artifacts,
             find::{Found, find},
@@ -28,6 +30,18 @@ use crate::{
     },
     steps::render::kubeadm::{CONFIGURATION, FLAGS, configuration, directions, flags, refusal},
 };
+
+#[derive(Debug, Args)]
+pub(crate) struct Kubernetes {
+    #[command(flatten)]
+    pub target: Target,
+    /// Where the files go
+    #[arg(long, value_name = "DIR", default_value = "kubernetes")]
+    pub into: PathBuf,
+    /// How many days the API server's certificate is valid
+    #[arg(long, default_value_t = 365)]
+    pub days: u32,
+}
 
 pub(crate) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
     let found = find(&args.target)?;

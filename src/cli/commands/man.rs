@@ -2,12 +2,12 @@
 
 use std::io;
 
-use clap::CommandFactory;
+use clap::Command;
 use color_eyre::eyre::Result;
 
-use crate::{cli::Cli, exit::Exit};
+use crate::exit::Exit;
 
-pub(crate) fn man() -> Result<Exit> {
-    clap_mangen::Man::new(Cli::command()).render(&mut io::stdout())?;
+pub(crate) fn man(command: Command) -> Result<Exit> {
+    clap_mangen::Man::new(command).render(&mut io::stdout())?;
     Ok(Exit::Success)
 }

@@ -7,18 +7,22 @@ use std::{
     sync::Arc,
 };
 
+use clap::{Args, ValueEnum};
 use color_eyre::eyre::Result;
 
-use super::{
-    practice::over_ssh,
-    run::{opened, planned, vault},
-};
 use crate::{
     cli::{
-        Form, How, Plan, refused,
-        support::{artifacts, find::Found, lock_file},
+        args::{How, Target},
+        error::refused,
+        support::{
+            artifacts,
+            find::Found,
+            launch::{opened, planned, vault},
+            lock_file,
+            machines::over_ssh,
+        },
     },
-    cluster::{Cluster, Identity, MemberName},
+    cluster::{Cluster, Identity, MemberName, Release},
     engine::{Vault, VaultError, evaluate, observe},
     event::{Finding, Intent, Severity},
     exit::Exit,
@@ -33,6 +37,33 @@ use crate::{
         },
     },
 };
+
+#[derive(Debug, Args)]
+pub(crate) struct Plan {
+    #[command(flatten)]
+    pub target: Target,
+    /// Print the plan as a script that needs only ssh
+    #[arg(long = "as", value_name = "FORM")]
+    pub form: Option<Form>,
+    /// Check the machines first, instead of assuming that they are new
+    #[arg(long)]
+    pub live: bool,
+    /// Save the plan next to the cluster file; `up --plan` runs only that plan
+    #[arg(long, requires = "live", conflicts_with = "form")]
+    pub save: bool,
+    /// The release to assume for the machines
+    #[arg(long, default_value = "bookworm")]
+    pub release: Release,
+    /// Accept the host keys of new machines, but never a changed key
+    #[arg(long)]
+    pub accept_new_host_keys: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Form {
+    /// A POSIX shell script
+    Sh,
+}
 
 pub(crate) fn plan(how: &How, args: &Plan) -> Result<Exit> {
     let found = opened(how, &args.target)?;

@@ -1,33 +1,88 @@
 //! Practice machines on this computer: made, stopped, deleted; bare, with a cluster on them.
 
 use std::{
-    ffi::OsString,
-    io::{self, IsTerminal, Write},
+    io::{self, Write},
+    net::Ipv4Addr,
     os::unix::process::CommandExt,
+    path::PathBuf,
     process::Command,
-    sync::Arc,
     thread,
 };
 
+use clap::{Args, Subcommand};
 use color_eyre::eyre::{Result, WrapErr};
-use indicatif::{ProgressBar, ProgressStyle};
 
-use super::run;
+use super::up::{self, Up};
 use crate::{
     cli::{
-        How, Practice, PracticeOptions, PracticeVerb, Target, Up, interactive::building::Told,
-        refused, support::find::Found, wrong,
+        args::{How, Target},
+        error::{exit_of, wrong},
+        interactive::wizard,
+        support::{
+            find::FILE,
+            machines::{Told, as_root, machines, machines_up, releases, say},
+        },
     },
-    cluster::{MemberName, etcd::Source},
-    engine::connector::ssh::SshConnector,
+    cluster::{EtcdVersion, MemberName, Release, Token, etcd},
     exit::Exit,
-    pki::Verdict,
-    plain::{ask, lines::Paint},
-    practice,
-    practice::{Options, State},
-    ssh::{prompt::Prompter, ssh_config::in_home},
+    practice::{self, Options, State},
     steps::Request,
 };
+
+#[derive(Debug, Args)]
+pub(crate) struct Practice {
+    #[command(flatten)]
+    pub options: PracticeOptions,
+    #[command(subcommand)]
+    pub verb: Option<PracticeVerb>,
+}
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct PracticeOptions {
+    /// The folder for image, disks and cluster file
+    #[arg(long, global = true, default_value = "/var/lib/quorate")]
+    pub dir: PathBuf,
+    /// The Debian release of the machines [default: bookworm]
+    #[arg(long, global = true)]
+    pub release: Option<Release>,
+    /// The number of machines: 3, 5 or 7 [default: 5]
+    #[arg(long, global = true, value_parser = ["3", "5", "7"])]
+    pub machines: Option<String>,
+    /// Their /24 network [default: 198.18.30.0]
+    #[arg(long, global = true)]
+    pub subnet: Option<Ipv4Addr>,
+    /// The cluster's token, which is part of every ID
+    #[arg(long, global = true)]
+    pub token: Option<Token>,
+    /// The etcd release to install, such as 3.6.17 [default: Debian's package]
+    #[arg(long, global = true, value_name = "VERSION", value_parser = etcd::release)]
+    pub etcd: Option<EtcdVersion>,
+    /// A folder or URL with etcd releases, if the machines cannot download them from upstream
+    #[arg(long, global = true, value_name = "FOLDER|URL")]
+    pub etcd_source: Option<etcd::Source>,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PracticeVerb {
+    /// Create and start the machines, without a cluster
+    Up {
+        /// Stop when standard input closes
+        #[arg(long, hide = true)]
+        with_parent: bool,
+    },
+    /// Shut the machines down, and keep their disks
+    Stop,
+    /// Show which machines are running
+    Status,
+    /// Give machines fresh disks
+    New {
+        /// Their names
+        #[arg(value_name = "NODE", required = true)]
+        nodes: Vec<MemberName>,
+    },
+    /// Stop the machines, and delete everything made for them
+    Delete,
+}
 
 pub(crate) fn practice(how: &How, args: &Practice) -> Result<Exit> {
     let options = options(&args.options)?;
@@ -64,8 +119,8 @@ pub(crate) fn practice(how: &How, args: &Practice) -> Result<Exit> {
 
 /// Machines, and a cluster on them.
 fn with_a_cluster(how: &How, options: &Options) -> Result<Exit> {
-    if crate::cli::interactive::wanted(how) {
-        return crate::cli::interactive::wizard::open(options, true);
+    if how.wants_tui() {
+        return wizard::open(options, true);
     }
     // Root makes the machines; the cluster on them is the person's own work, log and all.
     if practice::needs_root() {
@@ -76,9 +131,8 @@ fn with_a_cluster(how: &How, options: &Options) -> Result<Exit> {
     } else {
         machines_up(how, options)?;
     }
-    let cluster =
-        Some(options.dir.join(crate::cli::support::find::FILE).to_string_lossy().into_owned());
-    run::up(how, &Up { target: Target { cluster }, ..Up::default() }, Request::default())
+    let cluster = Some(options.dir.join(FILE).to_string_lossy().into_owned());
+    up::up(how, &Up { target: Target { cluster }, ..Up::default() }, Request::default())
 }
 
 /// Machines alone; says how a cluster is made on them.
@@ -122,33 +176,9 @@ fn told(how: &How, options: &Options, with_parent: bool) -> Result<Exit> {
         }
         Err(error) => {
             tell(&Told::Failed { why: format!("{error:#}") })?;
-            Ok(crate::cli::exit_of(&error))
+            Ok(exit_of(&error))
         }
     }
-}
-
-/// The options as they are written on a command line.
-pub(crate) fn words(options: &Options) -> Vec<OsString> {
-    let mut words: Vec<OsString> = vec!["--dir".into(), options.dir.clone().into()];
-    let mut add = |name: &str, value: Option<String>| {
-        if let Some(value) = value {
-            words.extend([name.into(), value.into()]);
-        }
-    };
-    add("--release", options.release.map(|release| release.to_string()));
-    add("--machines", options.machines.map(|machines| machines.to_string()));
-    add("--subnet", options.subnet.map(|subnet| subnet.to_string()));
-    add("--token", options.token.as_ref().map(ToString::to_string));
-    if let Some((version, source)) = &options.etcd {
-        add("--etcd", Some(version.to_string()));
-        let source = match source {
-            Source::Upstream => None,
-            Source::Mirror(url) => Some(url.into()),
-            Source::Folder(folder) => Some(folder.into()),
-        };
-        words.extend(source.into_iter().flat_map(|source| ["--etcd-source".into(), source]));
-    }
-    words
 }
 
 fn options(args: &PracticeOptions) -> Result<Options> {
@@ -169,25 +199,6 @@ fn options(args: &PracticeOptions) -> Result<Options> {
     })
 }
 
-/// Where releases of etcd come from; a folder as it is found from anywhere.
-pub(crate) fn releases(source: Source) -> Result<Source> {
-    let Source::Folder(typed) = source else { return Ok(source) };
-    match in_home(&typed.to_string_lossy()).canonicalize() {
-        Ok(folder) if folder.is_dir() => Ok(Source::Folder(folder)),
-        _ => Err(wrong(format!(
-            "there is no folder {} with releases of etcd on this computer",
-            typed.display()
-        ))),
-    }
-}
-
-fn say(how: &How, text: &str) -> Result<()> {
-    if !how.quiet {
-        writeln!(io::stderr(), "{text}")?;
-    }
-    Ok(())
-}
-
 fn status(options: &Options) -> Result<Exit> {
     let machines = practice::status(options).wrap_err("failed to check the machines")?;
     let mut out = io::stdout();
@@ -205,149 +216,9 @@ fn status(options: &Options) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-/// The nodes of a cluster on practice machines that are switched off.
-pub(crate) fn switched_off(found: &Found) -> Vec<MemberName> {
-    let dir = found.file.parent().filter(|_| found.practice);
-    dir.map(practice::switched_off).unwrap_or_default()
-}
-
-/// Starts the machines of a practice cluster if all are switched off, and says so.
-pub(crate) fn switched_on(how: &How, found: &Found) -> Result<()> {
-    let Some(options) = all_off(found) else { return Ok(()) };
-    say(how, "The practice machines are switched off. Starting them.")?;
-    if !practice::needs_root() {
-        return machines_up(how, &options).map(drop);
-    }
-    let mut sudo = as_root(&options, how.quiet)?;
-    sudo.args(["practice", "up", "--quiet"]).args(words(&options));
-    let started = sudo.status().wrap_err("failed to start sudo")?;
-    if started.success() { Ok(()) } else { Err(refused("the practice machines did not start")) }
-}
-
-/// The machines of a practice cluster, if all of them are switched off.
-pub(crate) fn all_off(found: &Found) -> Option<Options> {
-    let dir = found.file.parent()?.to_owned();
-    let off = switched_off(found).len() == found.cluster.members.len();
-    off.then(|| Options { dir, ..Options::default() })
-}
-
-/// The command that starts them again.
-pub(crate) fn start_again(found: &Found) -> String {
-    let dir = found.elsewhere().map(|dir| format!(" --dir {}", dir.display()));
-    format!("`quorate practice up{}`", dir.unwrap_or_default())
-}
-
-/// Logs in to the nodes of that cluster. Of a practice machine that is switched off it says so.
-pub(crate) fn over_ssh(
-    found: &Found,
-    prompter: Arc<dyn Prompter>,
-    accept_new: bool,
-) -> SshConnector {
-    let connect = SshConnector::new(found.cluster.login.clone(), prompter, accept_new);
-    connect.with_off(switched_off(found), start_again(found))
-}
-
-/// The same with a bar, or ten lines without a terminal.
-fn machines_up(how: &How, options: &Options) -> Result<practice::Up> {
-    let bar = bar(how);
-    let mut told = None;
-    let up = machines(how, options, &mut |percent, doing| {
-        // Without a terminal a line says where it is, ten times in all.
-        if bar.is_hidden() && told != Some(percent / 10) {
-            // Nobody reads any more: the machines are made all the same.
-            let _ = say(how, &format!("{percent:3} %  {doing}"));
-            told = Some(percent / 10);
-        }
-        bar.set_position(percent.into());
-        bar.set_message(doing);
-    });
-    bar.finish_and_clear();
-    up
-}
-
-/// Checks this computer, installs what is missing after a yes, builds and boots.
-fn machines(
-    how: &How,
-    options: &Options,
-    tell: &mut dyn FnMut(u8, String),
-) -> Result<practice::Up> {
-    let paint = Paint(how.manner().colour);
-    for check in practice::check(options) {
-        let words = format!("{}: {}", check.what, check.says);
-        match check.verdict {
-            // Missing packages are listed below, root is there by now.
-            Verdict::Look if !matches!(check.what, "packages" | "root") => {
-                say(how, &format!("{} {words}; {}", paint.look("!"), check.way_out))?;
-            }
-            Verdict::Wrong => return Err(refused(format!("{words}; {}", check.way_out))),
-            Verdict::Ok | Verdict::Look => {}
-        }
-    }
-    let missing = practice::missing_tools();
-    if !missing.is_empty() {
-        for tool in &missing {
-            say(how, &format!("missing: {} ({})", tool.name, tool.what_for))?;
-        }
-        let agreed = how.yes
-            || ask::line("Install them with apt-get? (yes or no) ")
-                .is_some_and(|answer| answer.trim() == "yes");
-        if !agreed {
-            return Err(refused(
-                "the practice machines need these packages; install them, or use \
-                                --yes",
-            ));
-        }
-        let names: Vec<_> = missing.iter().map(|tool| tool.name).collect();
-        tell(0, format!("installing {} on this computer", names.join(", ")));
-        practice::install(&missing).wrap_err("failed to install the packages")?;
-    }
-    let up = practice::up(options, &mut |progress| tell(progress.percent, progress.doing));
-    up.wrap_err("failed to start the machines")
-}
-
-fn bar(how: &How) -> ProgressBar {
-    if how.quiet || how.json || how.plain || !io::stderr().is_terminal() {
-        return ProgressBar::hidden();
-    }
-    let style = ProgressStyle::with_template("{bar:32} {percent:>3} %  {elapsed}  {msg}");
-    let bar = ProgressBar::new(100);
-    if let Ok(style) = style {
-        bar.set_style(style);
-    }
-    bar
-}
-
 /// This program with these words once more, as root.
 fn sudo(how: &How, options: &Options) -> Result<Command> {
     let mut sudo = as_root(options, how.quiet)?;
     sudo.args(std::env::args_os().skip(1));
     Ok(sudo)
-}
-
-/// This program through sudo, which asks on the plain terminal itself: no password passes through
-/// quorate. First it is said what root is needed for.
-pub(crate) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
-    if !quiet {
-        announce(options)?;
-    }
-    let program = std::env::current_exe().wrap_err("failed to find the quorate program")?;
-    let mut sudo = Command::new("sudo");
-    sudo.arg("--").arg(program);
-    Ok(sudo)
-}
-
-/// What root is needed for, before sudo asks.
-fn announce(options: &Options) -> Result<()> {
-    let mut out = io::stderr();
-    writeln!(
-        out,
-        "Practice machines need root, for these commands only. sudo may ask for your password:"
-    )?;
-    let commands = practice::privileged_commands(options);
-    let longest = commands.iter().map(|(command, _)| command.chars().count()).max();
-    let width = longest.unwrap_or_default();
-    for (command, what_for) in commands {
-        writeln!(out, "  {command:width$}  {what_for}")?;
-    }
-    Ok(())
 }

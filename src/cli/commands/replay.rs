@@ -11,7 +11,7 @@ use clap::Args;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
 use crate::{
-    cli::{How, interactive, wrong},
+    cli::{args::How, error::wrong},
     event::Ended,
     exit::Exit,
     history::{
@@ -75,7 +75,7 @@ pub(crate) fn replay(how: &How, args: &Replay) -> Result<Exit> {
         return demo(how, &args.pace);
     }
     let path = find::log(&args.log).map_err(|error| wrong(error.to_string()))?;
-    let most = if interactive::wanted(how) && !args.follow { FIRST } else { usize::MAX };
+    let most = if how.wants_tui() && !args.follow { FIRST } else { usize::MAX };
     let log = RunLogReader::begin(&path, most).map_err(|error| refused(error, &path))?;
     show(how, log, beside(&path)?, &args.pace, args.follow)
 }
@@ -141,7 +141,7 @@ fn show(
     pace: &Pace,
     follows: bool,
 ) -> Result<Exit> {
-    if interactive::wanted(how) {
+    if how.wants_tui() {
         on_screen(&mut tui::Session::default(), log, narration, pace, follows)
     } else {
         lines(how, log, follows)

@@ -8,14 +8,18 @@ use std::{
     sync::Arc,
 };
 
+use clap::Args;
 use color_eyre::eyre::{Result, WrapErr};
 
-use super::{practice::over_ssh, run::vault};
 use crate::{
     cli::{
-        How, Target, interactive,
-        support::find::{Found, find},
-        wrong,
+        args::{How, Target},
+        error::wrong,
+        support::{
+            find::{Found, find},
+            launch::vault,
+            machines::over_ssh,
+        },
     },
     cluster::{Member, MemberName},
     engine::{observe, observe::ObservedStep},
@@ -37,11 +41,19 @@ const WHOLE_FILE: &str = "(the whole file: quorate plan --as sh)";
 /// The width of it, in cells.
 const WIDE: usize = 76;
 
+#[derive(Debug, Args)]
+pub(crate) struct ShellArgs {
+    /// The member's name
+    pub node: MemberName,
+    #[command(flatten)]
+    pub target: Target,
+}
+
 /// Becomes `ssh`: the terminal is all its own.
-pub(crate) fn shell(how: &How, node: &MemberName, target: &Target) -> Result<Exit> {
-    let found = find(target)?;
-    let member = found.member(node)?;
-    let person = io::stdin().is_terminal() && !interactive::wanted(how) && !how.quiet;
+pub(crate) fn shell(how: &How, args: &ShellArgs) -> Result<Exit> {
+    let found = find(&args.target)?;
+    let member = found.member(&args.node)?;
+    let person = io::stdin().is_terminal() && !how.wants_tui() && !how.quiet;
     if how.plain || person {
         let paint = Paint(how.manner().colour);
         let text = above(&found, member, paint).unwrap_or_else(|error| {

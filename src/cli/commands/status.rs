@@ -8,14 +8,15 @@ use std::{
 use color_eyre::eyre::Result;
 use serde_json::json;
 
-use super::{
-    practice::{all_off, over_ssh, start_again, switched_off},
-    run::{opened, vault},
-};
 use crate::{
     cli::{
-        How, Target,
-        support::{find::Found, known_clusters},
+        args::{How, Target},
+        support::{
+            find::Found,
+            known_clusters,
+            launch::{opened, vault},
+            machines::{all_off, over_ssh, start_again, switched_off},
+        },
     },
     cluster::Member,
     engine::{

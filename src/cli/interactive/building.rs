@@ -9,24 +9,14 @@ use std::{
 };
 
 use color_eyre::eyre::{Result, WrapErr};
-use serde::{Deserialize, Serialize};
 
 use crate::{
-    cli::commands::practice::{as_root, words},
+    cli::support::machines::{Told, as_root, words},
     practice::{self, Options, State},
     sanitize,
     screen::{self, Context, Model},
     tui,
 };
-
-/// Progress of the process that builds the machines, as JSON lines.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Told {
-    At { percent: u8, doing: String },
-    Up { machines: usize },
-    Failed { why: String },
-}
 
 /// How the build ended.
 pub(crate) enum Built {

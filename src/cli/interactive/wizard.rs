@@ -16,12 +16,14 @@ use self::files::OnDisk;
 use super::{After, Entrance, building};
 use crate::{
     cli::{
-        Target,
-        commands::{practice::all_off, run::planned},
+        args::Target,
+        commands::replay,
         interactive,
         support::{
             find::{FILE, Found, find},
             known_clusters,
+            launch::planned,
+            machines::all_off,
         },
     },
     cluster::{ClusterName, Login},
@@ -78,7 +80,7 @@ pub(crate) fn open(options: &Options, practise: bool) -> Result<Exit> {
             }
             Some(Chosen::Made(path)) => made(&mut terminal, &path, &entrance)?,
             Some(Chosen::Watch) => {
-                crate::cli::commands::replay::watch(&mut terminal)?;
+                replay::watch(&mut terminal)?;
                 After::Back { is_up: false }
             }
             Some(Chosen::Own | Chosen::GoOn) => After::Back { is_up: false },

@@ -9,7 +9,7 @@ use std::{
 use color_eyre::eyre::Result;
 
 use crate::{
-    cli::{Target, wrong},
+    cli::{args::Target, error::wrong},
     cluster::{Cluster, Etcd, Member, MemberName, file},
     history::known,
     practice,

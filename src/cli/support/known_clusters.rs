@@ -9,9 +9,13 @@ use std::{
 
 use jiff::{Timestamp, Zoned, tz::TimeZone};
 
-use super::find::{FILE, Found, find};
+use super::{
+    find::{FILE, Found, find},
+    launch::vault,
+    machines::all_off,
+};
 use crate::{
-    cli::commands::{practice::all_off, run::vault},
+    cli::args::Target,
     cluster::ClusterName,
     engine::status::{Health, StatusReader},
     event::{Ended, Intent, RunState, Step},
@@ -29,8 +33,7 @@ pub(crate) fn tell(options: &Options, told: &mut dyn FnMut(Known)) {
         let was_up = run.as_ref().is_some_and(|run| !stopped(run) && !was_reset(run));
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| stopped(run) && !run.went);
-        let found =
-            find(&crate::cli::Target { cluster: Some(file.to_string_lossy().into_owned()) });
+        let found = find(&Target { cluster: Some(file.to_string_lossy().into_owned()) });
         let known = news(name, run.as_ref(), &file, found.as_ref().ok(), &Zoned::now());
         told(known.clone());
         let found = found.ok().filter(|_| was_up || may_be_up);

@@ -9,7 +9,7 @@ use color_eyre::eyre::Result;
 
 use super::find::Found;
 use crate::{
-    cli::wrong,
+    cli::error::wrong,
     cluster::Digest,
     engine::config::LockFile,
     event::observation::KnownMember,

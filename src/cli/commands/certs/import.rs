@@ -12,12 +12,12 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 
 pub(crate) use self::read::{Folder, for_requests, read, requested, unread};
-use super::rows;
+use super::table::rows;
 use crate::{
     cli::{
-        How, Target, refused,
+        args::{How, Target},
+        error::{refused, wrong},
         support::find::{Found, find},
-        wrong,
     },
     cluster::{Cluster, Secret},
     exit::Exit,

@@ -13,11 +13,8 @@ use std::{
 use super::complete;
 use crate::{
     cli::{
-        commands::{
-            certs::{import, import::Folder},
-            practice::releases,
-        },
-        support::{artifacts::move_aside, find::FILE},
+        commands::certs::import::{self, Folder},
+        support::{artifacts::move_aside, find::FILE, machines::releases},
     },
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},

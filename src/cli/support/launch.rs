@@ -1,4 +1,4 @@
-//! Runs: up, check, members and reset, told as lines.
+//! Configures and starts a run, and connects it to the log, signals and plain output.
 
 use std::{
     io::{self, IsTerminal, Write},
@@ -10,25 +10,24 @@ use std::{
     thread,
 };
 
-use color_eyre::eyre::{Result, WrapErr, bail};
+use color_eyre::eyre::{Result, WrapErr};
 use signal_hook::{
     consts::{SIGHUP, SIGINT, SIGTERM},
     iterator::Signals,
 };
 
-use super::practice::{over_ssh, switched_on};
+use super::{
+    find::{Found, find},
+    lock_file,
+    machines::over_ssh,
+};
 use crate::{
     cli::{
-        Check, How, Reset, Target, Up, interactive, refused,
-        support::{
-            artifacts,
-            find::{Found, find},
-            lock_file,
-        },
-        wrong,
+        args::{How, Target},
+        error::{refused, wrong},
     },
-    engine::{self, Order, RunConfig, Vault, VaultError, config::Reviewed},
-    event::{Ended, Intent, RunEvent, table::member_table},
+    engine::{self, Order, RunConfig, Vault, VaultError},
+    event::{Ended, Intent, RunEvent},
     exit::Exit,
     history::{
         known, lock,
@@ -36,106 +35,9 @@ use crate::{
         run_log::RunLog,
     },
     pki::inspect::SOON,
-    plain::{
-        Manner, Reporter, Verbosity, ask,
-        lines::{Paint, told},
-        summary,
-    },
+    plain::{Reporter, ask},
     ssh::prompt::{Nobody, Prompter},
-    steps::Request,
-    tui,
 };
-
-/// With what another command asks for.
-pub(crate) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
-    let mut found = opened(how, &args.target)?;
-    if more.gone.is_empty() {
-        switched_on(how, &found)?;
-    }
-    let members = &mut Arc::make_mut(&mut found.cluster).members;
-    members.retain(|member| !more.gone.iter().any(|gone| gone == member.name.as_str()));
-    if members.is_empty() {
-        return Err(wrong(
-            "--gone names every member; leave out at least one that has its data".to_owned(),
-        ));
-    }
-    for node in args.move_aside.iter().chain(&more.replace) {
-        found.member(node)?;
-    }
-    let mut config = planned(&found, Intent::Up)?;
-    config.reviewed = args.plan.as_ref().map(|number| {
-        let text = artifacts::reviewed(&found, number);
-        let file = found.file.with_file_name(artifacts::file_name(number));
-        Arc::new(Reviewed { number: number.clone(), text, file })
-    });
-    config.go = how.yes;
-    let (move_aside, remove) = (args.move_aside.iter().cloned().collect(), args.remove.clone());
-    config.request = Arc::new(Request {
-        move_aside,
-        remove,
-        adopt: args.adopt,
-        accept_older_file: args.accept_older_file,
-        ..more
-    });
-    follow(how, &found, config, args.accept_new_host_keys)
-}
-
-pub(crate) fn check(how: &How, args: &Check) -> Result<Exit> {
-    let found = opened(how, &args.target)?;
-    let mut config = planned(&found, Intent::Check)?;
-    config.soon_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
-    follow(how, &found, config, args.accept_new_host_keys)
-}
-
-pub(crate) fn members(how: &How, target: &Target) -> Result<Exit> {
-    let found = opened(how, target)?;
-    let config = planned(&found, Intent::Members)?;
-    let manner = Manner { verbosity: Verbosity::Quiet, ..how.manner() };
-    let mut reporter = Reporter::new(io::sink(), manner);
-    let ended = engine(how, &found, config, false, &mut reporter)?;
-    let asked = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
-    let mut out = io::stdout();
-    match asked {
-        Some(seen) if how.json => {
-            serde_json::to_writer_pretty(&mut out, &seen.knows)?;
-            writeln!(out)?;
-        }
-        Some(seen) => {
-            let table = member_table(&seen.knows, seen.version.knows_learners());
-            writeln!(out, "{table}")?;
-        }
-        None => {}
-    }
-    if ended != Ended::Well {
-        let findings = reporter.state().findings.iter();
-        let told: Vec<_> = findings.flat_map(|finding| told(finding, Paint(false))).collect();
-        bail!("{}\n{}", summary::checked(reporter.state(), ended), told.join("\n"));
-    }
-    Ok(Exit::Success)
-}
-
-pub(crate) fn reset(how: &How, args: &Reset) -> Result<Exit> {
-    let found = opened(how, &args.target)?;
-    let name = &found.cluster.name;
-    let typed = match &args.confirm {
-        Some(confirm) => confirm.to_string(),
-        None => ask::line(&format!(
-            "This stops etcd on all {} nodes of {name}, and moves its data and files aside.\n\
-             To confirm, type the cluster's name: ",
-            found.cluster.members.len()
-        ))
-        .ok_or_else(|| {
-            refused(format!("no terminal to ask for confirmation; use --confirm {name}"))
-        })?,
-    };
-    if typed.trim() != name.as_str() {
-        return Err(refused(format!("{typed:?} is not {name}; nothing was changed")));
-    }
-    let mut config = planned(&found, Intent::Reset)?;
-    config.go = true;
-    config.request = Arc::new(Request { packages: args.packages, ..Request::default() });
-    follow(how, &found, config, false)
-}
 
 /// Finds the cluster, and says what is to be known about it.
 pub(crate) fn opened(how: &How, target: &Target) -> Result<Found> {
@@ -185,23 +87,20 @@ pub(crate) fn begins(config: &mut RunConfig, now: jiff::Timestamp) {
 }
 
 /// Runs it and shows it: on a screen, or in lines.
-fn follow(how: &How, found: &Found, config: RunConfig, accept_new: bool) -> Result<Exit> {
-    if config.intent == Intent::Up && interactive::wanted(how) {
-        let mut terminal = tui::Session::default();
-        return match interactive::follow(&mut terminal, found, &config, accept_new, None)? {
-            interactive::After::Exit(exit) => Ok(exit),
-            // Nothing is behind this screen.
-            interactive::After::Back { .. } => Ok(Exit::Stopped),
-        };
-    }
+pub(crate) fn run_plain(
+    how: &How,
+    found: &Found,
+    config: RunConfig,
+    accept_new: bool,
+) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), how.manner());
-    let ended = engine(how, found, config, accept_new, &mut reporter)?;
+    let ended = run_engine(how, found, config, accept_new, &mut reporter)?;
     reporter.end(ended)?;
     Ok(ended.into())
 }
 
 /// Runs it: events to the log and the reporter, signals and answers to the engine.
-fn engine<W: Write>(
+pub(crate) fn run_engine<W: Write>(
     how: &How,
     found: &Found,
     config: RunConfig,

@@ -1,0 +1,79 @@
+//! Arguments that several commands share.
+
+use std::{
+    env,
+    io::{self, IsTerminal},
+};
+
+use clap::{Args, ValueEnum};
+
+use crate::plain::{Manner, Verbosity};
+
+#[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+pub(crate) struct How {
+    /// Print lines instead of showing a screen
+    #[arg(long, global = true, display_order = 100)]
+    pub plain: bool,
+    /// Print events and results as JSON
+    #[arg(long, global = true, display_order = 100)]
+    pub json: bool,
+    /// Start, and install missing tools, without asking
+    #[arg(long, global = true, display_order = 100)]
+    pub yes: bool,
+    /// When to use color
+    #[arg(long, global = true, display_order = 100, default_value = "auto", value_name = "WHEN")]
+    pub color: When,
+    /// Print only the result
+    #[arg(short, long, global = true, display_order = 100)]
+    pub quiet: bool,
+    /// Print each task and its output
+    #[arg(short, long, global = true, display_order = 100, conflicts_with = "quiet")]
+    pub verbose: bool,
+}
+
+impl How {
+    /// How to print.
+    pub(crate) fn manner(&self) -> Manner {
+        let set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
+        let colour = match self.color {
+            When::Always => true,
+            When::Never => false,
+            When::Auto => {
+                let dumb = env::var_os("TERM").is_some_and(|term| term == "dumb");
+                io::stdout().is_terminal() && !set("NO_COLOR") && !dumb
+            }
+        };
+        let verbosity = match (self.quiet, self.verbose) {
+            (true, _) => Verbosity::Quiet,
+            (_, true) => Verbosity::Verbose,
+            _ => Verbosity::Normal,
+        };
+        Manner { verbosity, colour, json: self.json }
+    }
+
+    /// Whether to open the TUI: there is a terminal, and nothing asks for plain output.
+    pub(crate) fn wants_tui(&self) -> bool {
+        let set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
+        let dumb = env::var_os("TERM").is_none_or(|term| term == "dumb");
+        let told = self.plain || self.json || self.quiet || self.yes || self.verbose;
+        !told
+            && !dumb
+            && !set("ACCESSIBLE")
+            && io::stdin().is_terminal()
+            && io::stdout().is_terminal()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum When {
+    Auto,
+    Always,
+    Never,
+}
+
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct Target {
+    /// The cluster's name, folder or file, or "practice" [default: ./cluster.toml, else practice]
+    pub cluster: Option<String>,
+}

@@ -1,0 +1,26 @@
+//! The table of certificate checks that `certs inspect` and `certs sort` print.
+
+use std::io::{self, Write};
+
+use crate::{
+    pki::{Requirement, Verdict},
+    plain::lines::Paint,
+};
+
+/// Writes the rows of one member; what is not right in words.
+pub(super) fn rows(out: &mut dyn Write, paint: Paint, rows: &[Requirement]) -> io::Result<()> {
+    for row in rows {
+        let sign = match row.verdict {
+            Verdict::Ok => paint.good("✓"),
+            Verdict::Look => paint.look("!"),
+            Verdict::Wrong => paint.bad("✗"),
+        };
+        writeln!(out, "  {sign} {:30} {}", row.check.title(), row.brief)?;
+        if row.verdict != Verdict::Ok {
+            let remedy = row.remedy.iter().map(|text| format!("\n      {text}"));
+            let remedy = remedy.collect::<String>();
+            writeln!(out, "      {}{remedy}", row.says)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,32 @@
+//! `quorate check`: a read-only run of every step.
+
+use clap::Args;
+use color_eyre::eyre::Result;
+
+use crate::{
+    cli::{
+        args::{How, Target},
+        support::launch::{opened, planned, run_plain},
+    },
+    event::Intent,
+    exit::Exit,
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct Check {
+    #[command(flatten)]
+    pub target: Target,
+    /// Warn about certificates that expire within this many days
+    #[arg(long, value_name = "N", default_value_t = 30)]
+    pub warn_days: u32,
+    /// Accept the host keys of new machines, but never a changed key
+    #[arg(long)]
+    pub accept_new_host_keys: bool,
+}
+
+pub(crate) fn check(how: &How, args: &Check) -> Result<Exit> {
+    let found = opened(how, &args.target)?;
+    let mut config = planned(&found, Intent::Check)?;
+    config.soon_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
+    run_plain(how, &found, config, args.accept_new_host_keys)
+}

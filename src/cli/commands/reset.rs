@@ -1,0 +1,54 @@
+//! `quorate reset`: undoes `up` after the user confirms the cluster's name.
+
+use std::sync::Arc;
+
+use clap::Args;
+use color_eyre::eyre::Result;
+
+use crate::{
+    cli::{
+        args::{How, Target},
+        error::refused,
+        support::launch::{opened, planned, run_plain},
+    },
+    cluster::ClusterName,
+    event::Intent,
+    exit::Exit,
+    plain::ask,
+    steps::Request,
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct Reset {
+    #[command(flatten)]
+    pub target: Target,
+    /// Also remove the packages
+    #[arg(long)]
+    pub packages: bool,
+    /// Confirm with the cluster's name, instead of being asked for it
+    #[arg(long, value_name = "NAME")]
+    pub confirm: Option<ClusterName>,
+}
+
+pub(crate) fn reset(how: &How, args: &Reset) -> Result<Exit> {
+    let found = opened(how, &args.target)?;
+    let name = &found.cluster.name;
+    let typed = match &args.confirm {
+        Some(confirm) => confirm.to_string(),
+        None => ask::line(&format!(
+            "This stops etcd on all {} nodes of {name}, and moves its data and files aside.\n\
+             To confirm, type the cluster's name: ",
+            found.cluster.members.len()
+        ))
+        .ok_or_else(|| {
+            refused(format!("no terminal to ask for confirmation; use --confirm {name}"))
+        })?,
+    };
+    if typed.trim() != name.as_str() {
+        return Err(refused(format!("{typed:?} is not {name}; nothing was changed")));
+    }
+    let mut config = planned(&found, Intent::Reset)?;
+    config.go = true;
+    config.request = Arc::new(Request { packages: args.packages, ..Request::default() });
+    run_plain(how, &found, config, false)
+}
