@@ -9,6 +9,8 @@
 //! below, or at its declaration, gives the reason why not. Its tests need not be.
 #![cfg_attr(not(test), warn(clippy::disallowed_methods))]
 
+#[expect(clippy::disallowed_methods, reason = "writes files")]
+mod atomic_file;
 #[expect(clippy::disallowed_methods, reason = "it is the edge to the person's system")]
 pub mod cli;
 pub mod cluster;

@@ -5,13 +5,14 @@
 
 use std::{
     fs,
-    io::{self, ErrorKind, Read, Write},
+    io::{self, ErrorKind, Read},
     path::{Path, PathBuf},
 };
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    atomic_file,
     cluster::{ClusterId, MemberId},
     sanitize,
 };
@@ -85,11 +86,7 @@ pub fn write(cluster_file: &Path, lock: Option<&ClusterLock>) -> io::Result<()> 
     let path = place(cluster_file);
     let Some(lock) = lock else { return fs::remove_file(path) };
     let text = toml::to_string(lock).map_err(io::Error::other)?;
-    let temporary = path.with_extension("lock.new");
-    let mut file = fs::File::create(&temporary)?;
-    write!(file, "{HEAD}{text}")?;
-    file.sync_all()?;
-    fs::rename(temporary, path)
+    atomic_file::write(&path, format!("{HEAD}{text}").as_bytes())
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::place::state_dir;
-use crate::sanitize;
+use crate::{atomic_file, sanitize};
 
 /// Larger than any real draft.
 const MAX_DRAFT_BYTES: u64 = 1 << 20;
@@ -23,12 +23,10 @@ fn draft_path() -> io::Result<PathBuf> {
 /// If the state directory cannot be written.
 pub fn keep(text: &str) -> io::Result<()> {
     let path = draft_path()?;
-    let temp_path = path.with_extension("new");
     if let Some(dir) = path.parent() {
         fs::create_dir_all(dir)?;
     }
-    fs::write(&temp_path, text)?;
-    fs::rename(temp_path, path)
+    atomic_file::write(&path, text.as_bytes())
 }
 
 /// Loads and sanitizes the saved draft, if any.

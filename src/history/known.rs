@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::place::state_dir;
-use crate::{cluster::ClusterName, sanitize};
+use crate::{atomic_file, cluster::ClusterName, sanitize};
 
 /// `PATH_MAX` on Linux.
 const MAX_PATH_BYTES: u64 = 4096;
@@ -19,9 +19,7 @@ const MAX_PATH_BYTES: u64 = 4096;
 pub fn remember(name: &ClusterName, file: &Path) -> io::Result<()> {
     let dir = state_dir()?.join("clusters");
     fs::create_dir_all(&dir)?;
-    let (temp_path, path) = (dir.join(format!(".{name}.new")), dir.join(name.as_str()));
-    fs::write(&temp_path, file.to_string_lossy().as_bytes())?;
-    fs::rename(temp_path, path)
+    atomic_file::write(&dir.join(name.as_str()), file.to_string_lossy().as_bytes())
 }
 
 /// Returns the path of a known cluster's file.

@@ -2,9 +2,8 @@
 
 use std::{
     fs::{self, File},
-    io::Write,
     net::Ipv4Addr,
-    os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, chown},
+    os::unix::fs::{MetadataExt, PermissionsExt, chown},
     path::{Path, PathBuf},
 };
 
@@ -12,7 +11,10 @@ use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
 use super::error::{At, Error};
-use crate::cluster::{Digest, MemberName, Release, Token};
+use crate::{
+    atomic_file,
+    cluster::{Digest, MemberName, Release, Token},
+};
 
 /// Marks a directory as managed by quorate, and stores the owner's user ID.
 const MARKER: &str = ".quorate-practice";
@@ -139,22 +141,9 @@ pub(super) fn remove(path: &Path) -> Result<(), Error> {
     }
 }
 
-/// Writes a file atomically, by renaming a temporary file.
+/// Writes a file atomically, and adds its path to any error.
 pub(super) fn write_whole(path: &Path, content: &[u8], mode: u32) -> Result<(), Error> {
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(".new");
-    let temp_path = path.with_file_name(name);
-    remove(&temp_path)?;
-    let mut file = fs::OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(mode)
-        .open(&temp_path)
-        .at(&temp_path)?;
-    // The umask may have cleared some bits.
-    file.set_permissions(fs::Permissions::from_mode(mode)).at(&temp_path)?;
-    file.write_all(content).at(&temp_path)?;
-    fs::rename(&temp_path, path).at(path)
+    atomic_file::write_with_mode(path, content, mode).at(path)
 }
 
 /// Rejects relative and top-level paths, and any that need quoting in overlay options or unit

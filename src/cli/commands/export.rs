@@ -1,7 +1,7 @@
 //! A run as a file, and as a report.
 
 use std::{
-    fs::{self, OpenOptions},
+    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     str::FromStr,
@@ -12,6 +12,7 @@ use color_eyre::eyre::Result;
 
 use super::replay::open_log;
 use crate::{
+    atomic_file,
     cli::{args::How, error::wrong, support::artifacts},
     event::Stamped,
     exit::Exit,
@@ -303,26 +304,9 @@ fn free(path: &Path, force: bool) -> Result<()> {
 
 /// The file appears whole, or not at all.
 fn write(path: &Path, bytes: &[u8], force: bool) -> Result<()> {
-    let failed = |error: io::Error| wrong(format!("failed to write {}: {error}", path.display()));
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".{}.new", std::process::id()));
-    let new = path.with_file_name(name);
-    let whole = (|| {
-        let mut file = OpenOptions::new().write(true).create_new(true).open(&new)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        if force {
-            return fs::rename(&new, path);
-        }
-        // A link, unlike a renaming, replaces nothing that has come meanwhile; not every disk has
-        // links.
-        match fs::hard_link(&new, path) {
-            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => fs::rename(&new, path),
-            linked => linked,
-        }
-    })();
-    let _ = fs::remove_file(&new);
-    whole.map_err(failed)
+    let write = if force { atomic_file::write } else { atomic_file::write_new };
+    write(path, bytes)
+        .map_err(|error| wrong(format!("failed to write {}: {error}", path.display())))
 }
 
 #[cfg(test)]

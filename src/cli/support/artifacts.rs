@@ -2,13 +2,12 @@
 //! overwritten.
 
 use std::{
-    fs::{self, File},
-    io::{self, Write},
+    fs, io,
     path::{Path, PathBuf},
 };
 
 use super::find::{FILE, Found};
-use crate::{cluster::file, event::Stamped, export::report, history::run_log_reader};
+use crate::{atomic_file, cluster::file, event::Stamped, export::report, history::run_log_reader};
 
 /// What the file of that plan is called.
 pub(crate) fn file_name(number: &str) -> String {
@@ -117,15 +116,11 @@ fn versions() -> String {
 
 /// Writes a file that is not there yet, whole; one that says the same already is as good.
 fn new(path: &Path, text: &str) -> io::Result<()> {
-    match File::create_new(path) {
-        Ok(mut file) => {
-            file.write_all(text.as_bytes())?;
-            file.sync_all()
-        }
+    match atomic_file::write_new(path, text.as_bytes()) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
             if fs::read(path)? == text.as_bytes() { Ok(()) } else { Err(error) }
         }
-        Err(error) => Err(error),
+        result => result,
     }
 }
 

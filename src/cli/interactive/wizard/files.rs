@@ -12,6 +12,7 @@ use std::{
 
 use super::complete;
 use crate::{
+    atomic_file,
     cli::{
         commands::certs::import::{self, Folder},
         support::{artifacts::move_aside, find::FILE, machines::releases},
@@ -166,10 +167,7 @@ fn save(made: &Made, found: Option<&Set>, aside: bool) -> Result<PathBuf, NotSav
         Err(error) => return Err(says(&path, &error)),
     }
     certificates(made, found, &folder)?;
-    let beside = folder.join(format!(".{FILE}.new"));
-    fs::write(&beside, text)
-        .and_then(|()| fs::rename(&beside, &path))
-        .map_err(|error| says(&path, &error))?;
+    atomic_file::write(&path, text.as_bytes()).map_err(|error| says(&path, &error))?;
     Ok(path)
 }
 
