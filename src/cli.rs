@@ -4,6 +4,7 @@ mod args;
 mod commands;
 mod error;
 mod interactive;
+mod logging;
 mod support;
 
 use std::io::{self, Write as _};
@@ -102,6 +103,7 @@ enum What {
 /// # Errors
 /// What it could not do, for the person.
 pub fn run(cli: Cli) -> Result<Exit> {
+    logging::init()?;
     let Cli { how, what } = cli;
     let Some(what) = what else { return bare(&how) };
     match what {

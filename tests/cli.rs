@@ -1,7 +1,7 @@
 //! Commands that need no machines, through the binary.
 #![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
 
-use std::{env, fs, process::Command};
+use std::{env, fs, os::unix::fs::PermissionsExt, process::Command};
 
 use assert_cmd::assert::OutputAssertExt;
 use openssl::{asn1::Asn1Time, x509::X509};
@@ -39,6 +39,29 @@ fn openssl_registers_no_exit_handler_that_could_crash_a_running_thread() {
     Command::new("cc").args(args).current_dir(&dir).assert().success();
     let library = dir.path().join("trace.so");
     quorate(&dir, "plan").env("LD_PRELOAD", library).assert().success().stderr("[loaded]");
+}
+
+#[test]
+fn diagnostics_are_appended_to_a_private_log_without_keys() {
+    let dir = cluster_folder();
+    for args in ["plan", "certs renew"] {
+        quorate(&dir, args).env("QUORATE_LOG", "debug.log").assert().success();
+    }
+    let path = dir.path().join("debug.log");
+    assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    let log = fs::read_to_string(path).unwrap();
+    assert_eq!(log.matches(" started\n").count(), 2, "{log}");
+    assert!(!log.contains("PRIVATE KEY"));
+}
+
+#[test]
+fn a_log_that_cannot_be_opened_is_a_usage_error() {
+    let dir = TempDir::new().unwrap();
+    quorate(&dir, "explain").env("QUORATE_LOG", "").assert().success().stderr("");
+    quorate(&dir, "explain").env("QUORATE_LOG", "missing/log").assert().code(2).stderr(
+        "quorate: failed to open missing/log: No such file or directory (os error 2); set \
+         QUORATE_LOG to a file you can write\n",
+    );
 }
 
 fn certificate(dir: &TempDir, name: &str) -> X509 {
