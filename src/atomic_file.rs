@@ -47,9 +47,11 @@ pub(crate) fn write_new(path: &Path, contents: &[u8]) -> io::Result<()> {
 fn write_temp(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<NamedTempFile> {
     let mut options = OpenOptions::new();
     options.write(true).create_new(true).mode(mode.unwrap_or(DEFAULT_MODE));
+    // A dotfile keeps its name as the prefix: `practice` recognizes a leftover marker by it.
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let prefix = format!(".{}.", name.trim_start_matches('.'));
     // Unlike `tempfile_in`, `make_in` keeps the random file name out of error messages.
-    let temp =
-        Builder::new().prefix(".quorate-").make_in(parent(path), |path| options.open(path))?;
+    let temp = Builder::new().prefix(&prefix).make_in(parent(path), |path| options.open(path))?;
     let mut file = temp.as_file();
     if let Some(mode) = mode {
         // The umask may have cleared some bits.
@@ -118,12 +120,21 @@ mod tests {
     }
 
     #[test]
+    fn a_temporary_file_is_hidden_and_named_after_its_target() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["file", ".file"] {
+            let temp = write_temp(&dir.path().join(name), b"", None).unwrap();
+            assert!(temp.path().file_name().unwrap().to_str().unwrap().starts_with(".file."));
+        }
+    }
+
+    #[test]
     fn a_failed_write_neither_names_nor_leaves_a_temporary_file() {
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir(dir.path().join("directory")).unwrap();
         for name in ["directory", "missing/file"] {
             let error = write(&dir.path().join(name), b"").unwrap_err();
-            assert!(!error.to_string().contains(".quorate-"), "{error}");
+            assert!(!error.to_string().contains('/'), "{error}");
         }
         assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
     }

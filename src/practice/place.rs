@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File},
     net::Ipv4Addr,
-    os::unix::fs::{MetadataExt, PermissionsExt, chown},
+    os::unix::fs::{MetadataExt, chown},
     path::{Path, PathBuf},
 };
 
