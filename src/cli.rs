@@ -1,4 +1,4 @@
-//! The command line and its help texts.
+//! Parses the command line and dispatches to the subcommands in `commands`.
 
 mod args;
 mod commands;
@@ -14,7 +14,7 @@ use color_eyre::eyre::Result;
 
 pub use self::error::exit_of;
 use self::{
-    args::{How, Target},
+    args::{GlobalArgs, Target},
     commands::{
         certs, check, completions, explain, export, kubernetes, man, members, plan, practice,
         replay, reset, shell, status, up,
@@ -28,16 +28,16 @@ use crate::{exit::Exit, practice::Options, steps::Request};
 #[command(after_help = EXAMPLES)]
 pub struct Cli {
     #[command(flatten)]
-    how: How,
+    global: GlobalArgs,
     #[command(subcommand)]
-    what: Option<What>,
+    command: Option<Command>,
 }
 
 const EXAMPLES: &str = "\
 Examples:
   quorate                       start the wizard, which guides you all the way
   quorate practice              create five practice machines here, and a cluster on them
-  quorate plan icc-etcd/        show what `up` would do, without connecting to any machine
+  quorate plan icc-etcd/        show command `up` would do, without connecting to any machine
   quorate up icc-etcd/          set up the cluster
   quorate check icc-etcd        check the cluster; changes nothing
 
@@ -49,12 +49,12 @@ Exit codes:
   4    the cluster is up, but needs attention
   130  stopped by you";
 
-const NO_WORD: &str = "\
+const NO_TERMINAL_MESSAGE: &str = "\
 Without a command, quorate starts the wizard, but the wizard needs a terminal. Here, use a command
 such as `quorate up FILE`.";
 
 #[derive(Debug, Subcommand)]
-enum What {
+enum Command {
     /// Set up the cluster; run it again to continue
     Up(up::Up),
     /// Show what `up` would do, and the cluster you will get
@@ -98,53 +98,55 @@ enum What {
     Man,
 }
 
-/// Does what was asked.
+/// Runs the parsed command and returns its exit code.
 ///
 /// # Errors
-/// What it could not do, for the person.
+/// If the command fails. The message is written for the user.
 pub fn run(cli: Cli) -> Result<Exit> {
     logging::init()?;
-    let Cli { how, what } = cli;
-    let Some(what) = what else { return bare(&how) };
-    match what {
-        What::Up(args) => up::up(&how, &args, Request::default()),
-        What::Check(args) => check::check(&how, &args),
-        What::Status(target) => told(status::status(&how, &target)),
-        What::Members(target) => members::members(&how, &target),
-        What::Restart(target) => up::restart(&how, target),
-        What::Replace(args) => up::replace(&how, args),
-        What::Recover(args) => up::recover(&how, args),
-        What::Reset(args) => reset::reset(&how, &args),
-        What::Plan(args) => told(plan::plan(&how, &args)),
-        What::Practice(args) => practice::practice(&how, &args),
-        What::Certs(verb) => told(certs::certs(&how, &verb)),
-        What::Kubernetes(args) => told(kubernetes::kubernetes(&how, &args)),
-        What::Shell(args) => shell::shell(&how, &args),
-        What::Replay(args) => told(replay::replay(&how, &args)),
-        What::Demo(pace) => told(replay::demo(&how, &pace)),
-        What::Export(args) => export::export(&how, &args),
-        What::Report(args) => told(export::report(&how, &args)),
-        What::Explain(args) => told(explain::explain(&args)),
-        What::Completions(args) => told(completions::completions(Cli::command(), &args)),
-        What::Man => told(man::man(Cli::command())),
+    let Cli { global, command } = cli;
+    let Some(command) = command else { return bare(&global) };
+    match command {
+        Command::Up(args) => up::up(&global, &args, Request::default()),
+        Command::Check(args) => check::check(&global, &args),
+        Command::Status(target) => told(status::status(&global, &target)),
+        Command::Members(target) => members::members(&global, &target),
+        Command::Restart(target) => up::restart(&global, target),
+        Command::Replace(args) => up::replace(&global, args),
+        Command::Recover(args) => up::recover(&global, args),
+        Command::Reset(args) => reset::reset(&global, &args),
+        Command::Plan(args) => told(plan::plan(&global, &args)),
+        Command::Practice(args) => practice::practice(&global, &args),
+        Command::Certs(args) => told(certs::certs(&global, &args)),
+        Command::Kubernetes(args) => told(kubernetes::kubernetes(&global, &args)),
+        Command::Shell(args) => shell::shell(&global, &args),
+        Command::Replay(args) => told(replay::replay(&global, &args)),
+        Command::Demo(pace) => told(replay::demo(&global, &pace)),
+        Command::Export(args) => export::export(&global, &args),
+        Command::Report(args) => told(export::report(&global, &args)),
+        Command::Explain(args) => told(explain::explain(&args)),
+        Command::Completions(args) => told(completions::completions(Cli::command(), &args)),
+        Command::Man => told(man::man(Cli::command())),
     }
 }
 
-/// Whoever reads no further, as `head` does, has what they wanted: what was to be done is done.
-fn told(how: Result<Exit>) -> Result<Exit> {
-    let left = |error: &(dyn std::error::Error + 'static)| {
+/// Treats a broken pipe as success, as in `quorate plan | head`.
+fn told(result: Result<Exit>) -> Result<Exit> {
+    let is_broken_pipe = |error: &(dyn std::error::Error + 'static)| {
         let error = error.downcast_ref::<io::Error>();
         error.is_some_and(|error| error.kind() == io::ErrorKind::BrokenPipe)
     };
-    how.or_else(|error| if error.chain().any(left) { Ok(Exit::Success) } else { Err(error) })
+    result.or_else(
+        |error| if error.chain().any(is_broken_pipe) { Ok(Exit::Success) } else { Err(error) },
+    )
 }
 
-/// No word at all: the wizard, where there is somebody to be led.
-fn bare(how: &How) -> Result<Exit> {
-    if how.wants_tui() {
+/// Opens the wizard, or prints the help if the TUI is unavailable.
+fn bare(global: &GlobalArgs) -> Result<Exit> {
+    if global.wants_tui() {
         return interactive::wizard::open(&Options::default(), false);
     }
     let help = Cli::command().render_help();
-    writeln!(io::stderr(), "{NO_WORD}\n\n{help}")?;
+    writeln!(io::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;
     Ok(Exit::Usage)
 }

@@ -11,26 +11,26 @@
 
 #[expect(clippy::disallowed_methods, reason = "writes files")]
 mod atomic_file;
-#[expect(clippy::disallowed_methods, reason = "it is the edge to the person's system")]
+#[expect(clippy::disallowed_methods, reason = "uses files, the environment and stdio")]
 pub mod cli;
 pub mod cluster;
-#[expect(clippy::disallowed_methods, reason = "it has threads, and clocks for what they do")]
+#[expect(clippy::disallowed_methods, reason = "spawns threads and times their work")]
 pub mod engine;
 pub mod event;
 pub mod exit;
 pub mod export;
 pub mod findings;
-#[expect(clippy::disallowed_methods, reason = "it keeps files")]
+#[expect(clippy::disallowed_methods, reason = "reads and writes state files")]
 pub mod history;
 pub mod pki;
 pub mod plain;
 pub mod plan;
-#[expect(clippy::disallowed_methods, reason = "it makes machines of this computer")]
+#[expect(clippy::disallowed_methods, reason = "manages local containers")]
 pub mod practice;
 pub mod sanitize;
 pub mod screen;
-#[expect(clippy::disallowed_methods, reason = "it is the network")]
+#[expect(clippy::disallowed_methods, reason = "opens network connections")]
 pub mod ssh;
 pub mod steps;
-#[expect(clippy::disallowed_methods, reason = "it owns the terminal, with clock and threads")]
+#[expect(clippy::disallowed_methods, reason = "uses the terminal, the clock and threads")]
 pub mod tui;

@@ -1,5 +1,5 @@
-//! The quorate binary: reads the command line, and reports what went wrong.
-#![expect(clippy::print_stderr, reason = "the last words of a failed program go to stderr")]
+//! The quorate binary: parses the command line, runs the command, and prints any error.
+#![expect(clippy::print_stderr, reason = "fatal errors go to stderr")]
 
 use std::process::ExitCode;
 

@@ -1,5 +1,5 @@
-//! Commands that need no machines, through the binary.
-#![expect(clippy::unwrap_used, reason = "helpers of tests, which clippy does not see as tests")]
+//! End-to-end tests of the commands that need no machines.
+#![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
 use std::{env, fs, os::unix::fs::PermissionsExt, process::Command};
 

@@ -10,8 +10,8 @@ use clap::{Args, ValueEnum};
 use crate::plain::{Manner, Verbosity};
 
 #[derive(Debug, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
-pub(crate) struct How {
+#[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
+pub(crate) struct GlobalArgs {
     /// Print lines instead of showing a screen
     #[arg(long, global = true, display_order = 100)]
     pub plain: bool,
@@ -23,7 +23,7 @@ pub(crate) struct How {
     pub yes: bool,
     /// When to use color
     #[arg(long, global = true, display_order = 100, default_value = "auto", value_name = "WHEN")]
-    pub color: When,
+    pub color: ColorChoice,
     /// Print only the result
     #[arg(short, long, global = true, display_order = 100)]
     pub quiet: bool,
@@ -32,16 +32,16 @@ pub(crate) struct How {
     pub verbose: bool,
 }
 
-impl How {
-    /// How to print.
+impl GlobalArgs {
+    /// Resolves the output options from the flags and the environment.
     pub(crate) fn manner(&self) -> Manner {
-        let set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
-        let colour = match self.color {
-            When::Always => true,
-            When::Never => false,
-            When::Auto => {
+        let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
+        let color = match self.color {
+            ColorChoice::Always => true,
+            ColorChoice::Never => false,
+            ColorChoice::Auto => {
                 let dumb = env::var_os("TERM").is_some_and(|term| term == "dumb");
-                io::stdout().is_terminal() && !set("NO_COLOR") && !dumb
+                io::stdout().is_terminal() && !is_set("NO_COLOR") && !dumb
             }
         };
         let verbosity = match (self.quiet, self.verbose) {
@@ -49,24 +49,24 @@ impl How {
             (_, true) => Verbosity::Verbose,
             _ => Verbosity::Normal,
         };
-        Manner { verbosity, colour, json: self.json }
+        Manner { verbosity, colour: color, json: self.json }
     }
 
     /// Whether to open the TUI: there is a terminal, and nothing asks for plain output.
     pub(crate) fn wants_tui(&self) -> bool {
-        let set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
+        let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
         let dumb = env::var_os("TERM").is_none_or(|term| term == "dumb");
-        let told = self.plain || self.json || self.quiet || self.yes || self.verbose;
-        !told
+        let plain_requested = self.plain || self.json || self.quiet || self.yes || self.verbose;
+        !plain_requested
             && !dumb
-            && !set("ACCESSIBLE")
+            && !is_set("ACCESSIBLE")
             && io::stdin().is_terminal()
             && io::stdout().is_terminal()
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum When {
+pub(crate) enum ColorChoice {
     Auto,
     Always,
     Never,

@@ -4,32 +4,31 @@ use color_eyre::eyre::Report;
 
 use crate::{exit::Exit, practice::Error as MachinesError};
 
-/// A mistake of the person's, with the exit code that tells what it came to.
+/// A user error and its exit code.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-struct Wrong {
+struct CliError {
     message: String,
-    /// How the program ends.
     exit: Exit,
 }
 
-/// How the program ends after that.
+/// Returns the exit code of the first user error in the chain, or [`Exit::Incomplete`].
 #[must_use]
 pub fn exit_of(error: &Report) -> Exit {
     let exit = |error: &(dyn std::error::Error + 'static)| {
-        let machines = error.downcast_ref().filter(|error: &&MachinesError| error.is_usage());
-        let wrong = error.downcast_ref::<Wrong>().map(|wrong| wrong.exit);
-        wrong.or(machines.map(|_| Exit::Usage))
+        let practice_error = error.downcast_ref().filter(|error: &&MachinesError| error.is_usage());
+        let user_exit = error.downcast_ref::<CliError>().map(|user_exit| user_exit.exit);
+        user_exit.or(practice_error.map(|_| Exit::Usage))
     };
     error.chain().find_map(exit).unwrap_or(Exit::Incomplete)
 }
 
-/// The command line or the cluster file is wrong; nothing was done.
+/// An error in the command line or the cluster file (exit code 2).
 pub(super) fn wrong(message: impl Into<String>) -> Report {
-    Wrong { message: message.into(), exit: Exit::Usage }.into()
+    CliError { message: message.into(), exit: Exit::Usage }.into()
 }
 
-/// Refused, before anything was changed.
+/// An error that stops a command before its first change (exit code 3).
 pub(super) fn refused(message: impl Into<String>) -> Report {
-    Wrong { message: message.into(), exit: Exit::Refused }.into()
+    CliError { message: message.into(), exit: Exit::Refused }.into()
 }

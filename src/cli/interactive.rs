@@ -18,7 +18,7 @@ use openssl::x509::X509;
 
 use self::services::Archive;
 use super::support::{
-    find::Found,
+    find::LoadedCluster,
     launch::{begin_log, begins, vault},
     machines::over_ssh,
 };
@@ -35,14 +35,14 @@ use crate::{
 };
 
 /// The wizard's SSH login. The run reuses it, so that nothing is asked twice.
-pub(super) struct Entrance {
+pub(super) struct SharedLogin {
     pub connect: Arc<SshConnector>,
-    /// Where its questions are shown.
+    /// Routes the connector's prompts to the current screen.
     pub relay: Arc<tui::PrompterSlot>,
 }
 
 /// What to do after a run in the TUI.
-pub(super) enum After {
+pub(super) enum NextAction {
     Exit(Exit),
     /// Return to the wizard.
     Back {
@@ -51,22 +51,22 @@ pub(super) enum After {
     },
 }
 
-/// Where a run was started from: a part of the wizard, and the login used there.
-pub(super) type From<'a> = Option<(OpenedFrom, Option<&'a Entrance>)>;
+/// The wizard page that started a run, and its SSH login. `None` for `quorate up`.
+pub(super) type Origin<'a> = Option<(OpenedFrom, Option<&'a SharedLogin>)>;
 
 /// Shows one run after another until the user leaves.
 pub(super) fn follow(
     terminal: &mut tui::Session,
-    found: &Found,
+    loaded: &LoadedCluster,
     config: &RunConfig,
     accept_new: bool,
-    from: From<'_>,
-) -> Result<After> {
+    origin: Origin<'_>,
+) -> Result<NextAction> {
     let mut next = RunConfig { stays: true, ..config.clone() };
     loop {
-        let (exit, ended) = once(terminal, found, next.clone(), accept_new, from)?;
+        let (exit, ended) = once(terminal, loaded, next.clone(), accept_new, origin)?;
         match (exit, ended) {
-            // After a reset, return to the review of what was wanted at first.
+            // After a reset, return to the review of the original run.
             (screen::Exit::Again, Some(Ended::Well)) if next.intent == Intent::Reset => {
                 (next.intent, next.go) = (config.intent, config.go);
             }
@@ -77,83 +77,79 @@ pub(super) fn follow(
             (screen::Exit::Ask, _) => next.intent = Intent::Check,
             (exit @ (screen::Exit::Repair | screen::Exit::Operate { .. }), _) => {
                 next.request = if let screen::Exit::Operate { operation, node } = exit {
-                    let node = found.cluster.members.get(node).map(|member| &member.name);
+                    let node = loaded.cluster.members.get(node).map(|member| &member.name);
                     Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
                 } else {
                     Arc::clone(&config.request)
                 };
                 (next.intent, next.go, next.reviewed) = (Intent::Up, false, None);
                 // The certificates may have changed.
-                next.vault = vault(found)?;
+                next.vault = vault(loaded)?;
             }
             (screen::Exit::Back, ended) => {
                 let is_up = matches!(ended, Some(Ended::Well | Ended::WithFindings));
-                return Ok(After::Back { is_up });
+                return Ok(NextAction::Back { is_up });
             }
-            (screen::Exit::Saved, _) => return Ok(After::Exit(Exit::Success)),
-            (_, Some(ended)) => return Ok(After::Exit(ended.into())),
-            (_, None) => return Ok(After::Exit(Exit::Stopped)),
+            (screen::Exit::Saved, _) => return Ok(NextAction::Exit(Exit::Success)),
+            (_, Some(ended)) => return Ok(NextAction::Exit(ended.into())),
+            (_, None) => return Ok(NextAction::Exit(Exit::Stopped)),
         }
     }
 }
 
 fn once(
     terminal: &mut tui::Session,
-    found: &Found,
+    loaded: &LoadedCluster,
     mut config: RunConfig,
     accept_new: bool,
-    from: From<'_>,
+    origin: Origin<'_>,
 ) -> Result<(screen::Exit, Option<Ended>)> {
     let now = jiff::Timestamp::now();
     begins(&mut config, now);
-    let log = begin_log(found, &config)?;
+    let log = begin_log(loaded, &config)?;
     let (prompter, questions) = tui::prompter();
-    let connect = if let Some(entrance) = from.and_then(|(_, entrance)| entrance) {
-        entrance.relay.to(Some(Arc::new(prompter)));
-        entrance.connect.by(found.cluster.login.clone())
+    let connector = if let Some(login) = origin.and_then(|(_, login)| login) {
+        login.relay.to(Some(Arc::new(prompter)));
+        login.connect.by(loaded.cluster.login.clone())
     } else {
-        over_ssh(found, Arc::new(prompter), accept_new)
+        over_ssh(loaded, Arc::new(prompter), accept_new)
     };
-    let connect = Arc::new(connect.with_replaced(config.request.replace.clone()));
-    let hands =
-        tui::ShellOpener { cluster: Arc::clone(&found.cluster), connect: Arc::clone(&connect) };
-    let setting = if config.practice { RunMode::Practice } else { RunMode::Live };
-    let (members, vault) = (Arc::clone(&config.cluster), Arc::clone(&config.vault));
+    let connector = Arc::new(connector.with_replaced(config.request.replace.clone()));
+    let shell_opener =
+        tui::ShellOpener { cluster: Arc::clone(&loaded.cluster), connect: Arc::clone(&connector) };
+    let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
+    let (cluster, vault) = (Arc::clone(&config.cluster), Arc::clone(&config.vault));
     let first = vault.materials().values().next();
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
-    let health = services::health(members, vault, &connect);
-    let damage = config.practice.then(|| services::damages(found, &connect));
+    let health = services::health(cluster, vault, &connector);
+    let inject_fault = config.practice.then(|| services::damages(loaded, &connector));
     let (intent, request) = (config.intent, Arc::clone(&config.request));
-    let run = engine::start(config, connect).wrap_err("failed to start")?;
-    let keep = services::keeps(found, log.path());
+    let run = engine::start(config, connector).wrap_err("failed to start")?;
+    let save_artifact = services::keeps(loaded, log.path());
     let archive = Archive { log: log.path().to_owned() };
-    let orders = run.orders.clone();
-    let (events, keeper) = written_down(run, log)?;
-    let renew = Authority::read(&found.cluster.tls.ca, now.as_second()).is_ok();
+    let commands = run.orders.clone();
+    let (events, log_thread) = written_down(run, log)?;
+    let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok();
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
         signer,
-        setting,
+        setting: mode,
         request,
-        elsewhere: found.elsewhere(),
+        elsewhere: loaded.elsewhere(),
         look: tui::look(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
-        can: Capabilities {
-            back: from.map(|(behind, _)| behind),
-            renew,
-            ..Capabilities::of(intent)
-        },
+        can: Capabilities { back: origin.map(|(page, _)| page), renew, ..Capabilities::of(intent) },
         ..Context::default()
     });
     let link = tui::Link {
         events,
-        orders: orders.clone(),
+        orders: commands.clone(),
         questions,
-        keep: Some(keep),
-        hands: Some(hands),
+        keep: Some(save_artifact),
+        hands: Some(shell_opener),
         health: Some(health),
-        damage,
+        damage: inject_fault,
         archive: Some(Arc::new(archive)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
@@ -161,11 +157,11 @@ fn once(
         // The run may take a while to stop.
         terminal.release()?;
         // The user left, so begin no new change. The send fails if the run has ended.
-        let _ = orders.send(Order::Stop { at_once: outcome.exit == screen::Exit::Terminated });
+        let _ = commands.send(Order::Stop { at_once: outcome.exit == screen::Exit::Terminated });
     }
-    let _ = orders.send(Order::Leave);
-    drop(orders);
-    match keeper.join() {
+    let _ = commands.send(Order::Leave);
+    drop(commands);
+    match log_thread.join() {
         Ok(written) => written?,
         Err(_) => return Err(Report::msg("internal error in the log; please report it")),
     }
@@ -177,8 +173,8 @@ fn written_down(
     run: Run,
     mut log: RunLog,
 ) -> io::Result<(Receiver<Stamped>, JoinHandle<Result<()>>)> {
-    let (events, arriving) = channel();
-    let keeper = thread::Builder::new().name("log".to_owned()).spawn(move || {
+    let (events, receiver) = channel();
+    let log_thread = thread::Builder::new().name("log".to_owned()).spawn(move || {
         let mut written = Ok(());
         for stamped in &run.events {
             if written.is_ok() {
@@ -190,5 +186,5 @@ fn written_down(
         run.join();
         written.wrap_err_with(|| format!("failed to write {}", log.path().display()))
     })?;
-    Ok((arriving, keeper))
+    Ok((receiver, log_thread))
 }

@@ -1,4 +1,4 @@
-//! Certificates: made, and looked at.
+//! `quorate certs`: issues, renews, inspects and imports certificates.
 
 pub(crate) mod import;
 mod table;
@@ -16,11 +16,11 @@ use color_eyre::eyre::{Report, Result, WrapErr};
 use self::table::rows;
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::{refused, wrong},
         support::{
             artifacts::move_aside,
-            find::{Found, find},
+            find::{LoadedCluster, find},
         },
     },
     exit::Exit,
@@ -86,32 +86,33 @@ pub(crate) enum Certs {
     },
 }
 
-pub(crate) fn certs(how: &How, verb: &Certs) -> Result<Exit> {
-    match verb {
-        Certs::Issue { target, into, days, new_ca } => issue(how, target, into, *days, *new_ca),
+pub(crate) fn certs(global: &GlobalArgs, command: &Certs) -> Result<Exit> {
+    match command {
+        Certs::Issue { target, into, days, new_ca } => issue(global, target, into, *days, *new_ca),
         Certs::Renew { target, days } => {
-            let found = find(target)?;
-            for path in renew(&found, *days)? {
+            let loaded = find(target)?;
+            for path in renew(&loaded, *days)? {
                 writeln!(io::stdout(), "{}", path.display())?;
             }
-            if !how.quiet {
-                let says = format!("to copy them to the nodes: quorate up {}", found.cluster.name);
-                writeln!(io::stderr(), "quorate: {says}")?;
+            if !global.quiet {
+                let message =
+                    format!("to copy them to the nodes: quorate up {}", loaded.cluster.name);
+                writeln!(io::stderr(), "quorate: {message}")?;
             }
             Ok(Exit::Success)
         }
         Certs::Inspect { target } => {
-            let found = find(target)?;
-            let paint = Paint(how.manner().colour);
+            let loaded = find(target)?;
+            let paint = Paint(global.manner().colour);
             let mut worst = Verdict::Ok;
             let now = jiff::Timestamp::now().as_second();
-            for member in &found.cluster.members {
+            for member in &loaded.cluster.members {
                 writeln!(io::stdout(), "{}", member.name)?;
-                let looked = inspect_files(&found.cluster.tls, member, now);
-                let looked = looked
+                let checks = inspect_files(&loaded.cluster.tls, member, now);
+                let checks = checks
                     .map_err(|error| wrong(format!("failed to read the certificates: {error}")))?;
-                rows(&mut io::stdout(), paint, &looked)?;
-                worst = looked.iter().map(|row| row.verdict).fold(worst, Verdict::max);
+                rows(&mut io::stdout(), paint, &checks)?;
+                worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
             }
             Ok(match worst {
                 Verdict::Ok => Exit::Success,
@@ -119,24 +120,32 @@ pub(crate) fn certs(how: &How, verb: &Certs) -> Result<Exit> {
                 Verdict::Wrong => Exit::Incomplete,
             })
         }
-        Certs::Sort { folder, target, into } => import::sort(how, folder, target, into.as_deref()),
+        Certs::Sort { folder, target, into } => {
+            import::sort(global, folder, target, into.as_deref())
+        }
         Certs::Request { target, into } => import::request(target, into.as_deref()),
     }
 }
 
-fn issue(how: &How, target: &Target, into: &Path, days: u32, new_ca: bool) -> Result<Exit> {
-    let found = find(target)?;
+fn issue(
+    global: &GlobalArgs,
+    target: &Target,
+    into: &Path,
+    days: u32,
+    new_ca: bool,
+) -> Result<Exit> {
+    let loaded = find(target)?;
     fs::create_dir_all(into).wrap_err_with(|| format!("failed to create {}", into.display()))?;
     let folder = fs::canonicalize(into).unwrap_or_else(|_| into.to_owned());
     let now = jiff::Timestamp::now().as_second();
-    let ca = &found.cluster.tls.ca;
-    // A company's CA signs for many others: clients get a CA of the cluster's own.
-    let companys = found.etcd.client_ca.is_none()
+    let ca = &loaded.cluster.tls.ca;
+    // A company CA also signs unrelated certificates, so give clients a dedicated CA.
+    let is_company_ca = loaded.etcd.client_ca.is_none()
         && !new_ca
         && matches!(Authority::read(ca, now), Err(BadAuthority::NoKey { .. }));
-    let beside = companys.then(|| ca.with_file_name("client-ca.pem"));
-    let client_ca = beside.as_deref().or(found.etcd.client_ca.as_deref());
-    let wanted = Wanted { cluster: &found.cluster, client_ca, folder: &folder, new_ca };
+    let new_client_ca = is_company_ca.then(|| ca.with_file_name("client-ca.pem"));
+    let client_ca = new_client_ca.as_deref().or(loaded.etcd.client_ca.as_deref());
+    let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder: &folder, new_ca };
     let Issued { set, ca_keys } = wanted.issue(now, days).map_err(|error| {
         let advice = match error {
             BadAuthority::NoKey { .. } => "; to ask its CA team: quorate certs request",
@@ -145,27 +154,27 @@ fn issue(how: &How, target: &Target, into: &Path, days: u32, new_ca: bool) -> Re
         refused(format!("failed to issue the certificates: {error}{advice}"))
     })?;
     for name in set.names() {
-        let within = into.join(name);
-        let within = within.parent().unwrap_or(into);
-        fs::create_dir_all(within)
-            .wrap_err_with(|| format!("failed to create {}", within.display()))?;
+        let parent = into.join(name);
+        let parent = parent.parent().unwrap_or(into);
+        fs::create_dir_all(parent)
+            .wrap_err_with(|| format!("failed to create {}", parent.display()))?;
     }
     let written = set.write_set(into).wrap_err("failed to write the certificates")?;
     for path in &written {
         writeln!(io::stdout(), "{}", path.display())?;
     }
     gitignore::name_keys(into, set.keys()).wrap_err("failed to write .gitignore")?;
-    if how.quiet {
+    if global.quiet {
         return Ok(Exit::Success);
     }
     if written.is_empty() {
-        let says = "all certificates are there; to renew them: quorate certs renew";
-        writeln!(io::stderr(), "quorate: {says}")?;
+        let message = "all certificates are there; to renew them: quorate certs renew";
+        writeln!(io::stderr(), "quorate: {message}")?;
     }
-    if companys && !written.is_empty() {
-        let says = "to let only these certificates connect as clients, add this to [tls] in the \
+    if is_company_ca && !written.is_empty() {
+        let message = "to let only these certificates connect as clients, add this to [tls] in the \
                     cluster file:\nclient_ca = \"client-ca.pem\"";
-        writeln!(io::stderr(), "quorate: {says}")?;
+        writeln!(io::stderr(), "quorate: {message}")?;
     }
     for key in &ca_keys {
         writeln!(io::stderr(), "{}", gitignore::ADVICE.replace("ca-key.pem", key))?;
@@ -173,22 +182,22 @@ fn issue(how: &How, target: &Target, into: &Path, days: u32, new_ca: bool) -> Re
     Ok(Exit::Success)
 }
 
-/// New certificates under the names of the old ones, which get dated names.
-pub(crate) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
-    let (ca, client_ca) = (&found.cluster.tls.ca, found.etcd.client_ca.as_deref());
+/// Reissues the certificates under the same file names, and moves the old files aside.
+pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
+    let (ca, client_ca) = (&loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
     let folder = ca.parent().unwrap_or(Path::new("."));
-    let wanted = Wanted { cluster: &found.cluster, client_ca, folder, new_ca: false };
+    let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
     let failed = |error: &dyn Display| {
         refused(format!("failed to renew the certificates: {error}; nothing was changed"))
     };
-    // Before anything is renamed.
+    // Check that the CAs are usable before renaming anything.
     for ca in [Some(ca.as_path()), client_ca].into_iter().flatten() {
         Authority::read(ca, now).map_err(|error| failed(&error))?;
     }
     let [certificates, keys] =
         wanted.there().ok_or_else(|| failed(&"they are not in the folder of their CA"))?;
-    // The old keys keep out of git, too.
+    // Keep the old keys out of git too.
     let names = keys.iter().filter_map(|key| key.strip_prefix(folder).ok());
     let names: Vec<_> = names.map(|name| format!("{}.*", name.display())).collect();
     gitignore::name_keys(folder, names.iter().map(String::as_str))
@@ -204,9 +213,9 @@ pub(crate) fn renew(found: &Found, days: u32) -> Result<Vec<PathBuf>> {
         })
         .and_then(|()| Ok(wanted.reissue(&old, now, days)?.set.write_set(folder)?));
     renewed.map_err(|error| {
-        for (aside, path) in &renamed {
-            // The first error is the one to tell.
-            let _ = fs::rename(aside, path);
+        for (backup, path) in &renamed {
+            // Ignore rollback errors, and report the original one.
+            let _ = fs::rename(backup, path);
         }
         failed(&error)
     })

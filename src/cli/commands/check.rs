@@ -5,7 +5,7 @@ use color_eyre::eyre::Result;
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         support::launch::{opened, planned, run_plain},
     },
     event::Intent,
@@ -24,9 +24,9 @@ pub(crate) struct Check {
     pub accept_new_host_keys: bool,
 }
 
-pub(crate) fn check(how: &How, args: &Check) -> Result<Exit> {
-    let found = opened(how, &args.target)?;
-    let mut config = planned(&found, Intent::Check)?;
+pub(crate) fn check(global: &GlobalArgs, args: &Check) -> Result<Exit> {
+    let loaded = opened(global, &args.target)?;
+    let mut config = planned(&loaded, Intent::Check)?;
     config.soon_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
-    run_plain(how, &found, config, args.accept_new_host_keys)
+    run_plain(global, &loaded, config, args.accept_new_host_keys)
 }

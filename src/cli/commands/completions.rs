@@ -1,4 +1,4 @@
-//! `quorate completions`: the tab completion of a shell.
+//! `quorate completions`: generates tab completions for a shell.
 
 use std::io::{self, Write};
 
@@ -14,7 +14,7 @@ pub(crate) struct CompletionsArgs {
 }
 
 pub(crate) fn completions(mut command: Command, args: &CompletionsArgs) -> Result<Exit> {
-    // A reader that goes away is an error here, where clap would panic.
+    // Buffer the output, because clap panics on a broken pipe.
     let mut text = Vec::new();
     clap_complete::generate(args.shell, &mut command, "quorate", &mut text);
     io::stdout().write_all(&text)?;

@@ -1,4 +1,4 @@
-//! A run as a file, and as a report.
+//! `quorate export` and `quorate report`: convert a run log to a shareable file.
 
 use std::{
     fs,
@@ -13,7 +13,7 @@ use color_eyre::eyre::Result;
 use super::replay::open_log;
 use crate::{
     atomic_file,
-    cli::{args::How, error::wrong, support::artifacts},
+    cli::{args::GlobalArgs, error::wrong, support::artifacts},
     event::Stamped,
     exit::Exit,
     export::{
@@ -26,7 +26,7 @@ use crate::{
     screen::widgets::text::elapsed,
 };
 
-/// The shortest time between two pictures of a moving SVG, in milliseconds: it has to stay small.
+/// Limits the frame rate of an animated SVG, to keep the file small.
 const MOVING_EVERY_MS: u64 = 400;
 
 #[derive(Debug, Args)]
@@ -74,7 +74,7 @@ pub(crate) struct Report {
     pub verify: Option<PathBuf>,
 }
 
-/// A window's size.
+/// A terminal size in columns and rows.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Size(u16, u16);
 
@@ -82,18 +82,18 @@ impl FromStr for Size {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let says = || format!("{text:?} is not a size; write it as 80x24");
-        let (columns, rows) = text.split_once(['x', '×']).ok_or_else(says)?;
+        let invalid = || format!("{text:?} is not a size; write it as 80x24");
+        let (columns, rows) = text.split_once(['x', '×']).ok_or_else(invalid)?;
         let (columns, rows) = (columns.parse(), rows.parse());
         match (columns, rows) {
             (Ok(columns @ 60..=400), Ok(rows @ 16..=200)) => Ok(Self(columns, rows)),
             (Ok(_), Ok(_)) => Err("the size must be between 60x16 and 400x200".to_owned()),
-            _ => Err(says()),
+            _ => Err(invalid()),
         }
     }
 }
 
-/// A moment of a run, in milliseconds since it began.
+/// Milliseconds since the start of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Moment(u64);
 
@@ -101,21 +101,21 @@ impl FromStr for Moment {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let says = || format!("{text:?} is not a time; write it as 2:31, 1:02:31 or 151.5");
-        let (whole, part) = text.split_once('.').unwrap_or((text, ""));
-        let ms = format!("{part:0<3}").get(..3).and_then(|ms| ms.parse::<u64>().ok());
+        let invalid = || format!("{text:?} is not a time; write it as 2:31, 1:02:31 or 151.5");
+        let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+        let ms = format!("{fraction:0<3}").get(..3).and_then(|ms| ms.parse::<u64>().ok());
         let mut seconds: u64 = 0;
         for field in whole.split(':') {
-            let field: u64 = field.parse().map_err(|_| says())?;
+            let field: u64 = field.parse().map_err(|_| invalid())?;
             seconds =
-                seconds.checked_mul(60).and_then(|s| s.checked_add(field)).ok_or_else(says)?;
+                seconds.checked_mul(60).and_then(|s| s.checked_add(field)).ok_or_else(invalid)?;
         }
-        let ms = ms.filter(|_| part.len() <= 3).ok_or_else(says)?;
-        seconds.checked_mul(1000).map(|s| Self(s + ms)).ok_or_else(says)
+        let ms = ms.filter(|_| fraction.len() <= 3).ok_or_else(invalid)?;
+        seconds.checked_mul(1000).map(|s| Self(s + ms)).ok_or_else(invalid)
     }
 }
 
-/// What a file's ending asks for.
+/// The output format, chosen by file extension.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Cast,
@@ -126,8 +126,8 @@ enum Kind {
 
 impl Kind {
     fn of(path: &Path) -> Result<Self> {
-        let ending = path.extension().and_then(|e| e.to_str()).map(str::to_lowercase);
-        match ending.as_deref() {
+        let extension = path.extension().and_then(|e| e.to_str()).map(str::to_lowercase);
+        match extension.as_deref() {
             Some("cast") => Ok(Self::Cast),
             Some("html" | "htm") => Ok(Self::Html),
             Some("svg") => Ok(Self::Svg),
@@ -140,7 +140,7 @@ impl Kind {
     }
 }
 
-pub(crate) fn export(how: &How, args: &Export) -> Result<Exit> {
+pub(crate) fn export(global: &GlobalArgs, args: &Export) -> Result<Exit> {
     let kind = Kind::of(&args.out)?;
     if kind != Kind::Svg && (args.animate || args.at.is_some()) {
         return Err(wrong("--at and --animate work only with .svg"));
@@ -149,12 +149,12 @@ pub(crate) fn export(how: &How, args: &Export) -> Result<Exit> {
         return Err(wrong("--idle must be 0 to 60 seconds"));
     }
     free(&args.out, args.force)?;
-    let run = Run::open(how.quiet, &args.log, args.anonymous)?;
+    let run = Run::open(global.quiet, &args.log, args.anonymous)?;
     let Size(columns, rows) = args.size;
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
-        reason = "it is within 0 and 60000"
+        reason = "the range is checked above"
     )]
     let idle_ms = (args.idle * 1000.0) as u64;
     let options = RenderOptions { columns, rows, idle_ms, ..RenderOptions::default() };
@@ -168,15 +168,15 @@ pub(crate) fn export(how: &How, args: &Export) -> Result<Exit> {
         Kind::Svg => picture(&run, args, &options)?.into_bytes(),
         Kind::Md => transcript::markdown(&run.events).into_bytes(),
     };
-    written(how, &args.out, &bytes, args.force)
+    written(global, &args.out, &bytes, args.force)
 }
 
-/// Writes the file, and says so.
-fn written(how: &How, out: &Path, bytes: &[u8], force: bool) -> Result<Exit> {
+/// Writes the file, and prints its path and size.
+fn written(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool) -> Result<Exit> {
     write(out, bytes, force)?;
-    if !how.quiet {
-        let said = format!("{}: {} kB\n", out.display(), bytes.len().div_ceil(1000));
-        io::stderr().write_all(said.as_bytes())?;
+    if !global.quiet {
+        let message = format!("{}: {} kB\n", out.display(), bytes.len().div_ceil(1000));
+        io::stderr().write_all(message.as_bytes())?;
     }
     Ok(Exit::Success)
 }
@@ -184,12 +184,12 @@ fn written(how: &How, out: &Path, bytes: &[u8], force: bool) -> Result<Exit> {
 fn picture(run: &Run, args: &Export, options: &RenderOptions) -> Result<String> {
     if args.animate {
         let options = RenderOptions { every_ms: MOVING_EVERY_MS, ..options.clone() };
-        let mut moving = svg::Moving::default();
-        film(&run.events, &[], &options, |shot| {
-            moving.show(shot.at_ms, shot.picture);
+        let mut animation = svg::Moving::default();
+        film(&run.events, &[], &options, |frame| {
+            animation.show(frame.at_ms, frame.picture);
             Ok::<(), io::Error>(())
         })?;
-        return Ok(moving.finish(&run.title));
+        return Ok(animation.finish(&run.title));
     }
     if let Some(Moment(ms)) = args.at
         && ms > run.end_ms
@@ -201,7 +201,7 @@ fn picture(run: &Run, args: &Export, options: &RenderOptions) -> Result<String> 
     Ok(svg::still(&still(&run.events, ms, options), &run.title))
 }
 
-pub(crate) fn report(how: &How, args: &Report) -> Result<Exit> {
+pub(crate) fn report(global: &GlobalArgs, args: &Report) -> Result<Exit> {
     if let Some(file) = &args.verify {
         let text = fs::read_to_string(file)
             .map_err(|error| wrong(format!("failed to read {}: {error}", file.display())))?;
@@ -213,41 +213,42 @@ pub(crate) fn report(how: &How, args: &Report) -> Result<Exit> {
     if let Some(out) = &args.out {
         free(out, args.force)?;
     }
-    let run = Run::open(how.quiet, &args.log, args.anonymous)?;
+    let run = Run::open(global.quiet, &args.log, args.anonymous)?;
     let text = report::markdown(&run.events);
     if let Some(out) = &args.out {
-        return written(how, out, text.as_bytes(), args.force);
+        return written(global, out, text.as_bytes(), args.force);
     }
     io::stdout().write_all(text.as_bytes())?;
     Ok(Exit::Success)
 }
 
-/// Writes the report of that log where the person is, else at home, under a name that is free.
+/// Saves a run's report under an unused name. Tries the current directory, the home directory, and
+/// then the log's directory.
 pub(crate) fn hand_in(log: &Path) -> Result<PathBuf> {
     let run = Run::open(true, &log.display().to_string(), false)?;
     let text = report::markdown(&run.events);
     let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());
-    let places =
+    let candidates =
         std::env::current_dir().into_iter().chain(home).chain(log.parent().map(Into::into));
-    new_file(places, log, &text)
+    new_file(candidates, log, &text)
 }
 
-/// Writes the report of that log in the first of the places that takes it.
-fn new_file(places: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
+/// Writes the report to the first writable directory.
+fn new_file(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
     let stem = log.file_stem().unwrap_or_default().to_string_lossy();
-    let mut failed = None;
-    for place in places {
-        let name = |end: &str| place.join(format!("quorate-report-{stem}{end}.md"));
+    let mut last_error = None;
+    for dir in dirs {
+        let name = |suffix: &str| dir.join(format!("quorate-report-{stem}{suffix}.md"));
         let Some(path) = artifacts::free(name) else { continue };
         match write(&path, text.as_bytes(), false) {
             Ok(()) => return Ok(path),
-            Err(error) => failed = Some(error),
+            Err(error) => last_error = Some(error),
         }
     }
-    Err(failed.unwrap_or_else(|| wrong("no free name for it")))
+    Err(last_error.unwrap_or_else(|| wrong("no free name for it")))
 }
 
-/// A run, read.
+/// A run log, fully loaded into memory.
 struct Run {
     events: Vec<Stamped>,
     chapters: Vec<Chapter>,
@@ -256,8 +257,8 @@ struct Run {
 }
 
 impl Run {
-    fn open(quiet: bool, words: &str, nameless: bool) -> Result<Self> {
-        let log = open_log(words)?;
+    fn open(quiet: bool, query: &str, anonymize: bool) -> Result<Self> {
+        let log = open_log(query)?;
         if !quiet {
             for note in log.notes() {
                 io::stderr().write_all(format!("quorate: {note}\n").as_bytes())?;
@@ -268,16 +269,16 @@ impl Run {
         while let Some(stamped) = reader.until(u64::MAX)? {
             events.push(stamped);
         }
-        if !nameless {
+        if !anonymize {
             let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
             return Ok(Self { events, chapters, end_ms: log.end_ms(), title });
         }
-        let left_out = anonymous(&events)
+        let anonymized = anonymous(&events)
             .map_err(|error| wrong(format!("failed to remove the names: {error}")))?;
-        Ok(Self::of(left_out, log.end_ms()))
+        Ok(Self::of(anonymized, log.end_ms()))
     }
 
-    /// Chapters and title have names in them too.
+    /// Rebuilds the chapters and title from anonymized events, since both contain names.
     fn of(events: Vec<Stamped>, end_ms: u64) -> Self {
         let chapters = chapters(&events);
         let title = started(&events).map(title).unwrap_or_default();
@@ -285,7 +286,7 @@ impl Run {
     }
 }
 
-/// Nothing that is there is lost, and nobody waits for what cannot be written.
+/// Fails before the slow rendering if the path is unusable, or exists without `--force`.
 fn free(path: &Path, force: bool) -> Result<()> {
     if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
         return Err(wrong(format!("{} is a folder; add a file name", path.display())));
@@ -302,7 +303,7 @@ fn free(path: &Path, force: bool) -> Result<()> {
     )))
 }
 
-/// The file appears whole, or not at all.
+/// Writes a file atomically, and overwrites only if `force` is set.
 fn write(path: &Path, bytes: &[u8], force: bool) -> Result<()> {
     let write = if force { atomic_file::write } else { atomic_file::write_new };
     write(path, bytes)
@@ -314,16 +315,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_to_hand_in_replaces_nothing_and_finds_a_place() {
+    fn a_report_gets_an_unused_name_in_the_first_writable_directory() {
         let dir = tempfile::tempdir().unwrap();
-        let places = || [dir.path().join("gone"), dir.path().to_owned()].into_iter();
+        let dirs = || [dir.path().join("gone"), dir.path().to_owned()].into_iter();
         let log = Path::new("/runs/20261128T060752Z.ndjson");
-        let first = new_file(places(), log, "one").unwrap();
-        let second = new_file(places(), log, "two").unwrap();
+        let first = new_file(dirs(), log, "one").unwrap();
+        let second = new_file(dirs(), log, "two").unwrap();
         assert!(first.ends_with("quorate-report-20261128T060752Z.md"), "{}", first.display());
         assert!(second.ends_with("quorate-report-20261128T060752Z-2.md"), "{}", second.display());
         assert_eq!(fs::read_to_string(first).unwrap(), "one");
         assert_eq!(fs::read_to_string(second).unwrap(), "two");
-        assert!(new_file(places().take(1), log, "three").is_err());
+        assert!(new_file(dirs().take(1), log, "three").is_err());
     }
 }

@@ -1,5 +1,4 @@
-//! The cluster handed over to Kubernetes: a client certificate, kubeadm's configuration, and what to
-//! do with them.
+//! `quorate kubernetes`: writes the API server's client certificate and the kubeadm configuration.
 
 use std::{
     fs,
@@ -12,11 +11,11 @@ use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::refused,
         support::{
             artifacts,
-            find::{Found, find},
+            find::{LoadedCluster, find},
         },
     },
     cluster::{Cluster, Etcd, EtcdVersion, kubeadm::OLDEST},
@@ -43,18 +42,18 @@ pub(crate) struct Kubernetes {
     pub days: u32,
 }
 
-pub(crate) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
-    let found = find(&args.target)?;
-    let (cluster, etcd) = (&*found.cluster, &*found.etcd);
+pub(crate) fn kubernetes(global: &GlobalArgs, args: &Kubernetes) -> Result<Exit> {
+    let loaded = find(&args.target)?;
+    let (cluster, etcd) = (&*loaded.cluster, &*loaded.etcd);
     let version = version(cluster, etcd);
     let refusal = version.and_then(refusal);
-    if let Some(says) = &refusal {
+    if let Some(message) = &refusal {
         writeln!(
             io::stderr(),
-            "quorate: kubeadm will not accept this cluster:\n  {says}\nA new cluster gets a newer \
+            "quorate: kubeadm will not accept this cluster:\n  {message}\nA new cluster gets a newer \
              etcd with `version` in [etcd] of its cluster file.\n"
         )?;
-    } else if version.is_none() && !how.quiet {
+    } else if version.is_none() && !global.quiet {
         writeln!(
             io::stderr(),
             "quorate: kubeadm needs etcd {OLDEST} or newer; `quorate check {}` shows the version\n",
@@ -68,23 +67,23 @@ pub(crate) fn kubernetes(how: &How, args: &Kubernetes) -> Result<Exit> {
     if let Some(note) = handover.note() {
         writeln!(io::stderr(), "\n{note}")?;
     }
-    if !how.quiet {
+    if !global.quiet {
         write!(io::stdout(), "\n{}", directions(cluster, &args.into))?;
     }
     Ok(if refusal.is_some() || handover.expiry.is_some() { Exit::Look } else { Exit::Success })
 }
 
-/// How many days the API server's certificate is valid if nothing else is said.
+/// The default validity of the API server's certificate.
 pub(crate) const DAYS: u32 = 365;
 
-/// The same from the screen, into a folder beside the cluster file. What it says is for a person.
-pub(crate) fn connect(found: &Found) -> Result<String> {
-    let (cluster, etcd) = (&*found.cluster, &*found.etcd);
-    let into = artifacts::folder(found)?.join("kubernetes");
+/// Writes the files to the cluster's directory, and returns instructions for the TUI to show.
+pub(crate) fn connect(loaded: &LoadedCluster) -> Result<String> {
+    let (cluster, etcd) = (&*loaded.cluster, &*loaded.etcd);
+    let into = artifacts::folder(loaded)?.join("kubernetes");
     let note = hand_over(cluster, etcd, &into, DAYS)?.note();
     let refusal = version(cluster, etcd).and_then(refusal);
     let refusal =
-        refusal.map(|says| format!("\nkubeadm will not accept this cluster:\n  {says}\n"));
+        refusal.map(|message| format!("\nkubeadm will not accept this cluster:\n  {message}\n"));
     Ok(format!(
         "Everything that Kubernetes needs is in this folder:\n  {}\n{}{}\n{}",
         into.display(),
@@ -94,7 +93,7 @@ pub(crate) fn connect(found: &Found) -> Result<String> {
     ))
 }
 
-/// The oldest etcd in the cluster: by its file, else as the last run saw it.
+/// Returns the etcd version in the cluster file, or else the oldest one seen in the last run.
 pub(crate) fn version(cluster: &Cluster, etcd: &Etcd) -> Option<EtcdVersion> {
     let seen = || {
         let run = last_run(&cluster.name)?;
@@ -106,7 +105,7 @@ pub(crate) fn version(cluster: &Cluster, etcd: &Etcd) -> Option<EtcdVersion> {
 struct Handover {
     written: Vec<PathBuf>,
     renewed: bool,
-    /// When the API server's certificate expires, if that is soon.
+    /// A warning, if the API server's certificate expires soon.
     expiry: Option<String>,
 }
 
@@ -145,7 +144,7 @@ fn hand_over(cluster: &Cluster, etcd: &Etcd, into: &Path, days: u32) -> Result<H
     Ok(Handover { written, renewed, expiry: expiry().map(|expiry| expiry.message) })
 }
 
-/// The old files get dated names, and the old key stays out of git.
+/// Moves the old pair aside and writes the new one, keeping the old key out of git.
 fn replace(pair: &Set, into: &Path) -> Result<Vec<PathBuf>> {
     let old_keys: Vec<_> = pair.keys().map(|key| format!("{key}.*")).collect();
     gitignore::name_keys(into, old_keys.iter().map(String::as_str))?;

@@ -1,4 +1,4 @@
-//! What `up` would do, and the number that ties a review to a run.
+//! `quorate plan`: shows what `up` would do, with an ID that ties the reviewed plan to a run.
 
 use std::{
     collections::BTreeMap,
@@ -12,11 +12,11 @@ use color_eyre::eyre::Result;
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::refused,
         support::{
             artifacts,
-            find::Found,
+            find::LoadedCluster,
             launch::{opened, planned, vault},
             lock_file,
             machines::over_ssh,
@@ -65,57 +65,57 @@ pub(crate) enum Form {
     Sh,
 }
 
-pub(crate) fn plan(how: &How, args: &Plan) -> Result<Exit> {
-    let found = opened(how, &args.target)?;
-    let cluster = &found.cluster;
-    let materials = materials(&found)?;
+pub(crate) fn plan(global: &GlobalArgs, args: &Plan) -> Result<Exit> {
+    let loaded = opened(global, &args.target)?;
+    let cluster = &loaded.cluster;
+    let node_files = materials(&loaded)?;
     let (facts, assessment, basis) = if args.live {
-        let (facts, assessment) = survey(&found, &materials, args.accept_new_host_keys)?;
+        let (facts, assessment) = survey(&loaded, &node_files, args.accept_new_host_keys)?;
         (facts, Some(assessment), Basis::Asked)
     } else {
-        let assumed = Facts::assumed(args.release).wanting(&found.etcd);
+        let assumed = Facts::assumed(args.release).wanting(&loaded.etcd);
         let names = cluster.members.iter().map(|m| m.name.clone());
         let facts = names.map(|name| (name, assumed.clone())).collect();
         (facts, None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(Form::Sh) {
-        shell_script::as_sh(cluster, &materials, &facts, basis)
+        shell_script::as_sh(cluster, &node_files, &facts, basis)
     } else {
-        let mut plan = PlanText::new(cluster, &materials, &facts, basis);
+        let mut plan = PlanText::new(cluster, &node_files, &facts, basis);
         if let Some(assessment) = &assessment {
-            plan = plan.with_changes(&materials, &facts, assessment, assessment.plan());
+            plan = plan.with_changes(&node_files, &facts, assessment, assessment.plan());
         }
         if args.save {
-            let number = plan.number();
-            let file = artifacts::ticket(&found, &number, &plan.ticket())
+            let plan_id = plan.number();
+            let file = artifacts::ticket(&loaded, &plan_id, &plan.ticket())
                 .map_err(|error| refused(format!("not saved: {error}")))?;
-            let told = format!(
-                "quorate: saved as {}; to run it: quorate up {} --plan {number}\n",
+            let message = format!(
+                "quorate: saved as {}; to run it: quorate up {} --plan {plan_id}\n",
                 file.display(),
                 cluster.name
             );
-            io::stderr().write_all(told.as_bytes())?;
+            io::stderr().write_all(message.as_bytes())?;
         }
-        if how.json { json(cluster, &plan)? } else { plan.text(&plan.table(), how.verbose) }
+        if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
     };
     io::stdout().write_all(text.as_bytes())?;
-    if args.live { in_the_way(&found, &facts) } else { Ok(Exit::Success) }
+    if args.live { in_the_way(&loaded, &facts) } else { Ok(Exit::Success) }
 }
 
-/// Says why `up` would refuse, if it would.
-fn in_the_way(found: &Found, facts: &BTreeMap<MemberName, Facts>) -> Result<Exit> {
-    let Ok(plan) = planned(found, Intent::Up) else { return Ok(Exit::Success) };
-    let (_, findings) = evaluate::before(&plan, &evaluate::Overview::new(&plan, facts.clone()));
+/// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.
+fn in_the_way(loaded: &LoadedCluster, facts: &BTreeMap<MemberName, Facts>) -> Result<Exit> {
+    let Ok(config) = planned(loaded, Intent::Up) else { return Ok(Exit::Success) };
+    let (_, findings) = evaluate::before(&config, &evaluate::Overview::new(&config, facts.clone()));
     for line in findings.iter().flat_map(|finding| lines::told(finding, lines::Paint(false))) {
         writeln!(io::stderr(), "{line}")?;
     }
-    let stops = findings.iter().any(|finding| finding.severity == Severity::Stop);
-    Ok(if stops { Exit::Refused } else { Exit::Success })
+    let blocked = findings.iter().any(|finding| finding.severity == Severity::Stop);
+    Ok(if blocked { Exit::Refused } else { Exit::Success })
 }
 
-/// What is copied. Where there are no files yet, that is said, and stands in.
-fn materials(found: &Found) -> Result<BTreeMap<MemberName, Material>> {
-    match Vault::open(&found.cluster, &found.etcd) {
+/// Loads the files for each node. If one is missing, warns and uses placeholders.
+fn materials(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, Material>> {
+    match Vault::open(&loaded.cluster, &loaded.etcd) {
         Ok(vault) => Ok(vault.materials().clone()),
         Err(VaultError::Unreadable { what, path, error })
             if error.kind() == io::ErrorKind::NotFound =>
@@ -126,42 +126,44 @@ fn materials(found: &Found) -> Result<BTreeMap<MemberName, Material>> {
                 path.display()
             );
             io::stderr().write_all(note.as_bytes())?;
-            let key = |name: &MemberName| -> PathBuf { found.cluster.tls.key_of(name) };
-            let members = found.cluster.members.iter();
+            let key = |name: &MemberName| -> PathBuf { loaded.cluster.tls.key_of(name) };
+            let members = loaded.cluster.members.iter();
             Ok(members
-                .map(|m| (m.name.clone(), Material::assumed(key(&m.name), Arc::clone(&found.etcd))))
+                .map(|m| {
+                    (m.name.clone(), Material::assumed(key(&m.name), Arc::clone(&loaded.etcd)))
+                })
                 .collect())
         }
-        // Told in the same words as everywhere.
-        Err(_) => vault(found).map(|vault| vault.materials().clone()),
+        // Reopen the vault to get the same error message as the other commands.
+        Err(_) => vault(loaded).map(|vault| vault.materials().clone()),
     }
 }
 
 fn survey(
-    found: &Found,
-    materials: &BTreeMap<MemberName, Material>,
+    loaded: &LoadedCluster,
+    node_files: &BTreeMap<MemberName, Material>,
     accept_new: bool,
 ) -> Result<(BTreeMap<MemberName, Facts>, Assessment)> {
     let prompter = Arc::new(ask::OnTerminal);
-    let known = lock_file::open(found)?.and_then(|lock| lock.read());
-    let connect = over_ssh(found, prompter, accept_new);
+    let known = lock_file::open(loaded)?.and_then(|lock| lock.read());
+    let connector = over_ssh(loaded, prompter, accept_new);
     let mut facts = observe::survey_all(
-        &found.cluster,
-        materials,
-        Vault::open(&found.cluster, &found.etcd).ok().as_ref(),
-        &connect,
+        &loaded.cluster,
+        node_files,
+        Vault::open(&loaded.cluster, &loaded.etcd).ok().as_ref(),
+        &connector,
         known.as_ref(),
     )
     .map_err(|findings| {
-        let told = |f: &Finding| lines::told(f, lines::Paint(false)).join("\n");
-        let told: Vec<_> = findings.iter().map(told).collect();
-        refused(format!("some machines could not be checked\n{}", told.join("\n")))
+        let describe = |f: &Finding| lines::told(f, lines::Paint(false)).join("\n");
+        let details: Vec<_> = findings.iter().map(describe).collect();
+        refused(format!("some machines could not be checked\n{}", details.join("\n")))
     })?;
     let inputs = Inputs {
-        cluster: &found.cluster,
+        cluster: &loaded.cluster,
         request: &Request::default(),
         known: known.as_ref(),
-        digest: &FileVersion::digest(&found.cluster, materials),
+        digest: &FileVersion::digest(&loaded.cluster, node_files),
         rules: Rules::ALL,
     };
     let assessment = Assessment::new(inputs, &mut facts);

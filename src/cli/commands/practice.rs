@@ -1,4 +1,4 @@
-//! Practice machines on this computer: made, stopped, deleted; bare, with a cluster on them.
+//! `quorate practice`: manages practice machines on this computer.
 
 use std::{
     io::{self, Write},
@@ -15,12 +15,12 @@ use color_eyre::eyre::{Result, WrapErr};
 use super::up::{self, Up};
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::{exit_of, wrong},
         interactive::wizard,
         support::{
             find::FILE,
-            machines::{Told, as_root, machines, machines_up, releases, say},
+            machines::{BuildEvent, as_root, machines, machines_up, releases, say},
         },
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
@@ -34,7 +34,7 @@ pub(crate) struct Practice {
     #[command(flatten)]
     pub options: PracticeOptions,
     #[command(subcommand)]
-    pub verb: Option<PracticeVerb>,
+    pub verb: Option<PracticeCommand>,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -63,7 +63,7 @@ pub(crate) struct PracticeOptions {
 }
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum PracticeVerb {
+pub(crate) enum PracticeCommand {
     /// Create and start the machines, without a cluster
     Up {
         /// Stop when standard input closes
@@ -84,98 +84,100 @@ pub(crate) enum PracticeVerb {
     Delete,
 }
 
-pub(crate) fn practice(how: &How, args: &Practice) -> Result<Exit> {
+pub(crate) fn practice(global: &GlobalArgs, args: &Practice) -> Result<Exit> {
     let options = options(&args.options)?;
-    let Some(verb) = &args.verb else { return with_a_cluster(how, &options) };
-    match verb {
-        PracticeVerb::Status => status(&options),
+    let Some(command) = &args.verb else { return with_a_cluster(global, &options) };
+    match command {
+        PracticeCommand::Status => status(&options),
         _ if practice::needs_root() => {
-            Err(sudo(how, &options)?.exec()).wrap_err("failed to start sudo")
+            Err(sudo(global, &options)?.exec()).wrap_err("failed to start sudo")
         }
-        PracticeVerb::Up { with_parent } if how.json => told(how, &options, *with_parent),
-        PracticeVerb::Up { .. } => up(how, &options),
-        PracticeVerb::Stop => {
+        PracticeCommand::Up { with_parent } if global.json => told(global, &options, *with_parent),
+        PracticeCommand::Up { .. } => up(global, &options),
+        PracticeCommand::Stop => {
             practice::stop(&options).wrap_err("failed to stop the machines")?;
-            say(how, "stopped; the disks are kept. To start them again: quorate practice up")?;
+            say(global, "stopped; the disks are kept. To start them again: quorate practice up")?;
             Ok(Exit::Success)
         }
-        PracticeVerb::New { nodes } => {
+        PracticeCommand::New { nodes } => {
             let names = nodes.iter().map(MemberName::as_str).collect::<Vec<_>>().join(", ");
             practice::new_nodes(&options, nodes)
                 .wrap_err_with(|| format!("failed to give {names} a fresh disk"))?;
             say(
-                how,
+                global,
                 &format!("fresh disk: {names}\nTo bring them back into a cluster: quorate up"),
             )?;
             Ok(Exit::Success)
         }
-        PracticeVerb::Delete => {
-            let was = practice::delete(&options).wrap_err("failed to delete the machines")?;
-            say(how, if was { "deleted; nothing is left" } else { "nothing to delete" })?;
+        PracticeCommand::Delete => {
+            let existed = practice::delete(&options).wrap_err("failed to delete the machines")?;
+            say(global, if existed { "deleted; nothing is left" } else { "nothing to delete" })?;
             Ok(Exit::Success)
         }
     }
 }
 
-/// Machines, and a cluster on them.
-fn with_a_cluster(how: &How, options: &Options) -> Result<Exit> {
-    if how.wants_tui() {
+/// Starts the machines, and sets up a cluster on them.
+fn with_a_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
+    if global.wants_tui() {
         return wizard::open(options, true);
     }
-    // Root makes the machines; the cluster on them is the person's own work, log and all.
+    // Only the machines need root. Set up the cluster as the user, who then owns the run log.
     if practice::needs_root() {
-        let made = sudo(how, options)?.arg("up").status().wrap_err("failed to start sudo")?;
-        if !made.success() {
+        let status = sudo(global, options)?.arg("up").status().wrap_err("failed to start sudo")?;
+        if !status.success() {
             return Ok(Exit::Incomplete);
         }
     } else {
-        machines_up(how, options)?;
+        machines_up(global, options)?;
     }
     let cluster = Some(options.dir.join(FILE).to_string_lossy().into_owned());
-    up::up(how, &Up { target: Target { cluster }, ..Up::default() }, Request::default())
+    up::up(global, &Up { target: Target { cluster }, ..Up::default() }, Request::default())
 }
 
-/// Machines alone; says how a cluster is made on them.
-fn up(how: &How, options: &Options) -> Result<Exit> {
-    let up = machines_up(how, options)?;
+/// Starts the machines, and prints the command that sets up a cluster on them.
+fn up(global: &GlobalArgs, options: &Options) -> Result<Exit> {
+    let up = machines_up(global, options)?;
     for (name, address) in &up.machines {
-        say(how, &format!("{name}  {address}"))?;
+        say(global, &format!("{name}  {address}"))?;
     }
-    let elsewhere = options.dir != Options::default().dir;
+    let custom_dir = options.dir != Options::default().dir;
     let file = up.cluster_file.display().to_string();
-    let cluster = if elsewhere { file.as_str() } else { "practice" };
-    let then = if up.booted == 0 { "The machines were already up" } else { "The machines are up" };
-    say(how, &format!("{then}. To set up a cluster on them: quorate up {cluster}"))?;
+    let cluster = if custom_dir { file.as_str() } else { "practice" };
+    let headline =
+        if up.booted == 0 { "The machines were already up" } else { "The machines are up" };
+    say(global, &format!("{headline}. To set up a cluster on them: quorate up {cluster}"))?;
     Ok(Exit::Success)
 }
 
-/// Brings the machines up, and says on standard output how far that is: a JSON object a line.
-fn told(how: &How, options: &Options, with_parent: bool) -> Result<Exit> {
+/// Starts the machines, and prints progress to stdout as JSON lines.
+fn told(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<Exit> {
     if with_parent {
-        // Nobody waits any more: what builds the image dies with us, and nothing half-built stays.
+        // Exit when the parent closes stdin. The image builder dies with this process, and leaves
+        // no partial image.
         thread::Builder::new().name("parent".to_owned()).spawn(|| {
             drop(io::copy(&mut io::stdin(), &mut io::sink()));
             std::process::exit(Exit::Stopped.code().into());
         })?;
     }
     let mut out = io::stdout();
-    let mut tell = |told: &Told| -> Result<()> {
-        serde_json::to_writer(&mut out, told)?;
+    let mut emit = |event: &BuildEvent| -> Result<()> {
+        serde_json::to_writer(&mut out, event)?;
         out.write_all(b"\n")?;
         Ok(out.flush()?)
     };
-    tell(&Told::At { percent: 0, doing: "checking this computer".to_owned() })?;
-    let up = machines(how, options, &mut |percent, doing| {
-        // A reader that is gone has its own way to end this.
-        drop(tell(&Told::At { percent, doing }));
+    emit(&BuildEvent::At { percent: 0, doing: "checking this computer".to_owned() })?;
+    let up = machines(global, options, &mut |percent, doing| {
+        // Ignore a broken pipe: the parent cancels by closing stdin.
+        drop(emit(&BuildEvent::At { percent, doing }));
     });
     match up {
         Ok(up) => {
-            tell(&Told::Up { machines: up.machines.len() })?;
+            emit(&BuildEvent::Up { machines: up.machines.len() })?;
             Ok(Exit::Success)
         }
         Err(error) => {
-            tell(&Told::Failed { why: format!("{error:#}") })?;
+            emit(&BuildEvent::Failed { why: format!("{error:#}") })?;
             Ok(exit_of(&error))
         }
     }
@@ -216,9 +218,9 @@ fn status(options: &Options) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-/// This program with these words once more, as root.
-fn sudo(how: &How, options: &Options) -> Result<Command> {
-    let mut sudo = as_root(options, how.quiet)?;
+/// Builds a command that repeats the current invocation through sudo.
+fn sudo(global: &GlobalArgs, options: &Options) -> Result<Command> {
+    let mut sudo = as_root(options, global.quiet)?;
     sudo.args(std::env::args_os().skip(1));
     Ok(sudo)
 }

@@ -1,4 +1,4 @@
-//! A run that is shown again: the last one, any other, or the one that came with the program.
+//! `quorate replay` and `quorate demo`: play back a run log or the bundled recording.
 
 use std::{
     fs, io,
@@ -11,7 +11,7 @@ use clap::Args;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
 use crate::{
-    cli::{args::How, error::wrong},
+    cli::{args::GlobalArgs, error::wrong},
     event::Ended,
     exit::Exit,
     history::{
@@ -24,15 +24,15 @@ use crate::{
     tui::{self, Showing},
 };
 
-/// A real run on practice machines, as it was written.
+/// The unedited log of a real run on practice machines.
 const DEMO: &[u8] = include_bytes!("../../../assets/demo/run.ndjson");
-/// What is said along.
+/// The demo's captions.
 const NARRATION: &str = include_str!("../../../assets/demo/narration.toml");
-/// The longest pause, unless another one is wanted.
+/// Longer pauses are shortened to this by default.
 pub(crate) const IDLE_MS: u64 = 2000;
-/// How often a log that grows is looked at.
+/// How often `--follow` checks the log for new events.
 const LOOK: Duration = Duration::from_millis(250);
-/// So many events are read before the screen is drawn, the rest of a longer log behind it.
+/// How many events are indexed before the first frame. The rest are indexed during playback.
 const FIRST: usize = 20_000;
 
 #[derive(Debug, Args)]
@@ -70,22 +70,22 @@ fn seconds(text: &str) -> Result<f64, String> {
     seconds.ok_or_else(|| "must be a number of seconds, such as 2 or 0.5".to_owned())
 }
 
-pub(crate) fn replay(how: &How, args: &Replay) -> Result<Exit> {
+pub(crate) fn replay(global: &GlobalArgs, args: &Replay) -> Result<Exit> {
     if args.log == "demo" {
-        return demo(how, &args.pace);
+        return demo(global, &args.pace);
     }
     let path = find::log(&args.log).map_err(|error| wrong(error.to_string()))?;
-    let most = if how.wants_tui() && !args.follow { FIRST } else { usize::MAX };
-    let log = RunLogReader::begin(&path, most).map_err(|error| refused(error, &path))?;
-    show(how, log, beside(&path)?, &args.pace, args.follow)
+    let max_events = if global.wants_tui() && !args.follow { FIRST } else { usize::MAX };
+    let log = RunLogReader::begin(&path, max_events).map_err(|error| refused(error, &path))?;
+    show(global, log, beside(&path)?, &args.pace, args.follow)
 }
 
-/// The log that is meant by those words.
-pub(crate) fn open_log(words: &str) -> Result<RunLogReader> {
-    if words == "demo" {
+/// Opens the log that `query` selects: `last`, `demo`, a date or a path.
+pub(crate) fn open_log(query: &str) -> Result<RunLogReader> {
+    if query == "demo" {
         return RunLogReader::of(DEMO).wrap_err("failed to read the recording");
     }
-    open(&find::log(words).map_err(|error| wrong(error.to_string()))?)
+    open(&find::log(query).map_err(|error| wrong(error.to_string()))?)
 }
 
 fn open(path: &Path) -> Result<RunLogReader> {
@@ -99,31 +99,30 @@ fn refused(error: RunLogError, path: &Path) -> Report {
     }
 }
 
-/// The run that came with the program, and what is said along.
+/// Opens the bundled recording and its captions.
 pub(crate) fn recorded() -> Result<(RunLogReader, Narration)> {
     let narration = Narration::read(NARRATION).wrap_err("failed to read the captions")?;
     Ok((open_log("demo")?, narration))
 }
 
-/// That run, and what is said along, if anything is.
+/// Opens a run log and its captions, if any.
 pub(crate) fn again(log: &Path) -> Result<(RunLogReader, Narration)> {
     Ok((open(log)?, beside(log)?))
 }
 
-/// The run that came with the program.
-pub(crate) fn demo(how: &How, pace: &Pace) -> Result<Exit> {
+pub(crate) fn demo(global: &GlobalArgs, pace: &Pace) -> Result<Exit> {
     let (log, narration) = recorded()?;
-    show(how, log, narration, pace, false)
+    show(global, log, narration, pace, false)
 }
 
-/// The same from the wizard, which has the terminal already.
+/// Plays the demo in the wizard's terminal session.
 pub(crate) fn watch(terminal: &mut tui::Session) -> Result<Exit> {
     let (log, narration) = recorded()?;
     let pace = Pace { speed: 1.0, idle: 2.0, stops: false };
     on_screen(terminal, log, narration, &pace, false)
 }
 
-/// What stands in the text file beside a log, if there is one.
+/// Reads captions from the `.toml` file next to a log, if there is one.
 fn beside(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
     match fs::read_to_string(&path) {
@@ -135,35 +134,40 @@ fn beside(log: &Path) -> Result<Narration> {
 }
 
 fn show(
-    how: &How,
+    global: &GlobalArgs,
     log: RunLogReader,
     narration: Narration,
     pace: &Pace,
-    follows: bool,
+    follow: bool,
 ) -> Result<Exit> {
-    if how.wants_tui() {
-        on_screen(&mut tui::Session::default(), log, narration, pace, follows)
+    if global.wants_tui() {
+        on_screen(&mut tui::Session::default(), log, narration, pace, follow)
     } else {
-        lines(how, log, follows)
+        lines(global, log, follow)
     }
 }
 
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "both were looked at")]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "clap checks the range"
+)]
 fn on_screen(
     terminal: &mut tui::Session,
     log: RunLogReader,
     narration: Narration,
     pace: &Pace,
-    follows: bool,
+    follow: bool,
 ) -> Result<Exit> {
     let idle = (pace.idle > 0.0).then_some((pace.idle * 1000.0) as u64);
     let speed = (pace.speed * 100.0) as u32;
-    let showing = Showing { narration, idle, speed, stops: pace.stops, follows, from: None };
+    let showing =
+        Showing { narration, idle, speed, stops: pace.stops, follows: follow, from: None };
     let zone = jiff::tz::TimeZone::system();
-    let at = log.started().at.parse().unwrap_or_else(|_| jiff::Timestamp::now());
+    let started_at = log.started().at.parse().unwrap_or_else(|_| jiff::Timestamp::now());
     let model = Model::from(Context {
         look: tui::look(|name| std::env::var(name).ok()),
-        offset: Some(zone.to_offset(at)),
+        offset: Some(zone.to_offset(started_at)),
         ..Context::default()
     });
     let exit =
@@ -171,22 +175,22 @@ fn on_screen(
     Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
 }
 
-/// All of it at once, in lines or as events; a run that goes on is told until its end.
-fn lines(how: &How, mut log: RunLogReader, follows: bool) -> Result<Exit> {
-    let mut reporter = Reporter::new(io::stdout(), how.manner());
+/// Prints the run as text or JSON, without pauses. With `follow`, waits for the run to end.
+fn lines(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Result<Exit> {
+    let mut reporter = Reporter::new(io::stdout(), global.manner());
     let mut events = log.events(0);
     loop {
         for stamped in events.by_ref() {
             reporter.tell(&stamped.wrap_err("failed to read the log")?)?;
         }
-        if !follows || log.ended().is_some() {
+        if !follow || log.ended().is_some() {
             break;
         }
         thread::sleep(LOOK);
         log.grow().wrap_err("failed to read the log")?;
     }
     reporter.end(log.ended().unwrap_or(Ended::Incomplete))?;
-    if !how.quiet && !how.json {
+    if !global.quiet && !global.json {
         for note in log.notes() {
             io::Write::write_all(&mut io::stderr(), format!("quorate: {note}\n").as_bytes())?;
         }

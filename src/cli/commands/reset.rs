@@ -7,7 +7,7 @@ use color_eyre::eyre::Result;
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::refused,
         support::launch::{opened, planned, run_plain},
     },
@@ -30,25 +30,25 @@ pub(crate) struct Reset {
     pub confirm: Option<ClusterName>,
 }
 
-pub(crate) fn reset(how: &How, args: &Reset) -> Result<Exit> {
-    let found = opened(how, &args.target)?;
-    let name = &found.cluster.name;
-    let typed = match &args.confirm {
+pub(crate) fn reset(global: &GlobalArgs, args: &Reset) -> Result<Exit> {
+    let loaded = opened(global, &args.target)?;
+    let name = &loaded.cluster.name;
+    let answer = match &args.confirm {
         Some(confirm) => confirm.to_string(),
         None => ask::line(&format!(
             "This stops etcd on all {} nodes of {name}, and moves its data and files aside.\n\
              To confirm, type the cluster's name: ",
-            found.cluster.members.len()
+            loaded.cluster.members.len()
         ))
         .ok_or_else(|| {
             refused(format!("no terminal to ask for confirmation; use --confirm {name}"))
         })?,
     };
-    if typed.trim() != name.as_str() {
-        return Err(refused(format!("{typed:?} is not {name}; nothing was changed")));
+    if answer.trim() != name.as_str() {
+        return Err(refused(format!("{answer:?} is not {name}; nothing was changed")));
     }
-    let mut config = planned(&found, Intent::Reset)?;
+    let mut config = planned(&loaded, Intent::Reset)?;
     config.go = true;
     config.request = Arc::new(Request { packages: args.packages, ..Request::default() });
-    run_plain(how, &found, config, false)
+    run_plain(global, &loaded, config, false)
 }

@@ -1,4 +1,4 @@
-//! A shell on a node; where lines are wanted, with the lesson above its prompt.
+//! `quorate shell`: opens a shell on a node. In plain mode, first prints the next step's lesson.
 
 use std::{
     fmt::Write as _,
@@ -13,10 +13,10 @@ use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::wrong,
         support::{
-            find::{Found, find},
+            find::{LoadedCluster, find},
             launch::vault,
             machines::over_ssh,
         },
@@ -36,9 +36,9 @@ use crate::{
     },
 };
 
-/// In place of a line to type.
+/// Shown for a task that has no one-line command.
 const WHOLE_FILE: &str = "(the whole file: quorate plan --as sh)";
-/// The width of it, in cells.
+/// In terminal columns.
 const WIDE: usize = 76;
 
 #[derive(Debug, Args)]
@@ -49,20 +49,20 @@ pub(crate) struct ShellArgs {
     pub target: Target,
 }
 
-/// Becomes `ssh`: the terminal is all its own.
-pub(crate) fn shell(how: &How, args: &ShellArgs) -> Result<Exit> {
-    let found = find(&args.target)?;
-    let member = found.member(&args.node)?;
-    let person = io::stdin().is_terminal() && !how.wants_tui() && !how.quiet;
-    if how.plain || person {
-        let paint = Paint(how.manner().colour);
-        let text = above(&found, member, paint).unwrap_or_else(|error| {
-            // What is wrong is ssh's to tell, too, and the shell is what was asked for.
+/// Replaces this process with `ssh`, and returns only on error.
+pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
+    let loaded = find(&args.target)?;
+    let member = loaded.member(&args.node)?;
+    let plain_terminal = io::stdin().is_terminal() && !global.wants_tui() && !global.quiet;
+    if global.plain || plain_terminal {
+        let paint = Paint(global.manner().colour);
+        let text = above(&loaded, member, paint).unwrap_or_else(|error| {
+            // Open the shell anyway. ssh reports connection problems itself.
             format!("{} Cannot tell which step is next: {error}\n\n", paint.look("!"))
         });
         io::stderr().write_all(text.as_bytes())?;
     }
-    let login = member.login.or(&found.cluster.login);
+    let login = member.login.or(&loaded.cluster.login);
     let mut ssh = Command::new("ssh");
     if let Some(file) = &login.known_hosts {
         ssh.arg("-o").arg(format!("UserKnownHostsFile={}", file.display()));
@@ -79,71 +79,77 @@ pub(crate) fn shell(how: &How, args: &ShellArgs) -> Result<Exit> {
     Err(ssh.arg("--").arg(member.host()).exec()).wrap_err("failed to start ssh")
 }
 
-/// What stands above the prompt: the first step that does not hold there, as page 9 has it.
-fn above(found: &Found, member: &Member, paint: Paint) -> Result<String> {
-    let connect = over_ssh(found, Arc::new(ask::OnTerminal), false);
-    let (name, vault) = (&member.name, vault(found)?);
-    let material = vault.material(name).ok_or_else(|| {
+/// Probes the node, and returns the lesson for its first unfinished step.
+fn above(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<String> {
+    let connector = over_ssh(loaded, Arc::new(ask::OnTerminal), false);
+    let (name, vault) = (&member.name, vault(loaded)?);
+    let files = vault.material(name).ok_or_else(|| {
         wrong(
             "the cluster file names no \
                                                              certificate for it",
         )
     })?;
-    let seen = observe::first_open(&found.cluster, member, material, &connect)
+    let observed = observe::first_open(&loaded.cluster, member, files, &connector)
         .map_err(|finding| wrong(format!("{} {}", finding.says, finding.cause)))?;
-    let Some(seen) = seen else {
-        let ask = lesson(Step::Verify).by_hand.into_iter().find_map(|block| match block {
+    let Some(observed) = observed else {
+        let example = lesson(Step::Verify).by_hand.into_iter().find_map(|block| match block {
             Block::Code(line) => Some(line.replace('\n', "\n    ")),
             Block::Text(_) => None,
         });
-        let ask = ask.unwrap_or_default();
+        let example = example.unwrap_or_default();
         return Ok(format!(
-            "{} All steps are done on {name}. Try it:\n    {ask}\n\n",
+            "{} All steps are done on {name}. Try it:\n    {example}\n\n",
             paint.good("✓")
         ));
     };
-    Ok(told(found, member, &seen, paint))
+    Ok(told(loaded, member, &observed, paint))
 }
 
-fn told(found: &Found, member: &Member, seen: &ObservedStep, paint: Paint) -> String {
-    let (step, lesson) = (seen.step, lesson(seen.step));
-    let at = Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |at| at + 1);
-    let title =
-        format!("Step {at} of {}: {}, on {}", Step::BOOTSTRAP.len(), lesson.title, member.name);
+fn told(loaded: &LoadedCluster, member: &Member, observed: &ObservedStep, paint: Paint) -> String {
+    let (step, lesson) = (observed.step, lesson(observed.step));
+    let position =
+        Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |position| position + 1);
+    let title = format!(
+        "Step {position} of {}: {}, on {}",
+        Step::BOOTSTRAP.len(),
+        lesson.title,
+        member.name
+    );
     let mut out = format!("{}\n", paint.strong(&title));
-    let why = lesson.why.iter().find_map(|block| match block {
-        Block::Text(why) => Some(why.replace('\n', " ").replace('*', "")),
+    let rationale = lesson.why.iter().find_map(|block| match block {
+        Block::Text(rationale) => Some(rationale.replace('\n', " ").replace('*', "")),
         Block::Code(_) => None,
     });
-    for line in text::wrap(&in_short(&why.unwrap_or_default()), WIDE, "  ", "  ") {
+    for line in text::wrap(&in_short(&rationale.unwrap_or_default()), WIDE, "  ", "  ") {
         out = out + &line + "\n";
     }
-    let mut type_in = Vec::new();
-    for (task, holds, says) in &seen.tasks {
-        let Some(tick) = checklist_item(&task.plan()) else { continue };
-        let said = says.first().map_or("", String::as_str);
-        let (sign, words) =
-            if *holds { (paint.good("✓"), tick.looks) } else { (paint.bad("✗"), said) };
+    let mut commands = Vec::new();
+    for (task, done, differences) in &observed.tasks {
+        let Some(item) = checklist_item(&task.plan()) else { continue };
+        let output = differences.first().map_or("", String::as_str);
+        let (sign, detail) =
+            if *done { (paint.good("✓"), item.looks) } else { (paint.bad("✗"), output) };
         // Writing to a String cannot fail.
-        let _ = writeln!(out, "  {sign} {:24} {words}", tick.so);
-        if !holds {
-            type_in.push(tick.line.unwrap_or_else(|| WHOLE_FILE.to_owned()));
+        let _ = writeln!(out, "  {sign} {:24} {detail}", item.so);
+        if !done {
+            commands.push(item.line.unwrap_or_else(|| WHOLE_FILE.to_owned()));
         }
     }
-    let said: Vec<_> = seen.tasks.iter().flat_map(|(.., says)| says.clone()).collect();
-    for wrong in common_mistakes::find(&found.cluster, member, &said, &seen.beside) {
-        let _ = writeln!(out, "  {} {} {}", paint.look("!"), wrong.says, wrong.remedy);
+    let output: Vec<_> =
+        observed.tasks.iter().flat_map(|(.., differences)| differences.clone()).collect();
+    for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.beside) {
+        let _ = writeln!(out, "  {} {} {}", paint.look("!"), mistake.says, mistake.remedy);
     }
-    let type_in = format!("Type this, or do it your own way:   {}", type_in.join("; "));
-    let type_in = text::wrap(&type_in, WIDE, "  ", "    ").join("\n");
-    format!("{out}{type_in}\n  To check again, type exit and run the same command.\n\n")
+    let commands = format!("Type this, or do it your own way:   {}", commands.join("; "));
+    let commands = text::wrap(&commands, WIDE, "  ", "    ").join("\n");
+    format!("{out}{commands}\n  To check again, type exit and run the same command.\n\n")
 }
 
-/// The first sentences, as many as two lines hold: what a login says comes below, and all of it
-/// shall be in sight.
-fn in_short(why: &str) -> String {
+/// Keeps the sentences that fit in two lines, so that the lesson and the login banner fit on
+/// screen.
+fn in_short(rationale: &str) -> String {
     let mut short = String::new();
-    for sentence in why.split_inclusive(". ") {
+    for sentence in rationale.split_inclusive(". ") {
         if !short.is_empty() && short.len() + sentence.len() > 2 * WIDE - 10 {
             break;
         }

@@ -1,4 +1,4 @@
-//! How a cluster is right now, for people, scripts and monitoring.
+//! `quorate status`: reports a cluster's current health to users, scripts and monitoring.
 
 use std::{
     io::{self, Write},
@@ -10,9 +10,9 @@ use serde_json::json;
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         support::{
-            find::Found,
+            find::LoadedCluster,
             known_clusters,
             launch::{opened, vault},
             machines::{all_off, over_ssh, start_again, switched_off},
@@ -31,37 +31,38 @@ use crate::{
     ssh::prompt::{Nobody, Prompter},
 };
 
-pub(crate) fn status(how: &How, target: &Target) -> Result<Exit> {
-    let found = opened(how, target)?;
-    let off = all_off(&found).is_some();
+pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
+    let loaded = opened(global, target)?;
+    let off = all_off(&loaded).is_some();
     let (status, notes) =
-        if off { (switched_off_all(&found), Vec::new()) } else { asked(how, &found)? };
-    let certificates = known_clusters::certificates(&found, jiff::Timestamp::now());
-    let mut says = status.says();
+        if off { (switched_off_all(&loaded), Vec::new()) } else { asked(global, &loaded)? };
+    let certificates = known_clusters::certificates(&loaded, jiff::Timestamp::now());
+    let mut message = status.says();
     if off {
-        says = format!(
+        message = format!(
             "The practice machines are switched off. Start them with {}.",
-            start_again(&found)
+            start_again(&loaded)
         );
     }
-    let out = if how.json {
-        format!("{:#}\n", as_json(&found, &status, &says, &notes))
+    let out = if global.json {
+        format!("{:#}\n", as_json(&loaded, &status, &message, &notes))
     } else {
-        let paint = Paint(how.manner().colour);
+        let paint = Paint(global.manner().colour);
         let mark = match status.health() {
             Health::Healthy => paint.good("✓"),
             Health::Degraded => paint.look("!"),
             Health::NoWrites | Health::Unknown => paint.bad("✗"),
         };
-        let soon =
-            certificates.as_ref().map(|(_, says)| format!("\n{} The {says}.\n", paint.look("!")));
+        let expiry_warning = certificates
+            .as_ref()
+            .map(|(_, message)| format!("\n{} The {message}.\n", paint.look("!")));
         let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();
-        let more = if how.quiet {
+        let details = if global.quiet {
             String::new()
         } else {
-            table(&status) + &notes + &soon.unwrap_or_default()
+            table(&status) + &notes + &expiry_warning.unwrap_or_default()
         };
-        format!("{mark} {}: {says}\n{more}", found.cluster.name)
+        format!("{mark} {}: {message}\n{details}", loaded.cluster.name)
     };
     io::stdout().write_all(out.as_bytes())?;
     Ok(match status.health() {
@@ -76,8 +77,9 @@ pub(crate) fn status(how: &How, target: &Target) -> Result<Exit> {
     })
 }
 
-/// Asks no member: without the machines' network, their addresses may lead to other hosts.
-fn switched_off_all(found: &Found) -> Status {
+/// Reports all members as down without contacting them: while the practice network is gone, their
+/// addresses may route to other hosts.
+fn switched_off_all(loaded: &LoadedCluster) -> Status {
     let member = |member: &Member| Asked {
         name: member.name.to_string(),
         address: member.address,
@@ -85,17 +87,17 @@ fn switched_off_all(found: &Found) -> Status {
         quota_bytes: None,
         why: None,
     };
-    Status { members: found.cluster.members.iter().map(member).collect() }
+    Status { members: loaded.cluster.members.iter().map(member).collect() }
 }
 
-/// The status, and notes on what it does not prove.
-fn asked(how: &How, found: &Found) -> Result<(Status, Vec<&'static str>)> {
+/// Queries the members, and returns their status with any caveats.
+fn asked(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<(Status, Vec<&'static str>)> {
     let prompter: Arc<dyn Prompter> =
-        if how.json { Arc::new(Nobody) } else { Arc::new(OnTerminal) };
-    let ssh = over_ssh(found, prompter, false);
+        if global.json { Arc::new(Nobody) } else { Arc::new(OnTerminal) };
+    let ssh = over_ssh(loaded, prompter, false);
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
-    let log_in = switched_off(found).is_empty().then_some(log_in);
-    let reader = StatusReader::new(Arc::clone(&found.cluster), vault(found)?, log_in);
+    let log_in = switched_off(loaded).is_empty().then_some(log_in);
+    let reader = StatusReader::new(Arc::clone(&loaded.cluster), vault(loaded)?, log_in);
     let status = reader.members();
     let tunneled = reader.is_tunneled().then_some(
         "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
@@ -107,11 +109,11 @@ fn asked(how: &How, found: &Found) -> Result<(Status, Vec<&'static str>)> {
     Ok((status, tunneled.into_iter().chain(authentication).collect()))
 }
 
-/// A line for each member: its cells below each other, or why it does not answer.
+/// Formats one row per member: aligned columns, or the error if the member did not respond.
 fn table(status: &Status) -> String {
     let rows = status.members.iter().map(|member| match &member.said {
-        Ok(seen) => (member.name.as_str(), Ok(cells(seen, member.quota_bytes))),
-        Err(why) => (member.name.as_str(), Err(why.to_string())),
+        Ok(report) => (member.name.as_str(), Ok(cells(report, member.quota_bytes))),
+        Err(error) => (member.name.as_str(), Err(error.to_string())),
     });
     let rows: Vec<_> = rows.collect();
     let widest = |cells: &mut dyn Iterator<Item = &str>| {
@@ -119,60 +121,67 @@ fn table(status: &Status) -> String {
     };
     let name = widest(&mut rows.iter().map(|(name, _)| *name));
     let answers = || rows.iter().filter_map(|(_, cells)| cells.as_ref().ok());
-    let widths = [0, 1, 2, 3]
-        .map(|at| widest(&mut answers().filter_map(|cells| cells.get(at)).map(String::as_str)));
+    let widths = [0, 1, 2, 3].map(|column| {
+        widest(&mut answers().filter_map(|cells| cells.get(column)).map(String::as_str))
+    });
     let line = |(member, cells): &(&str, Result<[String; 4], String>)| {
         let cells = match cells {
             Ok(cells) => {
                 let cells = cells.iter().zip(widths);
                 cells.map(|(cell, width)| format!("{cell:width$}")).collect::<Vec<_>>().join("   ")
             }
-            Err(why) => why.clone(),
+            Err(error) => error.clone(),
         };
         format!("  {member:name$}   {}\n", cells.trim_end())
     };
     format!("\n{}", rows.iter().map(line).collect::<String>())
 }
 
-fn cells(seen: &MemberSeen, quota: Option<u64>) -> [String; 4] {
-    let role = match seen.leader {
-        Some(leader) if leader == seen.id => "leader",
+fn cells(report: &MemberSeen, quota: Option<u64>) -> [String; 4] {
+    let role = match report.leader {
+        Some(leader) if leader == report.id => "leader",
         None => "no leader",
-        Some(_) if !seen.reads => "no quorum",
+        Some(_) if !report.reads => "no quorum",
         Some(_) => "",
     };
-    let took = format!("{} ms", seen.took_us.div_ceil(1000));
-    [format!("etcd {}", seen.version), bytes_of(seen.db_bytes, quota), took, role.to_owned()]
+    let latency = format!("{} ms", report.took_us.div_ceil(1000));
+    [format!("etcd {}", report.version), bytes_of(report.db_bytes, quota), latency, role.to_owned()]
 }
 
-fn as_json(found: &Found, status: &Status, says: &str, notes: &[&str]) -> serde_json::Value {
+fn as_json(
+    loaded: &LoadedCluster,
+    status: &Status,
+    message: &str,
+    notes: &[&str],
+) -> serde_json::Value {
     let member = |member: &Asked| {
         let mut value = json!({
             "name": member.name,
             "address": member.address,
             "up": member.is_up(),
         });
-        let more = match &member.said {
-            Ok(seen) => json!({
-                "id": seen.id,
-                "leader": seen.leader == Some(seen.id),
-                "version": seen.version,
-                "db_bytes": seen.db_bytes,
+        let details = match &member.said {
+            Ok(report) => json!({
+                "id": report.id,
+                "leader": report.leader == Some(report.id),
+                "version": report.version,
+                "db_bytes": report.db_bytes,
                 "quota_bytes": member.quota_bytes,
-                "took_us": seen.took_us,
-                "errors": seen.errors,
+                "took_us": report.took_us,
+                "errors": report.errors,
             }),
             Err(error) => json!({ "error": error.to_string() }),
         };
-        if let (Some(value), serde_json::Value::Object(more)) = (value.as_object_mut(), more) {
-            value.extend(more);
+        if let (Some(value), serde_json::Value::Object(details)) = (value.as_object_mut(), details)
+        {
+            value.extend(details);
         }
         value
     };
     json!({
-        "cluster": found.cluster.name,
+        "cluster": loaded.cluster.name,
         "health": status.health().id(),
-        "says": says,
+        "says": message,
         "notes": notes,
         "can_lose": status.spare(),
         "members": status.members.iter().map(member).collect::<Vec<_>>(),

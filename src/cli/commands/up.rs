@@ -7,7 +7,7 @@ use color_eyre::eyre::Result;
 
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::wrong,
         interactive,
         support::{
@@ -71,65 +71,65 @@ pub(crate) struct Recover {
     pub gone: Vec<String>,
 }
 
-/// With what another command asks for.
-pub(crate) fn up(how: &How, args: &Up, more: Request) -> Result<Exit> {
-    let mut found = opened(how, &args.target)?;
-    if more.gone.is_empty() {
-        switched_on(how, &found)?;
+/// Runs `up`. `restart`, `replace` and `recover` pass their operation in `request`.
+pub(crate) fn up(global: &GlobalArgs, args: &Up, request: Request) -> Result<Exit> {
+    let mut loaded = opened(global, &args.target)?;
+    if request.gone.is_empty() {
+        switched_on(global, &loaded)?;
     }
-    let members = &mut Arc::make_mut(&mut found.cluster).members;
-    members.retain(|member| !more.gone.iter().any(|gone| gone == member.name.as_str()));
+    let members = &mut Arc::make_mut(&mut loaded.cluster).members;
+    members.retain(|member| !request.gone.iter().any(|gone| gone == member.name.as_str()));
     if members.is_empty() {
         return Err(wrong(
             "--gone names every member; leave out at least one that has its data".to_owned(),
         ));
     }
-    for node in args.move_aside.iter().chain(&more.replace) {
-        found.member(node)?;
+    for node in args.move_aside.iter().chain(&request.replace) {
+        loaded.member(node)?;
     }
-    let mut config = planned(&found, Intent::Up)?;
-    config.reviewed = args.plan.as_ref().map(|number| {
-        let text = artifacts::reviewed(&found, number);
-        let file = found.file.with_file_name(artifacts::file_name(number));
-        Arc::new(Reviewed { number: number.clone(), text, file })
+    let mut config = planned(&loaded, Intent::Up)?;
+    config.reviewed = args.plan.as_ref().map(|plan_id| {
+        let text = artifacts::reviewed(&loaded, plan_id);
+        let file = loaded.file.with_file_name(artifacts::file_name(plan_id));
+        Arc::new(Reviewed { number: plan_id.clone(), text, file })
     });
-    config.go = how.yes;
+    config.go = global.yes;
     let (move_aside, remove) = (args.move_aside.iter().cloned().collect(), args.remove.clone());
     config.request = Arc::new(Request {
         move_aside,
         remove,
         adopt: args.adopt,
         accept_older_file: args.accept_older_file,
-        ..more
+        ..request
     });
-    if how.wants_tui() {
+    if global.wants_tui() {
         let mut terminal = tui::Session::default();
         return match interactive::follow(
             &mut terminal,
-            &found,
+            &loaded,
             &config,
             args.accept_new_host_keys,
             None,
         )? {
-            interactive::After::Exit(exit) => Ok(exit),
-            // Nothing is behind this screen.
-            interactive::After::Back { .. } => Ok(Exit::Stopped),
+            interactive::NextAction::Exit(exit) => Ok(exit),
+            // There is no wizard to return to.
+            interactive::NextAction::Back { .. } => Ok(Exit::Stopped),
         };
     }
-    run_plain(how, &found, config, args.accept_new_host_keys)
+    run_plain(global, &loaded, config, args.accept_new_host_keys)
 }
 
-pub(crate) fn restart(how: &How, target: Target) -> Result<Exit> {
+pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {
     let request = (RESTART.request)(None, jiff::Timestamp::now().as_second());
-    up(how, &Up { target, ..Up::default() }, request)
+    up(global, &Up { target, ..Up::default() }, request)
 }
 
-pub(crate) fn replace(how: &How, args: Replace) -> Result<Exit> {
+pub(crate) fn replace(global: &GlobalArgs, args: Replace) -> Result<Exit> {
     let Replace { node, target, accept_new_host_keys } = args;
     let request = (REPLACE.request)(Some(&node), 0);
-    up(how, &Up { target, accept_new_host_keys, ..Up::default() }, request)
+    up(global, &Up { target, accept_new_host_keys, ..Up::default() }, request)
 }
 
-pub(crate) fn recover(how: &How, Recover { target, gone }: Recover) -> Result<Exit> {
-    up(how, &Up { target, ..Up::default() }, Request { gone, ..(RECOVER.request)(None, 0) })
+pub(crate) fn recover(global: &GlobalArgs, Recover { target, gone }: Recover) -> Result<Exit> {
+    up(global, &Up { target, ..Up::default() }, Request { gone, ..(RECOVER.request)(None, 0) })
 }

@@ -1,4 +1,4 @@
-//! What the screen of a run does outside the run: save files, ask the members, open recordings, and break
+//! Callbacks that let the TUI save files, query members, open recordings, and inject faults into
 //! practice machines.
 
 use std::{
@@ -9,7 +9,7 @@ use std::{
 use crate::{
     cli::{
         commands::{certs, export, kubernetes, replay},
-        support::{artifacts, find::Found},
+        support::{artifacts, find::LoadedCluster},
     },
     cluster::Cluster,
     engine::{
@@ -24,39 +24,39 @@ use crate::{
     tui,
 };
 
-/// Saves what the user asks for.
-pub(super) fn keeps(found: &Found, log: &Path) -> Arc<tui::Keeps> {
-    let (found, log) = (found.clone(), log.to_owned());
+/// Returns the callback that saves an artifact.
+pub(super) fn keeps(loaded: &LoadedCluster, log: &Path) -> Arc<tui::Keeps> {
+    let (loaded, log) = (loaded.clone(), log.to_owned());
     let path = |path: PathBuf| path.display().to_string();
-    Arc::new(move |what: &Keep| match what {
-        Keep::Ticket { number, text } => artifacts::ticket(&found, number, text).map(path),
-        Keep::Bundle => artifacts::bundle(&found, &log).map(path),
+    Arc::new(move |artifact: &Keep| match artifact {
+        Keep::Ticket { number, text } => artifacts::ticket(&loaded, number, text).map(path),
+        Keep::Bundle => artifacts::bundle(&loaded, &log).map(path),
         Keep::Certificates => {
-            certs::renew(&found, 365).map(|_| String::new()).map_err(|error| format!("{error:#}"))
+            certs::renew(&loaded, 365).map(|_| String::new()).map_err(|error| format!("{error:#}"))
         }
-        Keep::Kubernetes => kubernetes::connect(&found).map_err(|error| format!("{error:#}")),
+        Keep::Kubernetes => kubernetes::connect(&loaded).map_err(|error| format!("{error:#}")),
     })
 }
 
-/// Asks the members how they are, with the login of the run, but without a question.
+/// Returns the callback that queries cluster health. It reuses the run's login and never prompts.
 pub(super) fn health(
     cluster: Arc<Cluster>,
     vault: Arc<Vault>,
-    connect: &Arc<SshConnector>,
+    connector: &Arc<SshConnector>,
 ) -> Arc<dyn Fn() -> Status + Send + Sync> {
-    let connect = Arc::clone(connect);
-    let log_in: Box<LogIn> = Box::new(move |member| log_in(&connect.without_questions(), member));
+    let connector = Arc::clone(connector);
+    let log_in: Box<LogIn> = Box::new(move |member| log_in(&connector.without_questions(), member));
     let status = Arc::new(StatusReader::new(cluster, vault, Some(log_in)));
     Arc::new(move || status.with_causes())
 }
 
-/// Breaks practice machines, over separate SSH connections.
-pub(super) fn damages(found: &Found, connect: &Arc<SshConnector>) -> Arc<tui::Damages> {
-    let (cluster, connect) = (Arc::clone(&found.cluster), Arc::clone(connect));
+/// Returns the callback that injects a fault into practice machines, over separate SSH connections.
+pub(super) fn damages(loaded: &LoadedCluster, connector: &Arc<SshConnector>) -> Arc<tui::Damages> {
+    let (cluster, connector) = (Arc::clone(&loaded.cluster), Arc::clone(connector));
     Arc::new(move |fault, nodes| {
         for member in cluster.members.iter().filter(|member| nodes.contains(&member.name)) {
-            let entry = connect.connect(member, &Cancel::default());
-            let mut host = entry.map_err(|no| no.reason)?.host;
+            let entry = connector.connect(member, &Cancel::default());
+            let mut host = entry.map_err(|failure| failure.reason)?.host;
             let now = jiff::Timestamp::now().as_second();
             let expired = || expired_certificate(&cluster, member, now);
             let script = fault.script(&cluster, &member.name, expired);
@@ -83,14 +83,14 @@ pub(super) struct Archive {
 }
 
 impl tui::Archive for Archive {
-    fn tape(&self, which: Watch) -> Result<(RunLogReader, tui::Showing), String> {
-        let (opened, from) = match which {
+    fn tape(&self, source: Watch) -> Result<(RunLogReader, tui::Showing), String> {
+        let (opened, from) = match source {
             Watch::This => (replay::again(&self.log), None),
             Watch::Recorded(step) => (replay::recorded(), Some(step.id().to_owned())),
         };
-        let (tape, narration) = opened.map_err(|error| format!("Cannot show it: {error}."))?;
+        let (reader, narration) = opened.map_err(|error| format!("Cannot show it: {error}."))?;
         let idle = Some(replay::IDLE_MS);
-        Ok((tape, tui::Showing { narration, idle, speed: 100, from, ..tui::Showing::default() }))
+        Ok((reader, tui::Showing { narration, idle, speed: 100, from, ..tui::Showing::default() }))
     }
 
     fn report(&self) -> Result<PathBuf, String> {

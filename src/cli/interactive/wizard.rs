@@ -1,4 +1,5 @@
-//! The wizard: from no answers at all to a running cluster, and back with all answers kept.
+//! The wizard's main loop: collects answers, starts a run, and keeps the answers if the user
+//! returns.
 
 mod complete;
 mod files;
@@ -12,15 +13,15 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-use self::files::OnDisk;
-use super::{After, Entrance, building};
+use self::files::LocalFiles;
+use super::{NextAction, SharedLogin, building};
 use crate::{
     cli::{
         args::Target,
         commands::replay,
         interactive,
         support::{
-            find::{FILE, Found, find},
+            find::{FILE, LoadedCluster, find},
             known_clusters,
             launch::planned,
             machines::all_off,
@@ -43,56 +44,57 @@ use crate::{
     tui::PrompterSlot,
 };
 
-/// Opens the wizard; `practise` preselects the practice machines.
-pub(crate) fn open(options: &Options, practise: bool) -> Result<Exit> {
-    let mut model = first(options, practise);
+/// Opens the wizard, optionally with the practice machines selected.
+pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
+    let mut model = first(options, select_practice);
     let mut terminal = tui::Session::default();
     // The wizard and the run share one login, so that each question is asked only once.
     let relay = Arc::new(PrompterSlot::default());
-    let connect = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
-    let entrance = Entrance { connect: Arc::new(connect), relay };
+    let connector = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
+    let login = SharedLogin { connect: Arc::new(connector), relay };
     loop {
-        // Never interrupt typing with a question: the Access page says when it accepts them.
+        // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
         let (prompter, questions) = tui::prompter();
-        let asked = Arc::new(AtomicBool::new(false));
-        entrance
-            .relay
-            .to(Some(Arc::new(tui::GatedPrompter::new(prompter.clone(), Arc::clone(&asked)))));
-        let (look, pretended) = (options.clone(), model.pages.welcome.checks.is_empty());
-        let ways = tui::WizardServices {
-            connect: Arc::clone(&entrance.connect) as Arc<_>,
+        let accepts_prompts = Arc::new(AtomicBool::new(false));
+        login.relay.to(Some(Arc::new(tui::GatedPrompter::new(
+            prompter.clone(),
+            Arc::clone(&accepts_prompts),
+        ))));
+        let (scan_options, check_host) = (options.clone(), model.pages.welcome.checks.is_empty());
+        let services = tui::WizardServices {
+            connect: Arc::clone(&login.connect) as Arc<_>,
             questions,
-            asked,
-            look: Box::new(move |tell| look_around(&look, pretended, tell)),
-            files: Arc::new(OnDisk::new(prompter)),
+            asked: accepts_prompts,
+            look: Box::new(move |emit| look_around(&scan_options, check_host, emit)),
+            files: Arc::new(LocalFiles::new(prompter)),
         };
-        let (exit, back) =
-            tui::wizard(&mut terminal, model, ways).wrap_err("failed to use the terminal")?;
-        model = back;
-        entrance.relay.to(None);
-        let chosen = model.chosen.take().filter(|_| exit == screen::Exit::Chosen);
-        let after = match chosen {
+        let (exit, updated) =
+            tui::wizard(&mut terminal, model, services).wrap_err("failed to use the terminal")?;
+        model = updated;
+        login.relay.to(None);
+        let choice = model.chosen.take().filter(|_| exit == screen::Exit::Chosen);
+        let next = match choice {
             None => return left(&mut terminal, &model, exit),
             Some(Chosen::Practise) => practised(&mut terminal, options, &model)?,
-            Some(Chosen::Known(name, goes_on)) => {
-                let intent = if goes_on { Intent::Up } else { Intent::Check };
+            Some(Chosen::Known(name, resume)) => {
+                let intent = if resume { Intent::Up } else { Intent::Check };
                 known(&mut terminal, &name, intent, &mut model)?
             }
-            Some(Chosen::Made(path)) => made(&mut terminal, &path, &entrance)?,
+            Some(Chosen::Made(path)) => made(&mut terminal, &path, &login)?,
             Some(Chosen::Watch) => {
                 replay::watch(&mut terminal)?;
-                After::Back { is_up: false }
+                NextAction::Back { is_up: false }
             }
-            Some(Chosen::Own | Chosen::GoOn) => After::Back { is_up: false },
+            Some(Chosen::Own | Chosen::GoOn) => NextAction::Back { is_up: false },
         };
-        match after {
-            After::Exit(exit) => return Ok(exit),
-            After::Back { is_up } => model = again(model, is_up),
+        match next {
+            NextAction::Exit(exit) => return Ok(exit),
+            NextAction::Back { is_up } => model = again(model, is_up),
         }
     }
 }
 
-fn first(options: &Options, practise: bool) -> Model {
+fn first(options: &Options, select_practice: bool) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
         can: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
@@ -100,13 +102,13 @@ fn first(options: &Options, practise: bool) -> Model {
         home: Some(ssh_config::home()),
         ..Context::default()
     });
-    let kept = draft::kept().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
-    model.pages.welcome.unfinished = kept;
+    let saved = draft::kept().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
+    model.pages.welcome.unfinished = saved;
     // The command line asked for practice, so keep it selected.
-    model.pages.welcome.touched = practise;
-    if !practise {
-        // Their status takes a moment. List the names now, so that building machines is not offered
-        // first.
+    model.pages.welcome.touched = select_practice;
+    if !select_practice {
+        // Cluster status is slow to load. List the names now, so that the menu does not default to
+        // building machines.
         known_clusters::names(options, &mut |known| model.pages.welcome.known(&model.cx, known));
         model.pages.welcome.select_most_needed(&model.cx);
     }
@@ -125,40 +127,40 @@ fn again(mut model: Model, is_up: bool) -> Model {
     model
 }
 
-/// The user left: saves the answers for the next time.
+/// Saves the answers for next time, when the user quits.
 fn left(terminal: &mut tui::Session, model: &Model, exit: screen::Exit) -> Result<Exit> {
     let draft = Draft::of(model).or_else(|| model.pages.welcome.unfinished.clone());
     if let Some(draft) = draft {
         let text = serde_json::to_string_pretty(&draft)?;
         draft::keep(&text).wrap_err("failed to save your answers")?;
-        let says =
+        let message =
             format!("Your answers for {} are saved. Run `quorate` to continue.", draft.name());
         if exit != screen::Exit::Terminated && Draft::of(model).is_some() {
             terminal.release()?;
-            writeln!(io::stderr(), "{says}")?;
+            writeln!(io::stderr(), "{message}")?;
         }
     }
     Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
 }
 
 /// Checks the known clusters first, since they may need attention, and then this computer.
-fn look_around(options: &Options, fresh: bool, tell: &mut dyn FnMut(Msg)) {
-    known_clusters::tell(options, &mut |known| tell(Msg::Known(known)));
-    if fresh {
-        tell(Msg::Checked(practice::check(options)));
+fn look_around(options: &Options, check_host: bool, emit: &mut dyn FnMut(Msg)) {
+    known_clusters::tell(options, &mut |known| emit(Msg::Known(known)));
+    if check_host {
+        emit(Msg::Checked(practice::check(options)));
     }
 }
 
-fn practised(terminal: &mut tui::Session, options: &Options, model: &Model) -> Result<After> {
+fn practised(terminal: &mut tui::Session, options: &Options, model: &Model) -> Result<NextAction> {
     match building::build(terminal, options, model)? {
-        building::Built::Up => {}
-        building::Built::Back => return Ok(After::Back { is_up: false }),
-        building::Built::Left => return Ok(After::Exit(Exit::Stopped)),
+        building::BuildOutcome::Up => {}
+        building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
+        building::BuildOutcome::Left => return Ok(NextAction::Exit(Exit::Stopped)),
     }
     let cluster = Some(options.dir.join(FILE).to_string_lossy().into_owned());
-    let found = find(&Target { cluster })?;
-    let plan = planned(&found, Intent::Up)?;
-    interactive::follow(terminal, &found, &plan, false, Some((OpenedFrom::Welcome, None)))
+    let loaded = find(&Target { cluster })?;
+    let config = planned(&loaded, Intent::Up)?;
+    interactive::follow(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
 }
 
 fn known(
@@ -166,49 +168,53 @@ fn known(
     name: &ClusterName,
     intent: Intent,
     model: &mut Model,
-) -> Result<After> {
+) -> Result<NextAction> {
     // Use the file that the page shows: the name `practice` may mean other machines.
     let known = model.pages.welcome.known.iter().find(|known| known.name == *name);
     let cluster = known.map_or_else(|| name.to_string(), |known| known.file.clone());
-    let found = find(&Target { cluster: Some(cluster) });
-    if let Some(options) = found.as_ref().ok().and_then(all_off) {
+    let loaded = find(&Target { cluster: Some(cluster) });
+    if let Some(options) = loaded.as_ref().ok().and_then(all_off) {
         match building::build(terminal, &options, model)? {
-            building::Built::Up => {}
-            building::Built::Back => return Ok(After::Back { is_up: false }),
-            building::Built::Left => return Ok(After::Exit(Exit::Stopped)),
+            building::BuildOutcome::Up => {}
+            building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
+            building::BuildOutcome::Left => return Ok(NextAction::Exit(Exit::Stopped)),
         }
     }
-    let opened = found.and_then(|found| planned(&found, intent).map(|plan| (found, plan)));
+    let opened = loaded.and_then(|loaded| planned(&loaded, intent).map(|config| (loaded, config)));
     match opened {
-        Ok((found, plan)) => {
-            interactive::follow(terminal, &found, &plan, false, Some((OpenedFrom::Welcome, None)))
-        }
-        // Show the error on the page where the cluster was chosen: it has other choices.
+        Ok((loaded, config)) => interactive::follow(
+            terminal,
+            &loaded,
+            &config,
+            false,
+            Some((OpenedFrom::Welcome, None)),
+        ),
+        // Show the error on the Welcome page, where the user can choose something else.
         Err(error) => {
             model.said = Some(format!("{error:#}"));
-            Ok(After::Back { is_up: false })
+            Ok(NextAction::Back { is_up: false })
         }
     }
 }
 
-fn made(terminal: &mut tui::Session, path: &Path, entrance: &Entrance) -> Result<After> {
+fn made(terminal: &mut tui::Session, path: &Path, login: &SharedLogin) -> Result<NextAction> {
     let cluster = Some(path.to_string_lossy().into_owned());
-    let found: Found = find(&Target { cluster })?;
-    let plan = planned(&found, Intent::Up)?;
-    let after = interactive::follow(
+    let loaded: LoadedCluster = find(&Target { cluster })?;
+    let config = planned(&loaded, Intent::Up)?;
+    let next = interactive::follow(
         terminal,
-        &found,
-        &plan,
+        &loaded,
+        &config,
         false,
-        Some((OpenedFrom::Pages, Some(entrance))),
+        Some((OpenedFrom::Pages, Some(login))),
     )?;
-    if matches!(after, After::Exit(_)) && path.with_file_name("ca-key.pem").exists() {
+    if matches!(next, NextAction::Exit(_)) && path.with_file_name("ca-key.pem").exists() {
         terminal.release()?;
         writeln!(io::stderr(), "{}", gitignore::ADVICE)?;
     }
     // The cluster file has all the answers, and the Welcome page lists it from now on.
-    if !matches!(after, After::Back { is_up: false }) {
+    if !matches!(next, NextAction::Back { is_up: false }) {
         draft::forget().wrap_err("failed to delete your saved answers")?;
     }
-    Ok(after)
+    Ok(next)
 }

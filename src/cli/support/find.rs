@@ -1,4 +1,5 @@
-//! Which cluster is meant: a name, a folder, a file, the word practice, or nothing at all.
+//! Resolves the cluster argument (a name, directory, file or `practice`) and loads the cluster
+//! file.
 
 use std::{
     env, fs, io,
@@ -15,63 +16,66 @@ use crate::{
     practice,
 };
 
-/// What a cluster's file is called in its folder.
 pub(crate) const FILE: &str = "cluster.toml";
 
-/// A cluster that was found and read.
+/// A parsed cluster file and its location.
 #[derive(Clone)]
-pub(crate) struct Found {
+pub(crate) struct LoadedCluster {
     pub cluster: Arc<Cluster>,
-    /// Which etcd it runs, and how.
+    /// The etcd version and settings.
     pub etcd: Arc<Etcd>,
-    /// What is unwise about it, a sentence each.
+    /// Warnings about the cluster file, one sentence each.
     pub warnings: Vec<String>,
     pub file: PathBuf,
-    /// Its nodes are practice machines.
+    /// Whether the nodes are practice machines.
     pub practice: bool,
-    /// A line that says which one was taken, where that was not said.
+    /// Tells the user which cluster was chosen by default.
     pub note: Option<String>,
 }
 
-pub(crate) fn find(target: &Target) -> Result<Found> {
-    let usual = practice::Options::default().dir.join(FILE);
-    // Made with --dir, and worked on: they are as good where none are at the usual place.
-    let there = |file: &PathBuf| file.exists();
-    let machines =
-        || Some(usual.clone()).filter(there).or_else(|| known::file_of("practice").filter(there));
-    let here = PathBuf::from(FILE);
+pub(crate) fn find(target: &Target) -> Result<LoadedCluster> {
+    let default_file = practice::Options::default().dir.join(FILE);
+    // If the default directory has no machines, fall back to those last used with `--dir`.
+    let exists = |file: &PathBuf| file.exists();
+    let practice_file = || {
+        Some(default_file.clone())
+            .filter(exists)
+            .or_else(|| known::file_of("practice").filter(exists))
+    };
+    let local_file = PathBuf::from(FILE);
     let (file, note) = match target.cluster.as_deref() {
         Some("practice") => {
-            let none = || wrong("no practice machines yet; create them with `quorate practice up`");
-            (machines().ok_or_else(none)?, None)
+            let not_found =
+                || wrong("no practice machines yet; create them with `quorate practice up`");
+            (practice_file().ok_or_else(not_found)?, None)
         }
         Some(text) => (named(text)?, None),
-        None if here.exists() => (here, None),
+        None if local_file.exists() => (local_file, None),
         None => {
-            let none = || {
+            let not_found = || {
                 wrong(format!(
                     "no ./{FILE} and no practice machines; name a cluster, or create practice \
                      machines with `quorate practice up`"
                 ))
             };
-            let file = machines().ok_or_else(none)?;
+            let file = practice_file().ok_or_else(not_found)?;
             (file, Some(format!("no ./{FILE}, so using the practice machines")))
         }
     };
     let file = fs::canonicalize(&file).unwrap_or(file);
-    let practice = is_practice(&file, &usual);
-    Ok(Found { practice, note, ..read(&file)? })
+    let practice = is_practice(&file, &default_file);
+    Ok(LoadedCluster { practice, note, ..read(&file)? })
 }
 
-impl Found {
-    /// The folder of its practice machines, if that is not the usual one.
+impl LoadedCluster {
+    /// Returns the directory of the practice machines, unless it is the default.
     pub(crate) fn elsewhere(&self) -> Option<PathBuf> {
         let dir = self.file.parent().filter(|_| self.practice)?;
-        let usual = fs::canonicalize(practice::Options::default().dir);
-        (usual.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
+        let default_dir = fs::canonicalize(practice::Options::default().dir);
+        (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
 
-    /// The member of that name.
+    /// Looks up a member. The error lists the valid names.
     pub(crate) fn member(&self, name: &MemberName) -> Result<&Member> {
         let members = &self.cluster.members;
         let names = || members.iter().map(|m| m.name.as_str()).collect::<Vec<_>>().join(", ");
@@ -80,9 +84,9 @@ impl Found {
     }
 }
 
-/// Practice machines elsewhere than usual have their marker beside the file.
-fn is_practice(file: &Path, usual: &Path) -> bool {
-    fs::canonicalize(usual).is_ok_and(|usual| usual == file)
+/// Recognizes a practice cluster by its default path, or by the marker in its directory.
+fn is_practice(file: &Path, default_file: &Path) -> bool {
+    fs::canonicalize(default_file).is_ok_and(|default_file| default_file == file)
         || file.parent().is_some_and(practice::owns)
 }
 
@@ -99,19 +103,19 @@ fn named(text: &str) -> Result<PathBuf> {
     })
 }
 
-pub(crate) fn read(path: &Path) -> Result<Found> {
-    let shown = path.display();
+pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
+    let display_path = path.display();
     let text = fs::read_to_string(path).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => {
-            wrong(format!("no cluster file {shown}; the wizard writes one: run `quorate`"))
+            wrong(format!("no cluster file {display_path}; the wizard writes one: run `quorate`"))
         }
-        _ => wrong(format!("failed to read {shown}: {error}")),
+        _ => wrong(format!("failed to read {display_path}: {error}")),
     })?;
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
     let (read, etcd) = file::read_all(&text, dir, home.as_deref())
-        .map_err(|error| wrong(format!("{shown}, {error}")))?;
-    Ok(Found {
+        .map_err(|error| wrong(format!("{display_path}, {error}")))?;
+    Ok(LoadedCluster {
         cluster: Arc::new(read.cluster),
         etcd: Arc::new(etcd),
         warnings: read.warnings,

@@ -1,5 +1,5 @@
-//! What is known of clusters of earlier runs: by their files, their certificates here, and the logs
-//! of their last runs. Those that were up are asked how they are now, as any client does.
+//! Summarizes previously used clusters for the Welcome page, from their cluster files, local
+//! certificates and last run logs. Clusters that were up are also queried for their live status.
 
 use std::{
     path::{Path, PathBuf},
@@ -10,7 +10,7 @@ use std::{
 use jiff::{Timestamp, Zoned, tz::TimeZone};
 
 use super::{
-    find::{FILE, Found, find},
+    find::{FILE, LoadedCluster, find},
     launch::vault,
     machines::all_off,
 };
@@ -25,63 +25,63 @@ use crate::{
     screen::pages::welcome::Known,
 };
 
-/// Tells the news of each cluster, one after the other; then how they are now, as soon as they answer.
-pub(crate) fn tell(options: &Options, told: &mut dyn FnMut(Known)) {
-    let mut asked = Vec::new();
+/// Emits each cluster's last recorded status, then its live status as the responses arrive.
+pub(crate) fn tell(options: &Options, emit: &mut dyn FnMut(Known)) {
+    let mut to_query = Vec::new();
     for (name, file) in all(options) {
         let run = last_run(&name);
         let was_up = run.as_ref().is_some_and(|run| !stopped(run) && !was_reset(run));
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| stopped(run) && !run.went);
-        let found = find(&Target { cluster: Some(file.to_string_lossy().into_owned()) });
-        let known = news(name, run.as_ref(), &file, found.as_ref().ok(), &Zoned::now());
-        told(known.clone());
-        let found = found.ok().filter(|_| was_up || may_be_up);
-        asked.extend(found.map(|found| (known, found, was_up)));
+        let loaded = find(&Target { cluster: Some(file.to_string_lossy().into_owned()) });
+        let known = news(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
+        emit(known.clone());
+        let loaded = loaded.ok().filter(|_| was_up || may_be_up);
+        to_query.extend(loaded.map(|loaded| (known, loaded, was_up)));
     }
     thread::scope(|scope| {
-        let (answer, answers) = channel();
-        for (known, found, was_up) in asked {
-            let answer = answer.clone();
+        let (sender, receiver) = channel();
+        for (known, loaded, was_up) in to_query {
+            let sender = sender.clone();
             scope.spawn(move || {
-                if let Some(known) = now(known, &found, was_up) {
-                    // The receiver stays until all have answered.
-                    drop(answer.send(known));
+                if let Some(known) = now(known, &loaded, was_up) {
+                    // The receiver outlives all senders, so this cannot fail.
+                    drop(sender.send(known));
                 }
             });
         }
-        drop(answer);
-        answers.iter().for_each(told);
+        drop(sender);
+        receiver.iter().for_each(emit);
     });
 }
 
-/// How the cluster is at this moment, if its members can be reached from here. One that may never have been
-/// set up counts only if a member answers.
-fn now(known: Known, found: &Found, was_up: bool) -> Option<Known> {
-    if all_off(found).is_some() {
+/// Queries a cluster's health. Returns `None` if it cannot be determined from this computer, or if
+/// no member responds and the cluster may never have been set up.
+fn now(known: Known, loaded: &LoadedCluster, was_up: bool) -> Option<Known> {
+    if all_off(loaded).is_some() {
         return None;
     }
-    let vault = vault(found).ok()?;
-    let status = StatusReader::new(Arc::clone(&found.cluster), vault, None).members();
+    let vault = vault(loaded).ok()?;
+    let status = StatusReader::new(Arc::clone(&loaded.cluster), vault, None).members();
     if !was_up && status.members.iter().all(|member| member.said.is_err()) {
         return None;
     }
-    let all = status.members.len();
+    let total = status.members.len();
     let up = status.members.iter().filter(|member| member.is_up()).count();
-    let (verdict, says) = match status.health() {
+    let (verdict, message) = match status.health() {
         Health::Unknown => return None,
-        Health::Healthy => certificates(found, Timestamp::now())
-            .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {all} up"))),
-        Health::Degraded => (Verdict::Look, format!("{up} of {all} up")),
+        Health::Healthy => certificates(loaded, Timestamp::now())
+            .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),
+        Health::Degraded => (Verdict::Look, format!("{up} of {total} up")),
         Health::NoWrites => (Verdict::Wrong, "no writes".to_owned()),
     };
-    Some(Known { verdict, says, when: "now".to_owned(), ..known })
+    Some(Known { verdict, says: message, when: "now".to_owned(), ..known })
 }
 
-/// Tells their names at once, before anything about them was read.
-pub(crate) fn names(options: &Options, told: &mut dyn FnMut(Known)) {
+/// Emits a placeholder for each cluster, without reading its log or cluster file.
+pub(crate) fn names(options: &Options, emit: &mut dyn FnMut(Known)) {
     for (name, file) in all(options) {
-        told(Known {
+        emit(Known {
             name,
             practice: false,
             verdict: Verdict::Ok,
@@ -94,70 +94,73 @@ pub(crate) fn names(options: &Options, told: &mut dyn FnMut(Known)) {
     }
 }
 
-/// The clusters of earlier runs, and practice machines on which none has run yet.
+/// Lists previously used clusters, plus practice machines that have had no run yet.
 fn all(options: &Options) -> Vec<(ClusterName, PathBuf)> {
-    let mut all = known::all();
-    let machines = options.dir.join(FILE);
-    if machines.exists()
-        && !all.iter().any(|(name, file)| *file == machines || name.as_str() == "practice")
+    let mut clusters = known::all();
+    let practice_file = options.dir.join(FILE);
+    if practice_file.exists()
+        && !clusters
+            .iter()
+            .any(|(name, file)| *file == practice_file || name.as_str() == "practice")
     {
-        all.extend("practice".parse().ok().map(|name| (name, machines)));
+        clusters.extend("practice".parse().ok().map(|name| (name, practice_file)));
     }
-    all
+    clusters
 }
 
-/// `found` is what its cluster file says, if it can be read.
+/// Summarizes a cluster from local files. `loaded` is `None` if its cluster file is unreadable.
 fn news(
     name: ClusterName,
     run: Option<&RunState>,
     file: &Path,
-    found: Option<&Found>,
+    loaded: Option<&LoadedCluster>,
     now: &Zoned,
 ) -> Known {
     let started = run.and_then(|run| run.started.as_ref());
-    let at = started.map(|started| started.at.clone()).unwrap_or_default();
-    let when = at.parse::<Timestamp>().map(|at| when(at, now)).unwrap_or_default();
+    let timestamp = started.map(|started| started.at.clone()).unwrap_or_default();
+    let when =
+        timestamp.parse::<Timestamp>().map(|timestamp| when(timestamp, now)).unwrap_or_default();
     let unfinished = run.is_some_and(stopped);
     let mut known = Known {
         practice: started.is_some_and(|started| started.practice),
         verdict: Verdict::Ok,
         says: run.map_or_else(|| "not set up yet".to_owned(), went),
         when,
-        at,
+        at: timestamp,
         file: file.display().to_string(),
         unfinished,
         name,
     };
-    match found {
+    match loaded {
         None if !file.exists() => {
             (known.verdict, known.says) = (Verdict::Look, "its cluster file is missing".to_owned());
             known.unfinished = false;
         }
         None => {
-            let says = "its cluster file cannot be read".to_owned();
-            (known.verdict, known.says) = (Verdict::Look, says);
+            let message = "its cluster file cannot be read".to_owned();
+            (known.verdict, known.says) = (Verdict::Look, message);
         }
-        Some(found) => {
-            known.practice |= found.practice;
-            if run.is_none() && found.practice {
+        Some(loaded) => {
+            known.practice |= loaded.practice;
+            if run.is_none() && loaded.practice {
                 (known.says, known.unfinished) = ("machines without a cluster".to_owned(), true);
             }
-            if all_off(found).is_some() {
+            if all_off(loaded).is_some() {
                 (known.verdict, known.says) = (Verdict::Look, "switched off".to_owned());
                 return known;
             }
             let changed = run.is_some_and(|run| run.went);
             if unfinished && changed || run.is_some_and(disagreed) {
                 known.verdict = Verdict::Look;
-            } else if let Some((verdict, says)) = certificates(found, now.timestamp()) {
-                (known.verdict, known.says) = (verdict, says);
+            } else if let Some((verdict, message)) = certificates(loaded, now.timestamp()) {
+                (known.verdict, known.says) = (verdict, message);
             }
         }
     }
     known
 }
 
-/// A bootstrap that has not come to its end.
+/// Whether the run was an `up` that did not finish.
 fn stopped(run: &RunState) -> bool {
     let up = run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
     up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
@@ -167,60 +170,60 @@ fn was_reset(run: &RunState) -> bool {
     run.started.as_ref().is_some_and(|started| started.intent == Intent::Reset)
 }
 
-/// A look that found something else than a whole cluster.
+/// Whether a run other than `up` ended unsuccessfully.
 fn disagreed(run: &RunState) -> bool {
-    let looked = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
-    looked && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some()
+    let not_up = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
+    not_up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some()
 }
 
-/// How the run went, in a few words.
+/// Describes the run's outcome in a few words.
 fn went(run: &RunState) -> String {
     let Some(started) = &run.started else { return String::new() };
-    let all = run.nodes.len();
+    let total = run.nodes.len();
     let done = |step: Step| run.nodes.iter().filter(|node| node.is_past(step)).count();
     match (started.intent, run.ended) {
         (Intent::Reset, Some(Ended::Well)) => "reset".to_owned(),
-        (_, Some(Ended::Well | Ended::WithFindings)) => format!("{all} of {all} up"),
+        (_, Some(Ended::Well | Ended::WithFindings)) => format!("{total} of {total} up"),
         (Intent::Up | Intent::Reset, _) if !run.went => "checked, no changes yet".to_owned(),
         (Intent::Up | Intent::Reset, _) => {
-            let step = started.steps.iter().copied().find(|step| done(*step) < all);
+            let step = started.steps.iter().copied().find(|step| done(*step) < total);
             step.map_or_else(
                 || "stopped at the end".to_owned(),
-                |step| format!("stopped in {}, {} of {all} done", step.title(), done(step)),
+                |step| format!("stopped in {}, {} of {total} done", step.title(), done(step)),
             )
         }
         (Intent::Check | Intent::Members, _) => "needs attention".to_owned(),
     }
 }
 
-/// The end of the certificates that are copied to the nodes, if it is near.
-pub(crate) fn certificates(found: &Found, now: Timestamp) -> Option<(Verdict, String)> {
-    let member = found.cluster.members.first()?;
-    let rows = inspect_files(&found.cluster.tls, member, now.as_second()).ok()?;
+/// Returns a warning if the local certificates expire soon or are not currently valid.
+pub(crate) fn certificates(loaded: &LoadedCluster, now: Timestamp) -> Option<(Verdict, String)> {
+    let member = loaded.cluster.members.first()?;
+    let rows = inspect_files(&loaded.cluster.tls, member, now.as_second()).ok()?;
     let dates = rows.into_iter().find(|row| row.check == Check::Dates)?;
-    let says = match dates.verdict {
+    let message = match dates.verdict {
         Verdict::Ok => return None,
         Verdict::Look => format!("certificates expire in {}", dates.brief.replace(" d", " days")),
         Verdict::Wrong => "certificates are not valid now".to_owned(),
     };
-    Some((dates.verdict, says))
+    Some((dates.verdict, message))
 }
 
-/// `today 16:40`, `yesterday 16:40`, `21 May`, `21 May 2025`.
-fn when(at: Timestamp, now: &Zoned) -> String {
+/// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
+fn when(timestamp: Timestamp, now: &Zoned) -> String {
     let zone: TimeZone = now.time_zone().clone();
-    let at = at.to_zoned(zone);
-    let (then, today) = (at.date(), now.date());
-    let form = if then == today {
+    let timestamp = timestamp.to_zoned(zone);
+    let (date, today) = (timestamp.date(), now.date());
+    let pattern = if date == today {
         "today %H:%M"
-    } else if Some(then) == today.yesterday().ok() {
+    } else if Some(date) == today.yesterday().ok() {
         "yesterday %H:%M"
-    } else if then.year() == today.year() {
+    } else if date.year() == today.year() {
         "%-d %b"
     } else {
         "%-d %b %Y"
     };
-    at.strftime(form).to_string()
+    timestamp.strftime(pattern).to_string()
 }
 
 #[cfg(test)]
@@ -228,16 +231,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_are_named_as_people_name_them() {
+    fn dates_are_formatted_relative_to_today() {
         let noon: Timestamp = "2026-11-22T12:00:00Z".parse().unwrap();
         let now = noon.to_zoned(TimeZone::UTC);
-        for (at, says) in [
+        for (timestamp, message) in [
             ("2026-11-22T09:05:00Z", "today 09:05"),
             ("2026-11-21T16:40:00Z", "yesterday 16:40"),
             ("2026-05-21T16:40:00Z", "21 May"),
             ("2025-05-21T16:40:00Z", "21 May 2025"),
         ] {
-            assert_eq!(when(at.parse().unwrap(), &now), says);
+            assert_eq!(when(timestamp.parse().unwrap(), &now), message);
         }
     }
 }

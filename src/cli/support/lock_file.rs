@@ -1,4 +1,4 @@
-//! `cluster.lock` for the engine.
+//! Implements the engine's [`LockFile`] on top of `cluster.lock`.
 
 use std::{
     path::PathBuf,
@@ -7,7 +7,7 @@ use std::{
 
 use color_eyre::eyre::Result;
 
-use super::find::Found;
+use super::find::LoadedCluster;
 use crate::{
     cli::error::wrong,
     cluster::Digest,
@@ -22,19 +22,19 @@ struct StoredLock {
     content: Mutex<Option<ClusterLock>>,
 }
 
-/// `None` for a practice cluster.
-pub(crate) fn open(found: &Found) -> Result<Option<Arc<dyn LockFile>>> {
-    if found.practice {
+/// Reads `cluster.lock`. Returns `None` for a practice cluster, which has no lock file.
+pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> {
+    if loaded.practice {
         return Ok(None);
     }
-    let lock = cluster_lock::read(&found.file).map_err(|error| {
+    let lock = cluster_lock::read(&loaded.file).map_err(|error| {
         wrong(format!(
             "{} cannot be read: {error}; restore it from a backup, or delete it if the cluster does \
              not exist",
-            cluster_lock::place(&found.file).display()
+            cluster_lock::place(&loaded.file).display()
         ))
     })?;
-    Ok(Some(Arc::new(StoredLock { cluster_file: found.file.clone(), content: Mutex::new(lock) })))
+    Ok(Some(Arc::new(StoredLock { cluster_file: loaded.file.clone(), content: Mutex::new(lock) })))
 }
 
 impl LockFile for StoredLock {

@@ -11,10 +11,10 @@ use color_eyre::eyre::{Result, WrapErr};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::{Deserialize, Serialize};
 
-use super::find::Found;
+use super::find::LoadedCluster;
 use crate::{
     cli::{
-        args::How,
+        args::GlobalArgs,
         error::{refused, wrong},
     },
     cluster::{MemberName, etcd::Source},
@@ -28,96 +28,96 @@ use crate::{
 /// Progress of the process that builds the machines, as JSON lines.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Told {
+pub(crate) enum BuildEvent {
     At { percent: u8, doing: String },
     Up { machines: usize },
     Failed { why: String },
 }
 
-/// The nodes of a cluster on practice machines that are switched off.
-pub(crate) fn switched_off(found: &Found) -> Vec<MemberName> {
-    let dir = found.file.parent().filter(|_| found.practice);
+/// Returns the members whose practice machines are switched off.
+pub(crate) fn switched_off(loaded: &LoadedCluster) -> Vec<MemberName> {
+    let dir = loaded.file.parent().filter(|_| loaded.practice);
     dir.map(practice::switched_off).unwrap_or_default()
 }
 
-/// Starts the machines of a practice cluster if all are switched off, and says so.
-pub(crate) fn switched_on(how: &How, found: &Found) -> Result<()> {
-    let Some(options) = all_off(found) else { return Ok(()) };
-    say(how, "The practice machines are switched off. Starting them.")?;
+/// Starts a practice cluster's machines if all of them are switched off.
+pub(crate) fn switched_on(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<()> {
+    let Some(options) = all_off(loaded) else { return Ok(()) };
+    say(global, "The practice machines are switched off. Starting them.")?;
     if !practice::needs_root() {
-        return machines_up(how, &options).map(drop);
+        return machines_up(global, &options).map(drop);
     }
-    let mut sudo = as_root(&options, how.quiet)?;
+    let mut sudo = as_root(&options, global.quiet)?;
     sudo.args(["practice", "up", "--quiet"]).args(words(&options));
     let started = sudo.status().wrap_err("failed to start sudo")?;
     if started.success() { Ok(()) } else { Err(refused("the practice machines did not start")) }
 }
 
-/// The machines of a practice cluster, if all of them are switched off.
-pub(crate) fn all_off(found: &Found) -> Option<Options> {
-    let dir = found.file.parent()?.to_owned();
-    let off = switched_off(found).len() == found.cluster.members.len();
+/// Returns the options that restart a practice cluster's machines, if all are switched off.
+pub(crate) fn all_off(loaded: &LoadedCluster) -> Option<Options> {
+    let dir = loaded.file.parent()?.to_owned();
+    let off = switched_off(loaded).len() == loaded.cluster.members.len();
     off.then(|| Options { dir, ..Options::default() })
 }
 
-/// The command that starts them again.
-pub(crate) fn start_again(found: &Found) -> String {
-    let dir = found.elsewhere().map(|dir| format!(" --dir {}", dir.display()));
+/// Returns the command that restarts the machines, in backticks for use in a message.
+pub(crate) fn start_again(loaded: &LoadedCluster) -> String {
+    let dir = loaded.elsewhere().map(|dir| format!(" --dir {}", dir.display()));
     format!("`quorate practice up{}`", dir.unwrap_or_default())
 }
 
-/// Logs in to the nodes of that cluster. Of a practice machine that is switched off it says so.
+/// Creates an SSH connector whose errors identify practice machines that are switched off.
 pub(crate) fn over_ssh(
-    found: &Found,
+    loaded: &LoadedCluster,
     prompter: Arc<dyn Prompter>,
     accept_new: bool,
 ) -> SshConnector {
-    let connect = SshConnector::new(found.cluster.login.clone(), prompter, accept_new);
-    connect.with_off(switched_off(found), start_again(found))
+    let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
+    connector.with_off(switched_off(loaded), start_again(loaded))
 }
 
-/// The same with a bar, or ten lines without a terminal.
-pub(crate) fn machines_up(how: &How, options: &Options) -> Result<practice::Up> {
-    let bar = bar(how);
-    let mut told = None;
-    let up = machines(how, options, &mut |percent, doing| {
-        // Without a terminal a line says where it is, ten times in all.
-        if bar.is_hidden() && told != Some(percent / 10) {
-            // Nobody reads any more: the machines are made all the same.
-            let _ = say(how, &format!("{percent:3} %  {doing}"));
-            told = Some(percent / 10);
+/// Starts the machines, and shows a progress bar or progress lines.
+pub(crate) fn machines_up(global: &GlobalArgs, options: &Options) -> Result<practice::Up> {
+    let bar = bar(global);
+    let mut last_decile = None;
+    let up = machines(global, options, &mut |percent, activity| {
+        // Without a progress bar, print a line every 10%.
+        if bar.is_hidden() && last_decile != Some(percent / 10) {
+            // Keep building even if stderr is closed.
+            let _ = say(global, &format!("{percent:3} %  {activity}"));
+            last_decile = Some(percent / 10);
         }
         bar.set_position(percent.into());
-        bar.set_message(doing);
+        bar.set_message(activity);
     });
     bar.finish_and_clear();
     up
 }
 
-/// Checks this computer, installs what is missing after a yes, builds and boots.
+/// Checks this computer, offers to install missing packages, and builds and boots the machines.
 pub(crate) fn machines(
-    how: &How,
+    global: &GlobalArgs,
     options: &Options,
-    tell: &mut dyn FnMut(u8, String),
+    on_progress: &mut dyn FnMut(u8, String),
 ) -> Result<practice::Up> {
-    let paint = Paint(how.manner().colour);
+    let paint = Paint(global.manner().colour);
     for check in practice::check(options) {
-        let words = format!("{}: {}", check.what, check.says);
+        let message = format!("{}: {}", check.what, check.says);
         match check.verdict {
-            // Missing packages are listed below, root is there by now.
+            // Missing packages are handled below, and this process is already root.
             Verdict::Look if !matches!(check.what, "packages" | "root") => {
-                say(how, &format!("{} {words}; {}", paint.look("!"), check.way_out))?;
+                say(global, &format!("{} {message}; {}", paint.look("!"), check.way_out))?;
             }
-            Verdict::Wrong => return Err(refused(format!("{words}; {}", check.way_out))),
+            Verdict::Wrong => return Err(refused(format!("{message}; {}", check.way_out))),
             Verdict::Ok | Verdict::Look => {}
         }
     }
     let missing = practice::missing_tools();
     if !missing.is_empty() {
         for tool in &missing {
-            say(how, &format!("missing: {} ({})", tool.name, tool.what_for))?;
+            say(global, &format!("missing: {} ({})", tool.name, tool.what_for))?;
         }
-        let agreed = how.yes
+        let agreed = global.yes
             || ask::line("Install them with apt-get? (yes or no) ")
                 .is_some_and(|answer| answer.trim() == "yes");
         if !agreed {
@@ -127,15 +127,15 @@ pub(crate) fn machines(
             ));
         }
         let names: Vec<_> = missing.iter().map(|tool| tool.name).collect();
-        tell(0, format!("installing {} on this computer", names.join(", ")));
+        on_progress(0, format!("installing {} on this computer", names.join(", ")));
         practice::install(&missing).wrap_err("failed to install the packages")?;
     }
-    let up = practice::up(options, &mut |progress| tell(progress.percent, progress.doing));
+    let up = practice::up(options, &mut |progress| on_progress(progress.percent, progress.doing));
     up.wrap_err("failed to start the machines")
 }
 
-fn bar(how: &How) -> ProgressBar {
-    if how.quiet || how.json || how.plain || !io::stderr().is_terminal() {
+fn bar(global: &GlobalArgs) -> ProgressBar {
+    if global.quiet || global.json || global.plain || !io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
     let style = ProgressStyle::with_template("{bar:32} {percent:>3} %  {elapsed}  {msg}");
@@ -146,8 +146,8 @@ fn bar(how: &How) -> ProgressBar {
     bar
 }
 
-/// This program through sudo, which asks on the plain terminal itself: no password passes through
-/// quorate. First it is said what root is needed for.
+/// Explains why root is needed, and builds a command that runs quorate through sudo. sudo prompts
+/// on the terminal itself, so quorate never sees the password.
 pub(crate) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
     if !quiet {
         announce(options)?;
@@ -158,7 +158,7 @@ pub(crate) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
     Ok(sudo)
 }
 
-/// What root is needed for, before sudo asks.
+/// Lists the privileged commands, before sudo asks for a password.
 fn announce(options: &Options) -> Result<()> {
     let mut out = io::stderr();
     writeln!(
@@ -168,18 +168,18 @@ fn announce(options: &Options) -> Result<()> {
     let commands = practice::privileged_commands(options);
     let longest = commands.iter().map(|(command, _)| command.chars().count()).max();
     let width = longest.unwrap_or_default();
-    for (command, what_for) in commands {
-        writeln!(out, "  {command:width$}  {what_for}")?;
+    for (command, purpose) in commands {
+        writeln!(out, "  {command:width$}  {purpose}")?;
     }
     Ok(())
 }
 
-/// The options as they are written on a command line.
+/// Converts the options back to command-line arguments.
 pub(crate) fn words(options: &Options) -> Vec<OsString> {
-    let mut words: Vec<OsString> = vec!["--dir".into(), options.dir.clone().into()];
+    let mut args: Vec<OsString> = vec!["--dir".into(), options.dir.clone().into()];
     let mut add = |name: &str, value: Option<String>| {
         if let Some(value) = value {
-            words.extend([name.into(), value.into()]);
+            args.extend([name.into(), value.into()]);
         }
     };
     add("--release", options.release.map(|release| release.to_string()));
@@ -193,25 +193,25 @@ pub(crate) fn words(options: &Options) -> Vec<OsString> {
             Source::Mirror(url) => Some(url.into()),
             Source::Folder(folder) => Some(folder.into()),
         };
-        words.extend(source.into_iter().flat_map(|source| ["--etcd-source".into(), source]));
+        args.extend(source.into_iter().flat_map(|source| ["--etcd-source".into(), source]));
     }
-    words
+    args
 }
 
-/// Where releases of etcd come from; a folder as it is found from anywhere.
+/// Makes a local release folder absolute, and checks that it exists.
 pub(crate) fn releases(source: Source) -> Result<Source> {
-    let Source::Folder(typed) = source else { return Ok(source) };
-    match in_home(&typed.to_string_lossy()).canonicalize() {
+    let Source::Folder(path) = source else { return Ok(source) };
+    match in_home(&path.to_string_lossy()).canonicalize() {
         Ok(folder) if folder.is_dir() => Ok(Source::Folder(folder)),
         _ => Err(wrong(format!(
             "there is no folder {} with releases of etcd on this computer",
-            typed.display()
+            path.display()
         ))),
     }
 }
 
-pub(crate) fn say(how: &How, text: &str) -> Result<()> {
-    if !how.quiet {
+pub(crate) fn say(global: &GlobalArgs, text: &str) -> Result<()> {
+    if !global.quiet {
         writeln!(io::stderr(), "{text}")?;
     }
     Ok(())

@@ -1,5 +1,4 @@
-//! A folder of certificates: sorted, judged, written as the cluster needs them; and what to ask the
-//! CA team for.
+//! `certs sort` and `certs request`: imports a folder of certificates, and writes signing requests.
 
 mod read;
 
@@ -15,9 +14,9 @@ pub(crate) use self::read::{Folder, for_requests, read, requested, unread};
 use super::table::rows;
 use crate::{
     cli::{
-        args::{How, Target},
+        args::{GlobalArgs, Target},
         error::{refused, wrong},
-        support::find::{Found, find},
+        support::find::{LoadedCluster, find},
     },
     cluster::{Cluster, Secret},
     exit::Exit,
@@ -30,18 +29,23 @@ use crate::{
     ssh::prompt::{Prompt, Prompter, Reply},
 };
 
-/// Passphrases asked for before a file is left locked.
+/// After this many wrong passphrases, a file is skipped.
 const TRIES: usize = 3;
 
-pub(crate) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path>) -> Result<Exit> {
-    let found = find(target)?;
-    let read = read(folder).map_err(wrong)?;
-    let mut sorted = opened(&read.files, folder, &OnTerminal, &mut Vec::new());
-    let taken = sorted.take_keys(&requested(beside(&found)));
-    let serves = sorted.serve(&needs(&found.cluster));
+pub(crate) fn sort(
+    global: &GlobalArgs,
+    folder: &Path,
+    target: &Target,
+    into: Option<&Path>,
+) -> Result<Exit> {
+    let loaded = find(target)?;
+    let scan = read(folder).map_err(wrong)?;
+    let mut sorted = opened(&scan.files, folder, &OnTerminal, &mut Vec::new());
+    let request_keys = sorted.take_keys(&requested(beside(&loaded)));
+    let assignment = sorted.serve(&needs(&loaded.cluster));
     let now = jiff::Timestamp::now().as_second();
-    let columns = sorted.judge(&serves, |_| now);
-    let paint = Paint(how.manner().colour);
+    let columns = sorted.judge(&assignment, |_| now);
+    let paint = Paint(global.manner().colour);
     let mut out = io::stdout();
     let counts = sorted.counts();
     writeln!(
@@ -66,11 +70,11 @@ pub(crate) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path
             rows(&mut out, paint, &column.rows)?;
         }
     }
-    for file in taken {
+    for file in request_keys {
         writeln!(out, "key found with its request: {file}")?;
     }
-    for (file, says) in troubles(&sorted, read.left_out) {
-        writeln!(out, "{} {file} {says}", paint.look("!"))?;
+    for (file, message) in troubles(&sorted, scan.left_out) {
+        writeln!(out, "{} {file} {message}", paint.look("!"))?;
     }
     if !columns.iter().all(Column::serves) {
         writeln!(
@@ -81,8 +85,8 @@ pub(crate) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path
         return Ok(Exit::Incomplete);
     }
     if let Some(into) = into {
-        write(&serves.set().wrap_err("failed to write the certificates as PEM")?, into)?;
-        let paths = serves.paths();
+        write(&assignment.set().wrap_err("failed to write the certificates as PEM")?, into)?;
+        let paths = assignment.paths();
         writeln!(io::stderr(), "quorate: for cluster.toml:\n[tls]")?;
         for (key, path) in [("ca", paths.ca), ("cert", paths.cert), ("key", paths.key)] {
             writeln!(io::stderr(), "{key} = \"{}\"", into.join(path).display())?;
@@ -92,20 +96,20 @@ pub(crate) fn sort(how: &How, folder: &Path, target: &Target, into: Option<&Path
 }
 
 pub(crate) fn request(target: &Target, into: Option<&Path>) -> Result<Exit> {
-    let found = find(target)?;
+    let loaded = find(target)?;
     let into = match into {
         Some(folder) => folder.to_owned(),
-        None => for_requests(beside(&found)).map_err(wrong)?,
+        None => for_requests(beside(&loaded)).map_err(wrong)?,
     };
-    let members: Vec<_> = found.cluster.members.iter().collect();
-    let set = request_for(found.cluster.name.as_str(), &members, &[])
+    let members: Vec<_> = loaded.cluster.members.iter().collect();
+    let set = request_for(loaded.cluster.name.as_str(), &members, &[])
         .wrap_err("failed to create the requests")?;
     write(&set, &into)?;
     Ok(Exit::Success)
 }
 
-fn beside(found: &Found) -> &Path {
-    found.file.parent().unwrap_or(Path::new("."))
+fn beside(loaded: &LoadedCluster) -> &Path {
+    loaded.file.parent().unwrap_or(Path::new("."))
 }
 
 fn write(set: &Set, into: &Path) -> Result<()> {
@@ -123,18 +127,18 @@ fn needs(cluster: &Cluster) -> Vec<Need> {
     members.map(|member| Need::member(member.name.clone(), member.address.ip())).collect()
 }
 
-/// All that should not be so, the same of several files once.
-pub(crate) fn troubles(sorted: &Sorted, left_out: Vec<(String, String)>) -> Vec<(String, String)> {
-    let mut troubles = sorted.troubles.clone();
-    let unread = "was skipped: it needs a passphrase";
-    troubles.extend(sorted.locked.iter().map(|file| (file.clone(), unread.to_owned())));
-    troubles.extend(left_out);
-    read::grouped(&troubles)
+/// Returns all problems as (file, message) pairs, with repeated messages collapsed.
+pub(crate) fn troubles(sorted: &Sorted, skipped: Vec<(String, String)>) -> Vec<(String, String)> {
+    let mut problems = sorted.troubles.clone();
+    let reason = "was skipped: it needs a passphrase";
+    problems.extend(sorted.locked.iter().map(|file| (file.clone(), reason.to_owned())));
+    problems.extend(skipped);
+    read::grouped(&problems)
 }
 
-/// Sorts the files; asks for the passphrase of what is locked, where somebody can be asked.
+/// Classifies the files, and prompts for the passphrase of each encrypted one.
 ///
-/// `passphrases` are tried first, and get those that were right.
+/// Tries `passphrases` first, and appends each new one that works.
 pub(crate) fn opened(
     files: &[File],
     folder: &Path,
@@ -142,11 +146,11 @@ pub(crate) fn opened(
     passphrases: &mut Vec<Secret>,
 ) -> Sorted {
     let mut sorted = Sorted::of(files, passphrases);
-    let mut given_up = Vec::new();
-    while let Some(file) = sorted.locked.iter().find(|f| !given_up.contains(*f)).cloned() {
+    let mut attempted = Vec::new();
+    while let Some(file) = sorted.locked.iter().find(|f| !attempted.contains(*f)).cloned() {
         for attempt in 0..TRIES {
-            let ask = Prompt::Passphrase { file: folder.join(&file), again: attempt > 0 };
-            let Some(Reply::Secret(passphrase)) = prompter.ask(&ask) else { return sorted };
+            let prompt = Prompt::Passphrase { file: folder.join(&file), again: attempt > 0 };
+            let Some(Reply::Secret(passphrase)) = prompter.ask(&prompt) else { return sorted };
             passphrases.push(passphrase);
             sorted = Sorted::of(files, passphrases);
             if !sorted.locked.contains(&file) {
@@ -154,7 +158,7 @@ pub(crate) fn opened(
             }
             passphrases.pop();
         }
-        given_up.push(file);
+        attempted.push(file);
     }
     sorted
 }

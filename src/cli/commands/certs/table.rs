@@ -7,7 +7,7 @@ use crate::{
     plain::lines::Paint,
 };
 
-/// Writes the rows of one member; what is not right in words.
+/// Prints one member's checks, with an explanation and remedy for each problem.
 pub(super) fn rows(out: &mut dyn Write, paint: Paint, rows: &[Requirement]) -> io::Result<()> {
     for row in rows {
         let sign = match row.verdict {

@@ -1,4 +1,4 @@
-//! How a path that a person types could go on: the folders that are there.
+//! Tab completion for folder paths.
 
 use std::fs;
 
@@ -7,29 +7,29 @@ use crate::{
     ssh::ssh_config::in_home,
 };
 
-/// What row 23 has room for, in characters.
+/// The width of the message line on an 80-column screen, in characters.
 const ROOM: usize = 76;
 
-/// What the path could go on with. Hidden folders count once a dot was typed.
-pub(super) fn complete(so_far: &str) -> Completion {
-    let text = so_far.trim_start();
-    let (folder, begun) = text.rfind('/').map_or(("", text), |slash| text.split_at(slash + 1));
-    if matches!(begun, "~" | "..") && (folder.is_empty() || begun == "..") {
+/// Completes a partial path. Hidden folders match only after a leading dot.
+pub(super) fn complete(input: &str) -> Completion {
+    let text = input.trim_start();
+    let (folder, prefix) = text.rfind('/').map_or(("", text), |slash| text.split_at(slash + 1));
+    if matches!(prefix, "~" | "..") && (folder.is_empty() || prefix == "..") {
         return Completion { more: "/".to_owned(), says: None };
     }
-    let at = if folder.is_empty() { ".".into() } else { in_home(folder) };
-    let says = |says| Completion { says: Some(says), ..Completion::default() };
-    let entries = match fs::read_dir(&at) {
+    let dir = if folder.is_empty() { ".".into() } else { in_home(folder) };
+    let message = |message| Completion { says: Some(message), ..Completion::default() };
+    let entries = match fs::read_dir(&dir) {
         Ok(entries) => entries.flatten(),
-        Err(error) => return says(unread(&at, &error)),
+        Err(error) => return message(unread(&dir, &error)),
     };
     let mut folders = Vec::new();
     let mut files = 0;
     for entry in entries {
-        // A name that is no text cannot be typed either.
+        // Names that are not UTF-8 cannot be typed.
         let Some(name) = entry.file_name().to_str().map(str::to_owned) else { continue };
-        let hidden = name.starts_with('.') && !begun.starts_with('.');
-        if hidden || !name.starts_with(begun) || sanitize::line(name.as_bytes()) != name {
+        let hidden = name.starts_with('.') && !prefix.starts_with('.');
+        if hidden || !name.starts_with(prefix) || sanitize::line(name.as_bytes()) != name {
             continue;
         }
         let is_folder = entry
@@ -38,9 +38,9 @@ pub(super) fn complete(so_far: &str) -> Completion {
         if is_folder { folders.push(name) } else { files += 1 }
     }
     folders.sort();
-    let rest = |name: &str| name.get(begun.len()..).unwrap_or_default().to_owned();
+    let rest = |name: &str| name.get(prefix.len()..).unwrap_or_default().to_owned();
     match folders.as_slice() {
-        [] => says(none(text, files)),
+        [] => message(none(text, files)),
         [only] => Completion { more: format!("{}/", rest(only)), says: None },
         [first, more @ ..] => {
             let shared = more.iter().fold(first.as_str(), |shared, name| common(shared, name));
@@ -49,49 +49,48 @@ pub(super) fn complete(so_far: &str) -> Completion {
     }
 }
 
-/// What is said where no folder goes on: of files, that they are there.
+/// Explains that no folder matches, and how many files do.
 fn none(text: &str, files: usize) -> String {
-    let within = match text {
+    let location = match text {
         "" => "this folder",
         text if text.ends_with('/') => text,
-        begun => {
+        prefix => {
             return match files {
-                0 => format!("No folder starts with {begun}."),
-                1 => format!("No folder starts with {begun}, but a file does."),
-                n => format!("No folder starts with {begun}, but {n} files do."),
+                0 => format!("No folder starts with {prefix}."),
+                1 => format!("No folder starts with {prefix}, but a file does."),
+                n => format!("No folder starts with {prefix}, but {n} files do."),
             };
         }
     };
     match files {
-        0 => format!("{within} is empty."),
-        1 => format!("No more folders in {within}, and one file."),
-        n => format!("No more folders in {within}, and {n} files."),
+        0 => format!("{location} is empty."),
+        1 => format!("No more folders in {location}, and one file."),
+        n => format!("No more folders in {location}, and {n} files."),
     }
 }
 
-/// What both begin with.
 fn common<'a>(one: &'a str, other: &str) -> &'a str {
-    let alike = one.chars().zip(other.chars()).take_while(|(a, b)| a == b);
-    one.get(..alike.map(|(a, _)| a.len_utf8()).sum()).unwrap_or_default()
+    let matching = one.chars().zip(other.chars()).take_while(|(a, b)| a == b);
+    one.get(..matching.map(|(a, _)| a.len_utf8()).sum()).unwrap_or_default()
 }
 
-/// As many of the names as fit into a line, and how many more there are.
+/// Lists as many names as fit on one line, and counts the rest.
 fn listed(names: &[String]) -> String {
-    let end = |left: usize| match left {
+    let suffix = |remaining: usize| match remaining {
         0 => ".".to_owned(),
         n => format!(" and {n} more."),
     };
-    let mut says = String::new();
-    for (at, name) in names.iter().enumerate() {
-        let left = names.len() - at;
-        let next = if at == 0 { name.clone() } else { format!(", {name}") };
-        let room = ROOM.saturating_sub(end(left - 1).len());
-        if at > 0 && says.chars().count() + next.chars().count() > room {
-            return says + &end(left);
+    let mut message = String::new();
+    for (index, name) in names.iter().enumerate() {
+        let remaining = names.len() - index;
+        let next = if index == 0 { name.clone() } else { format!(", {name}") };
+        let available = ROOM.saturating_sub(suffix(remaining - 1).len());
+        if index > 0 && message.chars().count() + next.chars().count() > available {
+            return message + &suffix(remaining);
         }
-        says += &next;
+        message += &next;
     }
-    says + &end(0)
+    message + &suffix(0)
 }
 
 #[cfg(test)]
@@ -101,9 +100,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folders_go_on_and_files_are_told() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
+    fn completes_folders_and_counts_files() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
         for folder in ["icc-certs", "icc-lab/deep", ".hidden", "Ürümqi/a", "ünder"] {
             fs::create_dir_all(path(folder)).unwrap();
         }
@@ -112,11 +111,11 @@ mod tests {
         }
         symlink(path("icc-lab"), path("linked")).unwrap();
         symlink(path("loop"), path("loop")).unwrap();
-        let base = place.path().display();
+        let base = dir.path().display();
         let no_folder = format!("No folder starts with {base}/z, but a file does.");
-        let nobody = format!("No folder {base}/nobody/.");
+        let missing = format!("No folder {base}/nobody/.");
         let files = format!("No more folders in {base}/icc-certs/, and 2 files.");
-        for (typed, more, says) in [
+        for (typed, more, message) in [
             ("/icc", "-", Some("icc-certs, icc-lab.")),
             ("/icc-c", "erts/", None),
             ("/icc-certs", "/", None),
@@ -127,21 +126,21 @@ mod tests {
             ("/..", "/", None),
             ("/Ü", "rümqi/", None),
             ("/z", "", Some(no_folder.as_str())),
-            ("/nobody/", "", Some(nobody.as_str())),
+            ("/nobody/", "", Some(missing.as_str())),
             ("/", "", Some("icc-certs, icc-lab, linked, Ürümqi, ünder.")),
         ] {
-            let want = Completion { more: more.to_owned(), says: says.map(str::to_owned) };
-            assert_eq!(complete(&format!("{base}{typed}")), want, "{typed}");
+            let expected = Completion { more: more.to_owned(), says: message.map(str::to_owned) };
+            assert_eq!(complete(&format!("{base}{typed}")), expected, "{typed}");
         }
         assert_eq!(complete("~").more, "/");
     }
 
     #[test]
-    fn as_many_are_named_as_a_line_holds() {
+    fn the_list_of_matches_fits_on_one_line() {
         let names: Vec<_> = (0..500).map(|n| format!("folder-{n:03}")).collect();
-        let says = listed(&names);
-        assert!(says.ends_with("folder-004 and 495 more."), "{says}");
-        assert!(says.len() <= ROOM, "{says}");
+        let message = listed(&names);
+        assert!(message.ends_with("folder-004 and 495 more."), "{message}");
+        assert!(message.len() <= ROOM, "{message}");
         assert_eq!(listed(&names[..2]), "folder-000, folder-001.");
     }
 }

@@ -1,5 +1,5 @@
-//! What the wizard reads and writes on this computer: folders of certificates, requests, the cluster
-//! file. What is in the way is moved aside, never overwritten.
+//! The wizard's file access: certificate folders, signing requests and the cluster file. Existing
+//! files are moved aside, never overwritten.
 
 use std::{
     env, fs, io,
@@ -31,21 +31,21 @@ use crate::{
     tui::{Files, ScreenPrompter},
 };
 
-/// How long certificates are valid that are made along the way, in days.
+/// The validity of certificates that the wizard issues.
 const DAYS: u32 = 365;
 
-/// The files of this computer.
-pub(super) struct OnDisk {
+/// Implements [`Files`] on the local file system.
+pub(super) struct LocalFiles {
     prompter: ScreenPrompter,
-    /// What was found in the last folder, as it would be written: keys stay in memory till then.
+    /// The certificates from the last scanned folder. Keys stay in memory until the user saves.
     found: Mutex<Option<Set>>,
-    /// What was asked once is known.
+    /// Cached, so that each passphrase is asked for only once.
     passphrases: Mutex<Vec<Secret>>,
-    /// How many times a folder was to be read: only the last one counts.
+    /// Incremented for each scan, so that stale results can be discarded.
     asked: AtomicU64,
 }
 
-impl OnDisk {
+impl LocalFiles {
     pub(super) fn new(prompter: ScreenPrompter) -> Self {
         Self {
             prompter,
@@ -56,21 +56,21 @@ impl OnDisk {
     }
 }
 
-impl Files for OnDisk {
+impl Files for LocalFiles {
     fn sort(&self, wanted: &Wanted) -> Option<Result<FolderContents, String>> {
-        let asked = self.asked.fetch_add(1, SeqCst) + 1;
-        let read = import::read(&in_home(&wanted.folder));
-        // It may have hung for minutes, and another folder was named meanwhile.
-        let in_time = || self.asked.load(SeqCst) == asked;
-        if !in_time() {
+        let generation = self.asked.fetch_add(1, SeqCst) + 1;
+        let scan = import::read(&in_home(&wanted.folder));
+        // The read may have blocked for minutes, while the user chose another folder.
+        let is_current = || self.asked.load(SeqCst) == generation;
+        if !is_current() {
             return None;
         }
-        let sorted = read.and_then(|read| self.sorted(wanted, read));
-        let mut found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
-        in_time().then(|| {
-            sorted.map(|(looked, set)| {
-                *found = Some(set);
-                looked
+        let sorted = scan.and_then(|scan| self.sorted(wanted, scan));
+        let mut imported = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        is_current().then(|| {
+            sorted.map(|(contents, set)| {
+                *imported = Some(set);
+                contents
             })
         })
     }
@@ -78,130 +78,144 @@ impl Files for OnDisk {
     fn request(
         &self,
         cluster: &Cluster,
-        beside: &str,
+        cluster_dir: &str,
         members: &[MemberName],
-        troubles: &[String],
+        problems: &[String],
     ) -> Result<PathBuf, String> {
-        let says = |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
-        let into = import::for_requests(&in_home(beside)).map_err(|error| says(&error))?;
+        let describe =
+            |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
+        let into = import::for_requests(&in_home(cluster_dir)).map_err(|error| describe(&error))?;
         let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
         let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
-        let set = request_for(cluster.name.as_str(), &members, troubles);
-        let set = set.map_err(|error| says(&error))?;
-        fs::create_dir_all(&into).map_err(|error| says(&error))?;
-        set.write_set(&into).map_err(|error| says(&error))?;
-        gitignore::name_keys(&into, set.keys()).map_err(|error| says(&error))?;
+        let set = request_for(cluster.name.as_str(), &members, problems);
+        let set = set.map_err(|error| describe(&error))?;
+        fs::create_dir_all(&into).map_err(|error| describe(&error))?;
+        set.write_set(&into).map_err(|error| describe(&error))?;
+        gitignore::name_keys(&into, set.keys()).map_err(|error| describe(&error))?;
         Ok(into)
     }
 
-    fn complete(&self, so_far: &str) -> Completion {
-        complete::complete(so_far)
+    fn complete(&self, input: &str) -> Completion {
+        complete::complete(input)
     }
 
-    fn save(&self, made: &Made, aside: bool) -> Result<PathBuf, NotSaved> {
-        let found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
-        save(made, found.as_ref(), aside)
+    fn save(&self, answers: &Made, replace_existing: bool) -> Result<PathBuf, NotSaved> {
+        let imported = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        save(answers, imported.as_ref(), replace_existing)
     }
 }
 
-impl OnDisk {
-    fn sorted(&self, wanted: &Wanted, read: Folder) -> Result<(FolderContents, Set), String> {
-        let at = in_home(&wanted.folder);
-        let mut known = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut sorted = import::opened(&read.files, &at, &self.prompter, &mut known);
-        drop(known);
-        // The answer to a request: its key is where the request was made.
-        let beside = in_home(&wanted.beside);
-        let taken = sorted.take_keys(&import::requested(&beside));
-        let beside = path::absolute(&beside).unwrap_or(beside);
-        let shown = |file: &String| match Path::new(file).strip_prefix(&beside) {
+impl LocalFiles {
+    fn sorted(&self, wanted: &Wanted, scan: Folder) -> Result<(FolderContents, Set), String> {
+        let folder = in_home(&wanted.folder);
+        let mut passphrases = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sorted = import::opened(&scan.files, &folder, &self.prompter, &mut passphrases);
+        drop(passphrases);
+        // A certificate issued from a signing request has its key in the requests folder.
+        let cluster_dir = in_home(&wanted.beside);
+        let request_keys = sorted.take_keys(&import::requested(&cluster_dir));
+        let cluster_dir = path::absolute(&cluster_dir).unwrap_or(cluster_dir);
+        let display_path = |file: &String| match Path::new(file).strip_prefix(&cluster_dir) {
             Ok(rest) => Path::new(&wanted.beside).join(rest),
             Err(_) => file.into(),
         };
         let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
-        let serves = sorted.serve(&needs);
+        let assignment = sorted.serve(&needs);
         let now = jiff::Timestamp::now().as_second();
-        let ahead = |member: &MemberName| {
-            let of = wanted.needs.iter().find(|(need, _)| need.name == *member);
-            of.map_or(0, |(_, ahead)| *ahead)
+        let clock_offset = |member: &MemberName| {
+            let entry = wanted.needs.iter().find(|(need, _)| need.name == *member);
+            entry.map_or(0, |(_, clock_offset)| *clock_offset)
         };
-        let set = serves
+        let set = assignment
             .set()
-            .map_err(|error| format!("Cannot use the files in {}: {error}.", at.display()))?;
-        let looked = FolderContents {
+            .map_err(|error| format!("Cannot use the files in {}: {error}.", folder.display()))?;
+        let contents = FolderContents {
             counts: sorted.counts(),
-            columns: sorted.judge(&serves, |member| now + ahead(member)),
-            requested: taken.iter().map(shown).collect(),
-            troubles: import::troubles(&sorted, read.left_out),
-            in_place: sorted.in_place(&serves, &at),
-            beside: serves.paths(),
+            columns: sorted.judge(&assignment, |member| now + clock_offset(member)),
+            requested: request_keys.iter().map(display_path).collect(),
+            troubles: import::troubles(&sorted, scan.left_out),
+            in_place: sorted.in_place(&assignment, &folder),
+            beside: assignment.paths(),
         };
-        Ok((looked, set))
+        Ok((contents, set))
     }
 }
 
-/// Writes the cluster and what belongs to it; whatever is there already stays.
-fn save(made: &Made, found: Option<&Set>, aside: bool) -> Result<PathBuf, NotSaved> {
-    let says = |what: &Path, error: &dyn std::fmt::Display| {
-        NotSaved::Says(format!("Cannot save {}: {error}.", what.display()))
+/// Writes the cluster file and its certificates, without overwriting existing files.
+fn save(
+    answers: &Made,
+    imported: Option<&Set>,
+    replace_existing: bool,
+) -> Result<PathBuf, NotSaved> {
+    let describe = |target: &Path, error: &dyn std::fmt::Display| {
+        NotSaved::Says(format!("Cannot save {}: {error}.", target.display()))
     };
-    let folder = in_home(&made.folder);
-    fs::create_dir_all(&folder).map_err(|error| says(&folder, &error))?;
-    let folder = fs::canonicalize(&folder).map_err(|error| says(&folder, &error))?;
-    let mut cluster = made.cluster.clone();
-    if let Source::InPlace(_) = made.source {
+    let folder = in_home(&answers.folder);
+    fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
+    let folder = fs::canonicalize(&folder).map_err(|error| describe(&folder, &error))?;
+    let mut cluster = answers.cluster.clone();
+    if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
-    let source = releases(made.etcd.source.clone());
+    let source = releases(answers.etcd.source.clone());
     let source =
         source.map_err(|error| NotSaved::Says(format!("{}.", capital(&error.to_string()))))?;
-    let etcd = Etcd { source, ..made.etcd.clone() };
+    let etcd = Etcd { source, ..answers.etcd.clone() };
     let (path, text) = (folder.join(FILE), file::write_all(&cluster, &etcd));
     match fs::read_to_string(&path) {
-        Ok(there) if there == text => return certificates(made, found, &folder).map(|()| path),
-        Ok(_) if !aside => {
+        Ok(existing) if existing == text => {
+            return certificates(answers, imported, &folder).map(|()| path);
+        }
+        Ok(_) if !replace_existing => {
             return Err(NotSaved::Exists { file: path.display().to_string() });
         }
-        Ok(_) => drop(move_aside(&path).map_err(|error| says(&path, &error))?),
+        Ok(_) => drop(move_aside(&path).map_err(|error| describe(&path, &error))?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(says(&path, &error)),
+        Err(error) => return Err(describe(&path, &error)),
     }
-    certificates(made, found, &folder)?;
-    atomic_file::write(&path, text.as_bytes()).map_err(|error| says(&path, &error))?;
+    certificates(answers, imported, &folder)?;
+    atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
     Ok(path)
 }
 
-/// Puts the certificates beside the cluster file, if they do not lie elsewhere or are there.
-fn certificates(made: &Made, found: Option<&Set>, folder: &Path) -> Result<(), NotSaved> {
-    let says = |error: &dyn std::fmt::Display| NotSaved::Says(format!("No certificates: {error}."));
+/// Writes the certificates next to the cluster file, unless they are used in place or already
+/// there.
+fn certificates(answers: &Made, imported: Option<&Set>, folder: &Path) -> Result<(), NotSaved> {
+    let describe =
+        |error: &dyn std::fmt::Display| NotSaved::Says(format!("No certificates: {error}."));
     let issued;
-    let set = match &made.source {
+    let set = match &answers.source {
         Source::InPlace(_) => return Ok(()),
-        Source::Written(_) => found.ok_or_else(|| says(&"read their folder again"))?,
+        Source::Written(_) => imported.ok_or_else(|| describe(&"read their folder again"))?,
         Source::Made => {
             let now = jiff::Timestamp::now().as_second();
-            issued = issue_for(&made.cluster, Pairs::Shared, now, DAYS).map_err(|e| says(&e))?;
+            issued =
+                issue_for(&answers.cluster, Pairs::Shared, now, DAYS).map_err(|e| describe(&e))?;
             &issued
         }
     };
-    // They are of an earlier answer: are they right for this one?
-    let there: Vec<_> = set.names().map(|name| folder.join(name)).filter(|f| f.exists()).collect();
-    let ours = made.source == Source::Made;
-    let tls = made.cluster.tls.under(folder);
-    if ours && !there.is_empty() && made.cluster.members.iter().all(|m| serves(&tls, m)) {
+    // Reuse the files from an earlier save if they still match the answers.
+    let existing: Vec<_> =
+        set.names().map(|name| folder.join(name)).filter(|f| f.exists()).collect();
+    let self_issued = answers.source == Source::Made;
+    let tls = answers.cluster.tls.under(folder);
+    if self_issued
+        && !existing.is_empty()
+        && answers.cluster.members.iter().all(|m| serves(&tls, m))
+    {
         return Ok(());
     }
-    if !ours && set.is_in(folder) {
+    if !self_issued && set.is_in(folder) {
         return Ok(());
     }
-    for file in there {
-        move_aside(&file).map_err(|error| says(&error))?;
+    for file in existing {
+        move_aside(&file).map_err(|error| describe(&error))?;
     }
-    set.write_set(folder).map_err(|error| says(&error))?;
-    gitignore::name_keys(folder, set.keys()).map_err(|error| says(&error))
+    set.write_set(folder).map_err(|error| describe(&error))?;
+    gitignore::name_keys(folder, set.keys()).map_err(|error| describe(&error))
 }
 
-/// Whether what lies there would serve that member.
+/// Whether the certificate files on disk are usable for `member`.
 fn serves(tls: &TlsPaths, member: &Member) -> bool {
     let now = jiff::Timestamp::now().as_second();
     inspect_files(tls, member, now)

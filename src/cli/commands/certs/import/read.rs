@@ -1,5 +1,5 @@
-//! A folder read from disk: every file that may hold certificates or keys, and what was left out and
-//! why. Links are followed, each file and folder is read once, and none is read without an end.
+//! Scans a folder for certificates and keys, and records why files were skipped. Follows symbolic
+//! links, visits each inode once, and limits depth, file count and file size.
 
 use std::{
     cmp::Ordering,
@@ -20,92 +20,91 @@ use crate::{
     sanitize,
 };
 
-/// No certificate is longer, in bytes.
+/// Larger than any real certificate file.
 const LONGEST: u64 = 1 << 20;
-/// Within so many bytes it begins, whatever stands before it.
+/// A certificate or key must start within this many bytes.
 const HEAD: u64 = 1 << 16;
-/// Folders in folders, and files in all: more is no folder of certificates.
+/// A deeper or larger tree is unlikely to be a certificate folder.
 const DEEPEST: usize = 3;
 const MOST: usize = 10_000;
-/// Files of which the same is said by name.
+/// How many files with the same problem are listed by name.
 const NAMED: usize = 3;
 
-/// What a folder holds.
 #[derive(Default)]
 pub(crate) struct Folder {
-    /// What may be certificates or keys, named by their paths in the folder.
+    /// Possible certificates and keys, named by their relative paths.
     pub files: Vec<File>,
-    /// What could not be looked at: file and clause.
+    /// The name of each skipped file, and the reason.
     pub left_out: Vec<(String, String)>,
 }
 
-/// Reads a folder, and those in it.
+/// Scans a folder recursively.
 ///
 /// # Errors
-/// A sentence: why it cannot be read.
+/// If the folder itself is unreadable. The error is a full sentence.
 pub(crate) fn read(folder: &Path) -> Result<Folder, String> {
     read_some(folder, MOST)
 }
 
-fn read_some(folder: &Path, most: usize) -> Result<Folder, String> {
-    let mut found = Folder::default();
-    let itself = fs::metadata(folder).map_err(|error| unread(folder, &error))?;
-    let (mut seen, mut looked) = (HashSet::from([(itself.dev(), itself.ino())]), 0);
-    // What lies on top comes first: of one file under two names that is the one to name.
+fn read_some(folder: &Path, max_files: usize) -> Result<Folder, String> {
+    let mut scan = Folder::default();
+    let root = fs::metadata(folder).map_err(|error| unread(folder, &error))?;
+    let (mut seen, mut file_count) = (HashSet::from([(root.dev(), root.ino())]), 0);
+    // Breadth-first, so that a file with several names is listed under the shallowest.
     let mut folders = VecDeque::from([(PathBuf::new(), 0)]);
-    while let Some((inside, depth)) = folders.pop_front() {
-        let listed = fs::read_dir(folder.join(&inside)).and_then(|entries| {
+    while let Some((subdir, depth)) = folders.pop_front() {
+        let listing = fs::read_dir(folder.join(&subdir)).and_then(|entries| {
             entries.map(|entry| entry.map(|entry| entry.path())).collect::<io::Result<Vec<_>>>()
         });
-        let mut entries = match listed {
+        let mut entries = match listing {
             Ok(entries) => entries,
-            Err(error) if inside.as_os_str().is_empty() => return Err(unread(folder, &error)),
+            Err(error) if subdir.as_os_str().is_empty() => return Err(unread(folder, &error)),
             Err(error) => {
-                found.leave_out(&inside, &error);
+                scan.leave_out(&subdir, &error);
                 continue;
             }
         };
         entries.sort();
         for path in entries {
-            let Some(name) = path.file_name().map(|name| inside.join(name)) else { continue };
-            let shown = name.display().to_string();
-            let harmless = sanitize::words(&shown, 255);
-            if harmless != shown {
-                // What is written of it later would not lead back to it.
-                let says = "has characters in its name that cannot be shown; rename it";
-                found.say(Path::new(&harmless), says);
+            let Some(name) = path.file_name().map(|name| subdir.join(name)) else { continue };
+            let display_name = name.display().to_string();
+            let sanitized = sanitize::words(&display_name, 255);
+            if sanitized != display_name {
+                // The sanitized name would no longer resolve to this file.
+                let message = "has characters in its name that cannot be shown; rename it";
+                scan.say(Path::new(&sanitized), message);
                 continue;
             }
-            let what = match fs::metadata(&path) {
-                Ok(what) => what,
+            let metadata = match fs::metadata(&path) {
+                Ok(metadata) => metadata,
                 Err(error) => {
-                    found.leave_out(&name, &error);
+                    scan.leave_out(&name, &error);
                     continue;
                 }
             };
-            if !seen.insert((what.dev(), what.ino())) {
+            if !seen.insert((metadata.dev(), metadata.ino())) {
                 continue;
             }
-            if what.is_dir() && depth < DEEPEST {
+            if metadata.is_dir() && depth < DEEPEST {
                 folders.push_back((name, depth + 1));
-            } else if what.is_dir() {
-                found.say(&name, "was skipped: it is too many folders down");
-            } else if what.is_file() {
-                looked += 1;
-                if looked > most {
-                    let says = format!("was skipped: there are more than {most} files");
-                    found.say(&name, &says);
-                    return Ok(found);
+            } else if metadata.is_dir() {
+                scan.say(&name, "was skipped: it is too many folders down");
+            } else if metadata.is_file() {
+                file_count += 1;
+                if file_count > max_files {
+                    let message = format!("was skipped: there are more than {max_files} files");
+                    scan.say(&name, &message);
+                    return Ok(scan);
                 }
-                found.file(&path, &name, &what);
+                scan.file(&path, &name, &metadata);
             }
         }
     }
-    Ok(found)
+    Ok(scan)
 }
 
 impl Folder {
-    fn file(&mut self, path: &Path, name: &Path, what: &fs::Metadata) {
+    fn file(&mut self, path: &Path, name: &Path, metadata: &fs::Metadata) {
         match content(path) {
             Ok(Content::Other) => {}
             Ok(Content::TooLong) => self.say(
@@ -116,7 +115,7 @@ impl Folder {
             Ok(Content::MayHold(bytes)) => self.files.push(File {
                 name: name.display().to_string(),
                 bytes,
-                open_to_others: what.permissions().mode() & 0o077 != 0,
+                open_to_others: metadata.permissions().mode() & 0o077 != 0,
             }),
             Err(error) => self.leave_out(name, &error),
         }
@@ -125,10 +124,10 @@ impl Folder {
     fn leave_out(&mut self, name: &Path, error: &io::Error) {
         match error.kind() {
             io::ErrorKind::NotFound => self.say(name, "is a broken link"),
-            // Of all these the one that is a key, most likely: it is told first.
+            // An unreadable file is most likely a private key, so list it first.
             io::ErrorKind::PermissionDenied => {
-                let says = "cannot be read: permission denied".to_owned();
-                self.left_out.insert(0, (name.display().to_string(), says));
+                let message = "cannot be read: permission denied".to_owned();
+                self.left_out.insert(0, (name.display().to_string(), message));
             }
             _ if error.raw_os_error() == Some(Errno::LOOP.raw_os_error()) => {
                 self.say(name, "is a link to itself");
@@ -137,8 +136,8 @@ impl Folder {
         }
     }
 
-    fn say(&mut self, name: &Path, says: &str) {
-        self.left_out.push((name.display().to_string(), says.to_owned()));
+    fn say(&mut self, name: &Path, message: &str) {
+        self.left_out.push((name.display().to_string(), message.to_owned()));
     }
 }
 
@@ -148,46 +147,46 @@ enum Content {
     Other,
 }
 
-/// What a file holds; of what cannot be a certificate or key no more than its head is read.
+/// Reads a file, stopping early if its start does not look like a certificate or key.
 fn content(path: &Path) -> io::Result<Content> {
     let mut file = fs::File::open(path)?;
-    // Room for all at once: a key must leave no half copy behind in freed memory.
-    let room = usize::try_from(file.metadata()?.len().min(LONGEST)).unwrap_or_default() + 2;
-    let mut bytes = Zeroizing::new(Vec::with_capacity(room));
+    // Allocate once: a reallocation would leave part of a key in freed memory.
+    let capacity = usize::try_from(file.metadata()?.len().min(LONGEST)).unwrap_or_default() + 2;
+    let mut bytes = Zeroizing::new(Vec::with_capacity(capacity));
     (&mut file).take(HEAD).read_to_end(&mut bytes)?;
     if !may_hold(&bytes) {
         return Ok(Content::Other);
     }
     let rest = LONGEST + 1 - u64::try_from(bytes.len()).unwrap_or(LONGEST);
     file.take(rest).read_to_end(&mut bytes)?;
-    let longer = bytes.len() > usize::try_from(LONGEST).unwrap_or(usize::MAX);
-    Ok(if longer {
+    let too_large = bytes.len() > usize::try_from(LONGEST).unwrap_or(usize::MAX);
+    Ok(if too_large {
         Content::TooLong
     } else {
         Content::MayHold(Secret::new(std::mem::take(&mut *bytes)))
     })
 }
 
-/// The folders for what goes to the CA team, beside the cluster file.
-fn requests(beside: &Path) -> impl Iterator<Item = PathBuf> {
-    numbered(move |end| beside.join(format!("requests{end}")))
+/// Yields the candidate directories for signing requests: `requests`, `requests-2` and so on.
+fn requests(cluster_dir: &Path) -> impl Iterator<Item = PathBuf> {
+    numbered(move |suffix| cluster_dir.join(format!("requests{suffix}")))
 }
 
-/// The folder for the next requests. What was asked for before stays: its keys may still get their
-/// answer.
+/// Returns an unused directory for signing requests. Earlier ones are kept, because the CA may
+/// still issue certificates for their keys.
 ///
 /// # Errors
-/// A clause.
-pub(crate) fn for_requests(beside: &Path) -> Result<PathBuf, &'static str> {
-    let mut free = requests(beside).filter(|folder| folder.symlink_metadata().is_err());
+/// If all candidate names are taken.
+pub(crate) fn for_requests(cluster_dir: &Path) -> Result<PathBuf, &'static str> {
+    let mut free = requests(cluster_dir).filter(|folder| folder.symlink_metadata().is_err());
     free.next().ok_or("there are already a hundred folders with requests; delete old ones")
 }
 
-/// The keys that were made with requests for the CA team, beside that cluster file; each is named by
-/// its whole path.
-pub(crate) fn requested(beside: &Path) -> Vec<File> {
-    let Ok(beside) = std::path::absolute(beside) else { return Vec::new() };
-    let read = requests(&beside).filter_map(|folder| Some((read(&folder).ok()?.files, folder)));
+/// Reads the keys of earlier signing requests, named by their absolute paths.
+pub(crate) fn requested(cluster_dir: &Path) -> Vec<File> {
+    let Ok(cluster_dir) = std::path::absolute(cluster_dir) else { return Vec::new() };
+    let read =
+        requests(&cluster_dir).filter_map(|folder| Some((read(&folder).ok()?.files, folder)));
     read.flat_map(|(files, folder)| {
         files.into_iter().map(move |file| {
             let name = folder.join(&file.name).display().to_string();
@@ -197,7 +196,7 @@ pub(crate) fn requested(beside: &Path) -> Vec<File> {
     .collect()
 }
 
-/// Why a folder cannot be read, as a sentence.
+/// Explains in one sentence why a folder cannot be read.
 pub(crate) fn unread(folder: &Path, error: &io::Error) -> String {
     let folder = folder.display();
     match error.kind() {
@@ -214,26 +213,27 @@ pub(crate) fn unread(folder: &Path, error: &io::Error) -> String {
     }
 }
 
-/// What is said of more than [`NAMED`] files is said of the first ones, with how many others there are.
-pub(crate) fn grouped(troubles: &[(String, String)]) -> Vec<(String, String)> {
-    let mut alike: HashMap<&str, usize> = HashMap::new();
-    for (_, says) in troubles {
-        *alike.entry(says).or_default() += 1;
+/// Lists at most [`NAMED`] files per message, and counts the rest.
+pub(crate) fn grouped(problems: &[(String, String)]) -> Vec<(String, String)> {
+    let mut totals: HashMap<&str, usize> = HashMap::new();
+    for (_, message) in problems {
+        *totals.entry(message).or_default() += 1;
     }
-    let mut named: HashMap<&str, usize> = HashMap::new();
-    let told = troubles.iter().filter_map(|(file, says)| {
-        let at = named.entry(says).or_default();
-        *at += 1;
-        let others = alike.get(says.as_str()).copied().unwrap_or_default().saturating_sub(NAMED);
-        match (*at).cmp(&NAMED) {
+    let mut counts: HashMap<&str, usize> = HashMap::new();
+    let entries = problems.iter().filter_map(|(file, message)| {
+        let count = counts.entry(message).or_default();
+        *count += 1;
+        let others =
+            totals.get(message.as_str()).copied().unwrap_or_default().saturating_sub(NAMED);
+        match (*count).cmp(&NAMED) {
             Ordering::Equal if others > 0 => {
-                Some((format!("{file} and {others} more:"), says.clone()))
+                Some((format!("{file} and {others} more:"), message.clone()))
             }
-            Ordering::Less | Ordering::Equal => Some((file.clone(), says.clone())),
+            Ordering::Less | Ordering::Equal => Some((file.clone(), message.clone())),
             Ordering::Greater => None,
         }
     });
-    told.collect()
+    entries.collect()
 }
 
 #[cfg(test)]
@@ -247,9 +247,9 @@ mod tests {
     }
 
     #[test]
-    fn what_may_hold_a_certificate_is_read_once_and_the_rest_is_told() {
-        let place = tempfile::tempdir().unwrap();
-        let path = |name: &str| place.path().join(name);
+    fn reads_each_candidate_once_and_reports_skipped_files() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = |name: &str| dir.path().join(name);
         let pem = "Bag Attributes\n-----BEGIN CERTIFICATE-----\n";
         fs::create_dir_all(path("a/b/c/d/e")).unwrap();
         for name in ["z.pem", "a/b/deep.pem", "a/b/c/d/deeper.pem"] {
@@ -261,14 +261,14 @@ mod tests {
         fs::File::create(path("disk.img")).unwrap().set_len(1 << 40).unwrap();
         symlink("z.pem", path("again.pem")).unwrap();
         symlink(".", path("a/self")).unwrap();
-        symlink(place.path(), path("up")).unwrap();
+        symlink(dir.path(), path("up")).unwrap();
         symlink("loop", path("loop")).unwrap();
         symlink("nowhere", path("gone.key")).unwrap();
-        let found = read(place.path()).unwrap();
-        assert_eq!(names(&found), ["again.pem", "b.der", "a/b/deep.pem"]);
-        let told: Vec<_> = found.left_out.iter().map(|(f, s)| format!("{f} {s}")).collect();
+        let scan = read(dir.path()).unwrap();
+        assert_eq!(names(&scan), ["again.pem", "b.der", "a/b/deep.pem"]);
+        let entries: Vec<_> = scan.left_out.iter().map(|(f, s)| format!("{f} {s}")).collect();
         assert_eq!(
-            told,
+            entries,
             [
                 "gone.key is a broken link",
                 "long.pem was skipped: it is too large for a certificate",
@@ -279,45 +279,45 @@ mod tests {
     }
 
     #[test]
-    fn where_there_is_no_end_of_files_it_stops_and_says_so() {
-        let place = tempfile::tempdir().unwrap();
+    fn stops_at_the_file_limit_and_reports_it() {
+        let dir = tempfile::tempdir().unwrap();
         for n in 0..=5 {
-            fs::write(place.path().join(n.to_string()), [0x30]).unwrap();
+            fs::write(dir.path().join(n.to_string()), [0x30]).unwrap();
         }
-        let found = read_some(place.path(), 4).unwrap();
-        assert_eq!(names(&found), ["0", "1", "2", "3"]);
-        let says = "was skipped: there are more than 4 files".to_owned();
-        assert_eq!(found.left_out, [("4".to_owned(), says)]);
+        let scan = read_some(dir.path(), 4).unwrap();
+        assert_eq!(names(&scan), ["0", "1", "2", "3"]);
+        let message = "was skipped: there are more than 4 files".to_owned();
+        assert_eq!(scan.left_out, [("4".to_owned(), message)]);
     }
 
     #[test]
     fn the_keys_of_all_requests_are_found() {
-        let place = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         for folder in ["requests", "requests-3", "others"] {
-            fs::create_dir(place.path().join(folder)).unwrap();
-            let key = place.path().join(folder).join("n1-key.pem");
+            fs::create_dir(dir.path().join(folder)).unwrap();
+            let key = dir.path().join(folder).join("n1-key.pem");
             fs::write(key, "-----BEGIN PRIVATE KEY-----\n").unwrap();
         }
-        let found = requested(place.path());
-        let want = ["requests", "requests-3"]
-            .map(|folder| place.path().join(folder).join("n1-key.pem").display().to_string());
-        assert_eq!(found.iter().map(|file| file.name.clone()).collect::<Vec<_>>(), want);
-        assert!(requested(&place.path().join("nowhere")).is_empty());
+        let scan = requested(dir.path());
+        let expected = ["requests", "requests-3"]
+            .map(|folder| dir.path().join(folder).join("n1-key.pem").display().to_string());
+        assert_eq!(scan.iter().map(|file| file.name.clone()).collect::<Vec<_>>(), expected);
+        assert!(requested(&dir.path().join("nowhere")).is_empty());
     }
 
     #[test]
-    fn a_folder_that_is_none_is_told_in_words() {
-        let place = tempfile::tempdir().unwrap();
-        let file = place.path().join("file");
+    fn explains_why_a_path_is_not_a_folder() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("file");
         fs::write(&file, "").unwrap();
-        let says = read(&file).err().unwrap();
-        assert!(says.ends_with("is not a folder; give the folder it is in."), "{says}");
-        let says = read(&place.path().join("x")).err().unwrap();
-        assert!(says.starts_with("No folder /"), "{says}");
+        let message = read(&file).err().unwrap();
+        assert!(message.ends_with("is not a folder; give the folder it is in."), "{message}");
+        let message = read(&dir.path().join("x")).err().unwrap();
+        assert!(message.starts_with("No folder /"), "{message}");
     }
 
     #[test]
-    fn the_same_of_many_files_is_said_of_a_few() {
+    fn repeated_problems_are_collapsed() {
         let same = |n: usize| (format!("{n}.key"), "cannot be read: permission denied".to_owned());
         let other = ("x".to_owned(), "is odd".to_owned());
         let few: Vec<_> = (1..=3).map(same).chain([other.clone()]).collect();
