@@ -1,7 +1,7 @@
 //! The plain front end: lines of text, or events as JSON. Apart from colors, it uses no escape sequences
 //! and never redraws, so it suits logs, pipes, screen readers and serial lines.
 
-#[expect(clippy::disallowed_methods, reason = "it opens the terminal")]
+#[expect(clippy::disallowed_methods, reason = "opens the terminal")]
 pub mod ask;
 pub mod check;
 pub mod lines;
@@ -22,12 +22,11 @@ pub enum Verbosity {
     Verbose,
 }
 
-/// How it is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Manner {
     pub verbosity: Verbosity,
     pub colour: bool,
-    /// One JSON object a line, instead of text.
+    /// Print one JSON object per line, instead of text.
     pub json: bool,
 }
 
@@ -39,9 +38,8 @@ pub struct Reporter<W> {
 }
 
 impl<W: Write> Reporter<W> {
-    /// Prints to `out`.
-    pub fn new(out: W, manner: Manner) -> Self {
-        Self { out, manner, state: RunState::default() }
+    pub fn new(out: W, options: Manner) -> Self {
+        Self { out, manner: options, state: RunState::default() }
     }
 
     /// Everything known about the run so far.
@@ -53,7 +51,7 @@ impl<W: Write> Reporter<W> {
     /// Prints one event.
     ///
     /// # Errors
-    /// If the reader is gone.
+    /// If writing to the output fails.
     pub fn tell(&mut self, event: &Stamped) -> io::Result<()> {
         self.state.apply(event.ms, &event.event);
         if self.manner.json {
@@ -63,7 +61,7 @@ impl<W: Write> Reporter<W> {
         }
         let paint = lines::Paint(self.manner.colour);
         let lines = match (self.manner.verbosity, &event.event) {
-            // Even the shortest output says what is in the way.
+            // Print blocking findings even with `--quiet`.
             (Verbosity::Quiet, RunEvent::Found { finding })
                 if finding.severity == Severity::Stop =>
             {
@@ -83,7 +81,7 @@ impl<W: Write> Reporter<W> {
     /// Prints how the run ended.
     ///
     /// # Errors
-    /// If the reader is gone.
+    /// If writing to the output fails.
     pub fn end(&mut self, ended: Ended) -> io::Result<()> {
         if !self.manner.json {
             let paint = lines::Paint(self.manner.colour);

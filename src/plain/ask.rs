@@ -1,4 +1,4 @@
-//! Questions on a terminal, one line each. Without a terminal, there are none.
+//! Line-based prompts on the controlling terminal. Without a terminal, they return `None`.
 
 use std::{
     fs::{File, OpenOptions},
@@ -13,16 +13,16 @@ use crate::{
     ssh::prompt::{Prompt, Prompter, Reply},
 };
 
-/// Asks on the terminal the program was started from.
+/// Prompts on `/dev/tty`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OnTerminal;
 
 impl Prompter for OnTerminal {
-    fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        /// Threads may ask at the same time; a terminal has one line.
+    fn ask(&self, request: &Prompt) -> Option<Reply> {
+        /// Serializes prompts from different threads.
         static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
         let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-        match ask {
+        match request {
             Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
                 let mut text = match replaces {
                     None => format!(
@@ -39,43 +39,43 @@ impl Prompter for OnTerminal {
                 let yes = line(&text)?.trim() == "yes";
                 Some(if yes { Reply::Yes } else { Reply::No })
             }
-            Prompt::Passphrase { file, again } => {
-                hidden(*again, &format!("Passphrase for {}: ", file.display()))
+            Prompt::Passphrase { file, again: retry } => {
+                hidden(*retry, &format!("Passphrase for {}: ", file.display()))
             }
-            Prompt::Password { user, host, again, .. } => {
-                hidden(*again, &format!("Password for {user} on {host}: "))
+            Prompt::Password { user, host, again: retry, .. } => {
+                hidden(*retry, &format!("Password for {user} on {host}: "))
             }
-            Prompt::SudoPassword { user, host, again } => {
-                hidden(*again, &format!("sudo password for {user} (tried on {host} first): "))
+            Prompt::SudoPassword { user, host, again: retry } => {
+                hidden(*retry, &format!("sudo password for {user} (tried on {host} first): "))
             }
-            Prompt::Interactive { host, prompt, echo: true, again, .. } => {
-                let text = format!("{}{host} asks: {prompt} ", try_again(*again));
+            Prompt::Interactive { host, prompt, echo: true, again: retry, .. } => {
+                let text = format!("{}{host} asks: {prompt} ", try_again(*retry));
                 line(&text).map(|text| Reply::Secret(text.into()))
             }
-            Prompt::Interactive { host, prompt, echo: false, again, .. } => {
-                hidden(*again, &format!("{host} asks: {prompt} "))
+            Prompt::Interactive { host, prompt, echo: false, again: retry, .. } => {
+                hidden(*retry, &format!("{host} asks: {prompt} "))
             }
         }
     }
 }
 
-fn hidden(again: bool, text: &str) -> Option<Reply> {
-    let before = terminal().and_then(|terminal| tcgetattr(terminal).ok());
-    *ECHO.lock().unwrap_or_else(PoisonError::into_inner) = before;
-    let secret = rpassword::prompt_password(format!("{}{text}", try_again(again)));
+fn hidden(retry: bool, text: &str) -> Option<Reply> {
+    let saved = terminal().and_then(|terminal| tcgetattr(terminal).ok());
+    *ECHO.lock().unwrap_or_else(PoisonError::into_inner) = saved;
+    let secret = rpassword::prompt_password(format!("{}{text}", try_again(retry)));
     *ECHO.lock().unwrap_or_else(PoisonError::into_inner) = None;
     secret.ok().map(|secret| Reply::Secret(Secret::from(secret)))
 }
 
-/// The terminal as it was before a prompt that hides what is typed.
+/// The terminal settings to restore, while a password prompt has echo turned off.
 static ECHO: Mutex<Option<Termios>> = Mutex::new(None);
 
-/// Gives the terminal back if the program ends during such a prompt.
+/// Turns echo back on if the program exits during a password prompt.
 pub fn show_typing_again() {
-    let before = ECHO.lock().unwrap_or_else(PoisonError::into_inner).take();
-    if let (Some(before), Some(terminal)) = (before, terminal()) {
-        // A terminal that is gone needs nothing.
-        let _ = tcsetattr(terminal, OptionalActions::Now, &before);
+    let saved = ECHO.lock().unwrap_or_else(PoisonError::into_inner).take();
+    if let (Some(saved), Some(terminal)) = (saved, terminal()) {
+        // This fails if the terminal has hung up, which leaves nothing to restore.
+        let _ = tcsetattr(terminal, OptionalActions::Now, &saved);
     }
 }
 
@@ -83,11 +83,11 @@ fn terminal() -> Option<File> {
     OpenOptions::new().read(true).write(true).open("/dev/tty").ok()
 }
 
-fn try_again(again: bool) -> &'static str {
-    if again { "That was wrong. Try again. " } else { "" }
+fn try_again(retry: bool) -> &'static str {
+    if retry { "That was wrong. Try again. " } else { "" }
 }
 
-/// A line from the terminal itself, whatever standard input is.
+/// Prompts for a line on `/dev/tty`, even if stdin is redirected.
 #[must_use]
 pub fn line(text: &str) -> Option<String> {
     let mut terminal = terminal()?;

@@ -1,4 +1,4 @@
-//! What `check` found: what is in place on each node, and what differs.
+//! Formats the result of `quorate check`: the state of each step on each node.
 
 use std::fmt::Write;
 
@@ -12,15 +12,15 @@ const STEPS: [Step; 4] = [Step::Certificates, Step::Install, Step::Configure, St
 #[must_use]
 pub fn report(state: &RunState, paint: Paint) -> String {
     let mut out = String::from("\n");
-    let wide = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
+    let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
     // Writing to a String cannot fail.
-    let _ = write!(out, "{:wide$}", "");
+    let _ = write!(out, "{:width$}", "");
     for step in STEPS {
         let _ = write!(out, "  {:12}", step.id());
     }
     out.push('\n');
     for node in &state.nodes {
-        let _ = write!(out, "{:wide$}", node.plan.name);
+        let _ = write!(out, "{:width$}", node.plan.name);
         for step in STEPS {
             let word = match node.outcome(step) {
                 Some(StepOutcome::Unchanged) => paint.good("ok          "),
@@ -32,38 +32,38 @@ pub fn report(state: &RunState, paint: Paint) -> String {
         out.push('\n');
     }
     for step in STEPS {
-        for (says, nodes) in differences(state, step) {
-            let place = match nodes.as_slice() {
+        for (message, nodes) in differences(state, step) {
+            let location = match nodes.as_slice() {
                 every if every.len() == state.nodes.len() => all(every.len(), "node"),
                 some => some.join(", "),
             };
-            let _ = writeln!(out, "{:12}  {says}  ({place})", step.id());
+            let _ = writeln!(out, "{:12}  {message}  ({location})", step.id());
         }
     }
     out
 }
 
-/// What differs in a step, and on which nodes.
+/// Returns each difference found in a step, with the nodes that have it.
 fn differences(state: &RunState, step: Step) -> Vec<(&str, Vec<&str>)> {
-    let mut found: Vec<(&str, Vec<&str>)> = Vec::new();
+    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for node in &state.nodes {
-        for says in said(node, step) {
+        for message in said(node, step) {
             let name = node.plan.name.as_str();
-            match found.iter_mut().find(|(known, _)| *known == says) {
+            match groups.iter_mut().find(|(known, _)| *known == message) {
                 Some((_, nodes)) if nodes.last() == Some(&name) => {}
                 Some((_, nodes)) => nodes.push(name),
-                None => found.push((says, vec![name])),
+                None => groups.push((message, vec![name])),
             }
         }
     }
-    found
+    groups
 }
 
 fn said(node: &NodeState, step: Step) -> impl Iterator<Item = &str> {
     let tasks = node.tasks.iter().filter(move |t| t.plan.id.step == step);
     tasks
         .flat_map(|task| match &task.outcome {
-            Some((TaskOutcome::Differs { says }, _)) => says.as_slice(),
+            Some((TaskOutcome::Differs { says: message }, _)) => message.as_slice(),
             _ => &[],
         })
         .map(String::as_str)

@@ -1,4 +1,4 @@
-//! An event as lines of text: time, node, step, what happened.
+//! Formats run events as lines of text: time, node, step and message.
 
 use crate::event::{
     Finding, Intent, Observation, RunEvent, RunState, Severity, Stamped, Step, StepOutcome,
@@ -7,30 +7,26 @@ use crate::event::{
     state::NodeState,
 };
 
-/// Colors, if wanted. They only repeat what the words say.
+/// Applies ANSI colors if enabled. Color never carries information that the text lacks.
 #[derive(Clone, Copy, Debug)]
 pub struct Paint(pub bool);
 
 impl Paint {
-    /// Green.
     #[must_use]
     pub fn good(self, text: &str) -> String {
         self.paint("32", text)
     }
 
-    /// Red.
     #[must_use]
     pub fn bad(self, text: &str) -> String {
         self.paint("31", text)
     }
 
-    /// Yellow.
     #[must_use]
     pub fn look(self, text: &str) -> String {
         self.paint("33", text)
     }
 
-    /// Bold.
     #[must_use]
     pub fn strong(self, text: &str) -> String {
         self.paint("1", text)
@@ -41,14 +37,14 @@ impl Paint {
     }
 }
 
-/// The lines for an event. `state` already includes it.
+/// Formats an event, which must already be applied to `state`.
 #[must_use]
 pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> Vec<String> {
-    let row = |node: &str, step: &str, what: &str| {
-        let wide = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
-        format!("{:>6}  {node:wide$}  {step:12}  {what}", clock(event.ms))
+    let row = |node: &str, step: &str, text: &str| {
+        let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
+        format!("{:>6}  {node:width$}  {step:12}  {text}", clock(event.ms))
     };
-    let said = |line: &str| row("", "", &format!("| {line}"));
+    let output_row = |line: &str| row("", "", &format!("| {line}"));
     match &event.event {
         RunEvent::RunStarted(_) => opening(state, paint),
         RunEvent::Connected { node, user, root, .. } => {
@@ -56,11 +52,11 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
             vec![row(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
         }
         RunEvent::Lost { node, reason, again } => {
-            let then = if *again { "; retrying" } else { "; giving up" };
-            vec![row(node.as_str(), "connect", &paint.look(&format!("{reason}{then}")))]
+            let suffix = if *again { "; retrying" } else { "; giving up" };
+            vec![row(node.as_str(), "connect", &paint.look(&format!("{reason}{suffix}")))]
         }
         RunEvent::Waiting { node, doing } => vec![row(node.as_str(), "", &paint.look(doing))],
-        // Later, a node is surveyed after each change.
+        // Print only the preflight survey, not those that follow each change.
         RunEvent::Seen { what: Observation::Node(seen) }
             if !state.went
                 && state.node(&seen.node).and_then(|n| n.step) == Some(Step::Preflight) =>
@@ -70,8 +66,8 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
         RunEvent::Seen { what: Observation::Changes { changes } } => {
             let numbered = changes.iter().zip(1..);
             let numbered = numbered.map(|(change, n)| format!("  {n:>2}. {change}"));
-            let head = "The cluster changes, one member at a time:".to_owned();
-            std::iter::once(head).chain(numbered).collect()
+            let heading = "The cluster changes, one member at a time:".to_owned();
+            std::iter::once(heading).chain(numbered).collect()
         }
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
         | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
@@ -82,11 +78,11 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
         }
         RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
             let node_state = state.node(node);
-            let what = step_end(node_state, *step, *outcome, paint);
-            vec![row(node.as_str(), step.id(), &format!("{what}  {}", seconds(*took_ms)))]
+            let text = step_end(node_state, *step, *outcome, paint);
+            vec![row(node.as_str(), step.id(), &format!("{text}  {}", seconds(*took_ms)))]
         }
         RunEvent::TaskEnded { node, task, outcome, took_ms } => {
-            let row = |what: &str| row(node.as_str(), task.step.id(), what);
+            let row = |text: &str| row(node.as_str(), task.step.id(), text);
             let title = state
                 .node(node)
                 .and_then(|n| n.tasks.iter().find(|t| &t.plan.id == task))
@@ -95,13 +91,15 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
                 TaskOutcome::Failed { error, tail } => {
                     let last = tail.iter().skip(tail.len().saturating_sub(8));
                     let failed = row(&paint.bad(&format!("{title}: {error}")));
-                    std::iter::once(failed).chain(last.map(|line| said(line))).collect()
+                    std::iter::once(failed).chain(last.map(|line| output_row(line))).collect()
                 }
                 TaskOutcome::Stopped => {
                     vec![row(&paint.look(&format!("{title}: stopped")))]
                 }
-                // Without -v, the summary lists it once for all nodes.
-                TaskOutcome::Differs { says } if verbose => says.iter().map(|s| row(s)).collect(),
+                // Without `-v`, the summary lists each difference once for all nodes.
+                TaskOutcome::Differs { says: message } if verbose => {
+                    message.iter().map(|s| row(s)).collect()
+                }
                 TaskOutcome::Changed if verbose || task.step == Step::Members => {
                     vec![row(&format!("{title}  {}", seconds(*took_ms)))]
                 }
@@ -118,20 +116,20 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
         RunEvent::Found { finding } if finding.id == "no-answer" && bare(state, finding) => {
             Vec::new()
         }
-        // The summary prints it.
+        // The summary prints this finding.
         RunEvent::Found { finding } if finding.id == "unfinished" => Vec::new(),
         RunEvent::Found { finding } => {
-            let mut alike = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
-            told_after(finding, alike.next(), paint)
+            let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
+            told_after(finding, earlier.next(), paint)
         }
         // Without a difference, the comparison explains nothing.
         RunEvent::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
-            let mut told: Vec<_> =
+            let mut rows: Vec<_> =
                 unlike.iter().map(|line| format!("    differs   {line}")).collect();
-            told.extend(
+            rows.extend(
                 (!ruled_out.is_empty()).then(|| format!("    ruled out {}", ruled_out.join(" · "))),
             );
-            told
+            rows
         }
         RunEvent::Offered { remedy, .. } => {
             let (title, cost) = (remedy.title(), remedy.cost());
@@ -158,7 +156,7 @@ fn opening(state: &RunState, paint: Paint) -> Vec<String> {
     let Some(started) = &state.started else { return Vec::new() };
     let (count, quorum) = (state.nodes.len(), state.quorum());
     let kind = if started.practice { "PRACTICE" } else { "LIVE" };
-    let what = match started.intent {
+    let text = match started.intent {
         Intent::Up => "setting up",
         Intent::Check => "read-only check of",
         Intent::Reset => "resetting",
@@ -166,7 +164,7 @@ fn opening(state: &RunState, paint: Paint) -> Vec<String> {
     };
     let members = if count == 1 { "member" } else { "members" };
     vec![format!(
-        "{}  {kind}  {what} {count} {members} (quorum {quorum}, {} can fail)",
+        "{}  {kind}  {text} {count} {members} (quorum {quorum}, {} can fail)",
         paint.strong(started.cluster.as_str()),
         count - quorum
     )]
@@ -178,11 +176,11 @@ fn survey(seen: &NodeSeen) -> String {
         (Some(_), _) | (None, None) => None,
         (None, Some(version)) => Some(format!("etcd {version} available")),
     };
-    let there = match seen.there.as_slice() {
+    let existing = match seen.there.as_slice() {
         [] => "nothing set up yet".to_owned(),
         some => format!("found: {}", some.join(", ")),
     };
-    let parts = [Some(seen.system.clone()), etcd, Some(free), Some(there)];
+    let parts = [Some(seen.system.clone()), etcd, Some(free), Some(existing)];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
@@ -206,33 +204,33 @@ fn step_end(node: Option<&NodeState>, step: Step, outcome: StepOutcome, paint: P
     }
 }
 
-/// A finding with all its lines.
+/// Formats a finding with its cause, evidence and remedy.
 #[must_use]
 pub fn told(finding: &Finding, paint: Paint) -> Vec<String> {
     told_after(finding, None, paint)
 }
 
-/// A finding, without the lines that an earlier one of the same kind has already given.
-fn told_after(finding: &Finding, alike: Option<&Finding>, paint: Paint) -> Vec<String> {
+/// Formats a finding, omitting the lines that it shares with an earlier one of the same kind.
+fn told_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec<String> {
     let sign = match finding.severity {
         Severity::Stop => paint.bad("✗"),
         Severity::Look => paint.look("!"),
     };
     let mut lines = vec![format!("{sign} {}", finding.says)];
-    if !finding.cause.is_empty() && alike.is_none_or(|f| f.cause != finding.cause) {
+    if !finding.cause.is_empty() && earlier.is_none_or(|f| f.cause != finding.cause) {
         lines.push(format!("    cause     {}", finding.cause));
     }
     lines.extend(finding.evidence.iter().map(|line| format!("    seen      {line}")));
-    if alike.is_none_or(|f| f.remedy != finding.remedy) {
+    if earlier.is_none_or(|f| f.remedy != finding.remedy) {
         lines.push(format!("    to fix    {}", finding.remedy));
     }
-    if alike.is_none() && crate::findings::explain(&finding.id).is_some() {
+    if earlier.is_none() && crate::findings::explain(&finding.id).is_some() {
         lines.push(format!("    more      quorate explain {}", finding.id));
     }
     lines
 }
 
-/// `12.3 s`, or `4 min 5 s`.
+/// Formats a duration as `12.3 s` or `4 min 5 s`.
 #[must_use]
 pub fn seconds(ms: u64) -> String {
     match ms {
@@ -241,7 +239,7 @@ pub fn seconds(ms: u64) -> String {
     }
 }
 
-/// The same in a column: `12.3 s`, or `4:05`.
+/// Formats a time for the narrow first column, as `12.3 s` or `4:05`.
 fn clock(ms: u64) -> String {
     match ms {
         0..100_000 => seconds(ms),

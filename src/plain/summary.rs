@@ -1,4 +1,4 @@
-//! How a run ended: the member table, the checks, and what to do next.
+//! The summary at the end of a run: the member table, the checks, and what to do next.
 
 use std::fmt::Write;
 
@@ -14,28 +14,28 @@ use crate::{
     },
 };
 
-/// How it ended, as one sentence.
+/// Summarizes a run's outcome and duration in one line.
 #[must_use]
 pub fn sentence(state: &RunState) -> String {
     let Some(started) = &state.started else { return "The log is empty.".to_owned() };
     let name = &started.cluster;
-    let took = seconds(state.ms);
+    let duration = seconds(state.ms);
     let Some(ended) = state.ended else {
         return format!("The log ends before the run on {name} does.");
     };
     match (started.intent, ended) {
         (Intent::Up | Intent::Reset, Ended::Stopped) => {
-            format!("You stopped the run on {name} after {took}.")
+            format!("You stopped the run on {name} after {duration}.")
         }
         (Intent::Up | Intent::Reset, Ended::Incomplete | Ended::WithFindings) => {
-            format!("The run on {name} did not finish. It took {took}.")
+            format!("The run on {name} did not finish. It took {duration}.")
         }
         (_, Ended::Refused) => verdict(state, started, ended),
-        _ => format!("{} Done in {took}.", verdict(state, started, ended)),
+        _ => format!("{} Done in {duration}.", verdict(state, started, ended)),
     }
 }
 
-/// What the run means for the cluster.
+/// Describes the cluster's state after the run.
 fn verdict(state: &RunState, started: &RunStarted, ended: Ended) -> String {
     let name = &started.cluster;
     let count = state.nodes.len();
@@ -45,7 +45,7 @@ fn verdict(state: &RunState, started: &RunStarted, ended: Ended) -> String {
             "{name} was reset on {}. Data and files were moved aside, not deleted.",
             all(count, "node")
         ),
-        // Healthy takes a value that was written and read back.
+        // "Healthy" requires a test value that was written and read back.
         (Intent::Up, _) if matches!(state.read_by, Some((_, true))) => {
             format!("{name} is healthy: {} are up and agree.", all(count, "member"))
         }
@@ -58,16 +58,16 @@ fn verdict(state: &RunState, started: &RunStarted, ended: Ended) -> String {
     }
 }
 
-/// What a check saw of a cluster that is not as it should be.
+/// Describes a cluster that failed its check.
 fn trouble(state: &RunState, name: &ClusterName) -> String {
     let count = state.nodes.len();
     let members: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let answered = members.len();
-    let bare = |n: &NodeState| n.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
+    let is_fresh = |n: &NodeState| n.seen.as_ref().is_some_and(|seen| seen.there.is_empty());
     if state.stopping {
         return format!("The check of {name} was stopped.");
     }
-    if answered == 0 && state.nodes.iter().all(bare) {
+    if answered == 0 && state.nodes.iter().all(is_fresh) {
         return format!("{name} is not set up yet. To set it up: quorate up {name}");
     }
     if answered == count {
@@ -75,8 +75,8 @@ fn trouble(state: &RunState, name: &ClusterName) -> String {
     }
     let quorum = serves(state);
     let full = members.iter().any(|member| !member.errors.is_empty());
-    let head = match (answered, quorum) {
-        // Clients that connect by name may be served.
+    let headline = match (answered, quorum) {
+        // Clients that connect by host name may still work.
         (0, _) if state.findings.iter().any(|f| f.says.contains("is for other addresses")) => {
             return format!("{name} could not be checked: its certificates lack the addresses.");
         }
@@ -89,17 +89,17 @@ fn trouble(state: &RunState, name: &ClusterName) -> String {
             "{name} is degraded: {answered} of {count} members answered. Writes still work."
         ),
     };
-    // Another run repairs members that are down, and what follows from that, but nothing else.
-    let mut stops = state.findings.iter().filter(|f| f.severity == Severity::Stop);
+    // `up` repairs only members that are down, and the findings that they cause.
+    let mut blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
     let down = state.findings.iter().any(|f| f.id == "no-answer");
-    let cleans = state.findings.iter().any(|f| f.id == "apt-cache-full");
+    let cleans_apt_cache = state.findings.iter().any(|f| f.id == "apt-cache-full");
     let repairable = down
-        && stops.all(|f| match f.id.as_str() {
+        && blockers.all(|f| match f.id.as_str() {
             "no-answer" | "no-read" | "no-leader" => true,
-            "data-disk-full" => cleans,
+            "data-disk-full" => cleans_apt_cache,
             _ => false,
         });
-    if repairable { format!("{head} To repair: quorate up {name}") } else { head }
+    if repairable { format!("{headline} To repair: quorate up {name}") } else { headline }
 }
 
 /// Whether a member answered a linearizable read: only one that reaches a quorum can.
@@ -107,13 +107,13 @@ fn serves(state: &RunState) -> bool {
     state.nodes.iter().filter_map(|n| n.member.as_ref()).any(|member| member.reads)
 }
 
-/// What a check found, as one sentence.
+/// Summarizes the result of a check in one line.
 #[must_use]
 pub fn checked(state: &RunState, ended: Ended) -> String {
     state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
 }
 
-/// The last lines of a run.
+/// Formats the closing lines of a run's output.
 #[must_use]
 pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
     let mut out = String::new();
@@ -129,12 +129,12 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
         Ended::Well if started.intent == Intent::Up => {
             let verdict = verdict(state, started, ended);
             let steps = started.steps.iter().chain([&Step::Members]);
-            let same = if steps.map(|step| state.changed(*step).count()).sum::<usize>() == 0 {
+            let prefix = if steps.map(|step| state.changed(*step).count()).sum::<usize>() == 0 {
                 "No changes. "
             } else {
                 ""
             };
-            paint.good(&format!("✓ {same}{verdict} Done in {}.", seconds(state.ms)))
+            paint.good(&format!("✓ {prefix}{verdict} Done in {}.", seconds(state.ms)))
         }
         Ended::Well => paint.good(&format!("✓ {}", verdict(state, started, ended))),
         Ended::Stopped | Ended::Incomplete | Ended::WithFindings if changes => {
@@ -187,7 +187,7 @@ fn proofs(state: &RunState, out: &mut String) {
     if let Some(version) = answered.iter().map(|m| m.version).min() {
         let _ = writeln!(out, "{:9}{}", "kubeadm", kubeadm::verdict(version));
     }
-    // No one can connect to a member that is down: its own line says so.
+    // Skip connections to members that are down, which are reported separately.
     let up = |path: &&PathSeen| state.node(&path.to).is_some_and(|to| to.member.is_some());
     for path in state.nodes.iter().flat_map(|n| &n.paths).filter(up) {
         if let Some(fault) = &path.fault {
@@ -201,31 +201,31 @@ fn proofs(state: &RunState, out: &mut String) {
 pub fn proofs_made(state: &RunState) -> Vec<String> {
     let count = state.nodes.len();
     let members = || state.nodes.iter().filter_map(|n| Some((n, n.member.as_ref()?)));
-    let same = members().filter(|(n, m)| m.id == n.plan.id).count();
+    let matching_ids = members().filter(|(n, m)| m.id == n.plan.id).count();
     let cluster = state.started.as_ref().map(|s| s.cluster_id);
-    let of_it = members().filter(|(_, m)| Some(m.cluster) == cluster).count();
-    let know_all = members().filter(|(_, m)| m.knows.len() >= count).count();
+    let in_cluster = members().filter(|(_, m)| Some(m.cluster) == cluster).count();
+    let complete_lists = members().filter(|(_, m)| m.knows.len() >= count).count();
     let read = members().filter(|(_, m)| m.reads).count();
     let paths: Vec<_> = state.nodes.iter().flat_map(|n| &n.paths).collect();
-    let green = paths.iter().filter(|p| p.fault.is_none()).count();
-    let restless = state.findings.iter().filter(|f| f.id == "restarted").count();
+    let working = paths.iter().filter(|p| p.fault.is_none()).count();
+    let restarted = state.findings.iter().filter(|f| f.id == "restarted").count();
     let cluster = cluster.map(|id| id.to_string()).unwrap_or_default();
     let mut proofs = vec![
-        format!("member IDs: {same} of {count} as planned"),
-        format!("cluster ID: {of_it} of {count} as planned, {cluster}"),
-        format!("member lists: {know_all} of {count} complete"),
+        format!("member IDs: {matching_ids} of {count} as planned"),
+        format!("cluster ID: {in_cluster} of {count} as planned, {cluster}"),
+        format!("member lists: {complete_lists} of {count} complete"),
         format!("linearizable reads: {read} of {count} succeeded"),
     ];
     if !paths.is_empty() {
         proofs.push(format!(
-            "connections: {green} of {} work, from each member to the others with its own \
+            "connections: {working} of {} work, from each member to the others with its own \
              certificate",
             paths.len()
         ));
     }
     proofs.push(format!(
         "no restart during the check: {} of {count}",
-        members().count().saturating_sub(restless)
+        members().count().saturating_sub(restarted)
     ));
     if let Some((reader, true)) = &state.read_by {
         let writer = state.written_by.as_ref().map(ToString::to_string).unwrap_or_default();
@@ -234,7 +234,7 @@ pub fn proofs_made(state: &RunState) -> Vec<String> {
     proofs
 }
 
-/// What went wrong, what has been changed, and how to continue.
+/// Describes what failed, what has changed, and how to continue.
 fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint) -> String {
     let mut out = String::new();
     let failed: Vec<_> = state
@@ -245,9 +245,9 @@ fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint
             Some(format!("{} failed in {}", n.plan.name, step.id()))
         })
         .collect();
-    let stops = state.findings.iter().filter(|f| f.severity == Severity::Stop);
-    let (observed, problems): (Vec<_>, Vec<_>) = stops.partition(|f| f.id == "unfinished");
-    let head = match (ended, problems.len()) {
+    let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
+    let (observed, problems): (Vec<_>, Vec<_>) = blockers.partition(|f| f.id == "unfinished");
+    let headline = match (ended, problems.len()) {
         (Ended::Stopped, _) => paint.look("! Stopped, as you asked."),
         _ if !failed.is_empty() => paint.bad(&format!("✗ Not finished: {}.", failed.join(", "))),
         (_, 0) => paint.bad("✗ Not finished."),
@@ -256,7 +256,7 @@ fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint
             paint.bad(&format!("✗ Not finished: fix the {} problems above first.", number(n)))
         }
     };
-    let _ = writeln!(out, "{head}");
+    let _ = writeln!(out, "{headline}");
     if let Some(observed) = observed.last() {
         let _ = writeln!(out, "  now       {}", observed.says);
         let rolled_back = problems.iter().filter(|f| f.id.starts_with("rolled-back"));
