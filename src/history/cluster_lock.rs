@@ -1,7 +1,7 @@
-//! `cluster.lock`, beside the cluster file: the ID and the members of the cluster that exists.
+//! `cluster.lock`, next to the cluster file: records the ID and members of the existing cluster.
 //!
-//! Without it, a cluster can look as if it was never set up: after its machines have lost their disks, or
-//! when the file names others.
+//! Without it, a cluster could be mistaken for a new one after its machines lose their disks, or
+//! when the cluster file lists different machines.
 
 use std::{
     fs,
@@ -18,7 +18,7 @@ use crate::{
 };
 
 const VERSION: u32 = 1;
-/// In bytes; each member has about 150.
+/// Each member takes about 150 bytes.
 const LONGEST: u64 = 1 << 20;
 const HEAD: &str = "# quorate writes this file. Keep it beside the cluster file, also in version control:\n\
                     # it prevents a second cluster with the same name.\n";
@@ -27,7 +27,7 @@ const HEAD: &str = "# quorate writes this file. Keep it beside the cluster file,
 pub struct ClusterLock {
     version: u32,
     pub cluster: ClusterId,
-    /// The last entry of the log when the members were listed.
+    /// The Raft log index at which the members were listed.
     pub index: Option<u64>,
     /// The newest serial on the nodes at the last run from this folder, and this file's digest then.
     pub serial: Option<u64>,
@@ -43,7 +43,7 @@ impl ClusterLock {
     }
 }
 
-/// A member, as the cluster lists it.
+/// An entry of etcd's member list.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Locked {
     pub name: String,
@@ -53,16 +53,16 @@ pub struct Locked {
     pub learner: bool,
 }
 
-/// Where it is: `prod.lock` for `prod.toml`.
+/// Returns the lock file's path: `prod.lock` for `prod.toml`.
 #[must_use]
 pub fn place(cluster_file: &Path) -> PathBuf {
     cluster_file.with_extension("lock")
 }
 
-/// The one beside a cluster file, if there is one.
+/// Reads the lock file next to a cluster file, if there is one.
 ///
 /// # Errors
-/// If it is there and cannot be used.
+/// If the lock file is unreadable, malformed or from a newer version.
 pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
     let file = match fs::File::open(place(cluster_file)) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -78,7 +78,7 @@ pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
     Ok(Some(lock))
 }
 
-/// Replaces the one beside a cluster file; `None` removes it.
+/// Replaces the lock file next to a cluster file. `None` removes it.
 ///
 /// # Errors
 /// If the folder cannot be written.
