@@ -210,8 +210,8 @@ pub fn new_nodes(options: &Options, names: &[MemberName]) -> Result<(), Error> {
     let (place, settings) = lock_existing(options)?;
     let machines = machines(&place, &settings)?;
     if let Some(name) = names.iter().find(|name| !machines.iter().any(|m| m.name == **name)) {
-        let there: Vec<_> = machines.iter().map(|m| m.name.as_str()).collect();
-        return Err(Error::NoSuchMachine { name: name.clone(), there: there.join(", ") });
+        let existing: Vec<_> = machines.iter().map(|m| m.name.as_str()).collect();
+        return Err(Error::NoSuchMachine { name: name.clone(), existing: existing.join(", ") });
     }
     let new: Vec<_> = machines.iter().filter(|m| names.contains(&m.name)).collect();
     let config = machine_config(&place, &machines)?;

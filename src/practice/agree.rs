@@ -48,9 +48,9 @@ pub(super) fn resolve_settings(place: &Place, options: &Options) -> Result<Setti
         token: options.token.clone().unwrap_or(base.token),
     };
     if let Some(existing) = existing {
-        let ensure_same = |what, there: String, asked: String| {
-            let same = there == asked;
-            if same { Ok(()) } else { Err(Error::Different { what, there, asked }) }
+        let ensure_same = |setting, existing: String, requested: String| {
+            let same = existing == requested;
+            if same { Ok(()) } else { Err(Error::Different { setting, existing, requested }) }
         };
         ensure_same("the release", existing.release.to_string(), requested.release.to_string())?;
         ensure_same("the number", existing.machines.to_string(), requested.machines.to_string())?;

@@ -33,17 +33,17 @@ pub(super) fn not_started(program: &'static str, command: &Command, error: &io::
         _ => Error::Command {
             command: command_line(command),
             status: "no start".to_owned(),
-            says: error.to_string(),
+            message: error.to_string(),
         },
     }
 }
 
 /// Builds the error for a command that exited with a failure status.
-pub(super) fn failed(command: &Command, status: std::process::ExitStatus, says: &str) -> Error {
+pub(super) fn failed(command: &Command, status: std::process::ExitStatus, message: &str) -> Error {
     Error::Command {
         command: command_line(command),
         status: status.to_string(),
-        says: says.to_owned(),
+        message: message.to_owned(),
     }
 }
 

@@ -31,44 +31,44 @@ pub enum Error {
     },
     /// An option conflicts with the existing machines.
     #[error(
-        "{what} of the existing machines is {there}, not {asked}; run `quorate practice delete` \
+        "{setting} of the existing machines is {existing}, not {requested}; run `quorate practice delete` \
          first, or choose another --dir and --subnet"
     )]
     Different {
         /// The name of the setting.
-        what: &'static str,
+        setting: &'static str,
         /// The existing value.
-        there: String,
+        existing: String,
         /// The requested value.
-        asked: String,
+        requested: String,
     },
     #[error("cannot create {0} machines; choose 3, 5 or 7")]
     InvalidCount(usize),
     #[error("{0} is not a /24 network; the last number must be 0, as in 198.18.30.0")]
     InvalidSubnet(Ipv4Addr),
     #[error(
-        "the network {subnet}/24 is already in use on {by}; choose another one, such as --subnet \
+        "the network {subnet}/24 is already in use on {interface}; choose another one, such as --subnet \
          10.99.30.0"
     )]
     SubnetTaken {
         subnet: Ipv4Addr,
         /// The interface that uses the subnet.
-        by: String,
+        interface: String,
     },
-    #[error("no machine named {name}; the machines are {there}")]
+    #[error("no machine named {name}; the machines are {existing}")]
     NoSuchMachine {
         name: MemberName,
         /// The existing names, separated by commas.
-        there: String,
+        existing: String,
     },
     #[error("no practice machines in {0}; create them with `quorate practice up`")]
     NoMachines(PathBuf),
     /// A machine exited while booting, or its sshd never answered.
-    #[error("{machine} {what}; the last lines of its console:\n{tail}")]
+    #[error("{machine} {problem}; the last lines of its console:\n{tail}")]
     Boot {
         machine: MemberName,
         /// The symptom, worded to follow the machine's name.
-        what: &'static str,
+        problem: &'static str,
         tail: String,
     },
     /// The directory contains a mount that quorate did not create.
@@ -83,18 +83,18 @@ pub enum Error {
         package: &'static str,
     },
     /// A local command failed.
-    #[error("`{command}` failed ({status}): {says}")]
+    #[error("`{command}` failed ({status}): {message}")]
     Command {
         command: String,
         status: String,
         /// The last lines of its output.
-        says: String,
+        message: String,
     },
     #[error(
-        "cannot download etcd {version}: {says}; if you have it elsewhere, name the folder or URL \
+        "cannot download etcd {version}: {message}; if you have it elsewhere, name the folder or URL \
          with --etcd-source"
     )]
-    Download { version: EtcdVersion, says: String },
+    Download { version: EtcdVersion, message: String },
     /// A file could not be read or written.
     #[error("{path}: {source}")]
     File { path: PathBuf, source: io::Error },

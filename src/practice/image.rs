@@ -1,7 +1,7 @@
-//! The image all machines share, read-only: a minimal Debian with systemd, sshd and a local apt
-//! repository. Built once per release beside its place, and renamed when whole.
+//! The read-only image that all machines share: a minimal Debian with systemd, sshd and a local apt
+//! repository. Built once per release in a staging directory, and renamed when complete.
 //!
-//! It holds no key and no name: what makes a machine that machine is on its own disk.
+//! The image contains no keys or host names. Each machine's identity is on its own disk.
 
 mod gauge;
 mod repository;
@@ -21,19 +21,17 @@ use super::{
 };
 use crate::{cluster::Release, sanitize};
 
-/// Makes a fresh Debian with what the machines have: an init, a bus, sshd, and what the lab's
-/// commands call.
+/// Bootstraps Debian with systemd, D-Bus, sshd and the tools that the setup scripts call.
 const BOOTSTRAP: &str = include_str!("image/bootstrap.sh");
-/// Where `.ci/try` leaves such a Debian, made while this program was being compiled. The folder is
-/// still ours to take: it holds nothing but names that begin as our marker does.
+/// Where `scripts/try` bootstraps an image while quorate compiles. The name starts like the
+/// marker's, so the directory still counts as empty and can be claimed.
 const MADE_EARLY: &str = ".quorate-practice-image";
 
-/// Whether it is there, whole.
 pub(super) fn is_built(place: &Place, release: Release) -> bool {
     place.image(release).is_dir()
 }
 
-/// Builds it, if it is not there.
+/// Builds the image, unless it already exists.
 pub(super) fn build(
     place: &Place,
     release: Release,
@@ -43,19 +41,19 @@ pub(super) fn build(
         return Ok(());
     }
     fs::create_dir_all(place.images()).at(&place.images())?;
-    let beside = place.images().join(format!("{release}.new"));
-    remove(&beside)?;
-    let made_early = place.file(MADE_EARLY).join(release.code_name());
-    if made_early.is_dir() {
-        fs::rename(&made_early, &beside).at(&made_early)?;
+    let staging_dir = place.images().join(format!("{release}.new"));
+    remove(&staging_dir)?;
+    let prebuilt = place.file(MADE_EARLY).join(release.code_name());
+    if prebuilt.is_dir() {
+        fs::rename(&prebuilt, &staging_dir).at(&prebuilt)?;
     } else {
-        bootstrap(&beside, release, progress)?;
+        bootstrap(&staging_dir, release, progress)?;
     }
     progress(Progress { percent: 97, doing: "preparing the machines' package mirror".to_owned() });
-    repository::index(&beside, release)?;
+    repository::index(&staging_dir, release)?;
     progress(Progress { percent: 99, doing: "configuring the image".to_owned() });
-    settle::settle(&beside)?;
-    fs::rename(&beside, place.image(release)).at(&beside)?;
+    settle::settle(&staging_dir)?;
+    fs::rename(&staging_dir, place.image(release)).at(&staging_dir)?;
     progress(Progress { percent: 100, doing: format!("{} is ready", release.title()) });
     Ok(())
 }
@@ -70,16 +68,16 @@ fn bootstrap(
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = command.spawn().map_err(|e| command::not_started("sh", &command, &e))?;
     let mut gauge = gauge::Gauge::default();
-    let mut said: Vec<String> = Vec::new();
+    let mut output: Vec<String> = Vec::new();
     if let Some(stderr) = child.stderr.take() {
         for line in BufReader::new(stderr).split(b'\n').map_while(Result::ok) {
             let line = sanitize::line(&line);
             if let Some(step) = gauge.read(&line) {
                 progress(step);
             }
-            said.push(line);
-            if said.len() > 400 {
-                said.drain(..200);
+            output.push(line);
+            if output.len() > 400 {
+                output.drain(..200);
             }
         }
     }
@@ -88,10 +86,10 @@ fn bootstrap(
         return Ok(());
     }
     let errors: Vec<_> =
-        said.iter().filter(|l| l.starts_with("E: ") || l.starts_with("W: ")).cloned().collect();
-    let says = if errors.is_empty() { said.join("\n") } else { errors.join("\n") };
-    // Its text would fill the screen.
+        output.iter().filter(|l| l.starts_with("E: ") || l.starts_with("W: ")).cloned().collect();
+    let message = if errors.is_empty() { output.join("\n") } else { errors.join("\n") };
+    // Report a short command, because the whole script would fill the screen.
     let mut shown = command::command("mmdebstrap");
     shown.arg(release.code_name()).arg(root);
-    Err(command::failed(&shown, status, &command::last_lines(&says, 6)))
+    Err(command::failed(&shown, status, &command::last_lines(&message, 6)))
 }

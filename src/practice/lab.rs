@@ -41,7 +41,7 @@ pub(super) fn provision(
         ..Etcd::default()
     });
     if place.file(CLUSTER_FILE).exists() {
-        return etcd.map_or(Ok(()), |asked| ensure_same_version(place, &asked));
+        return etcd.map_or(Ok(()), |requested| ensure_same_version(place, &requested));
     }
     if let Some(Etcd { version: Some(version), source: source @ Source::Upstream, .. }) = &mut etcd
     {
@@ -71,18 +71,22 @@ pub(super) fn provision(
 }
 
 /// Compares instead of overwriting, because the user may have edited the cluster file.
-fn ensure_same_version(place: &Place, asked: &Etcd) -> Result<(), Error> {
+fn ensure_same_version(place: &Place, requested: &Etcd) -> Result<(), Error> {
     let path = place.file(CLUSTER_FILE);
     let text = fs::read_to_string(&path).at(&path)?;
     // `up` reports parse errors, with their line numbers.
-    let Ok((_, there)) = file::read_all(&text, place.dir(), None) else { return Ok(()) };
+    let Ok((_, existing)) = file::read_all(&text, place.dir(), None) else { return Ok(()) };
     let describe = |etcd: &Etcd| {
         etcd.version.map_or_else(|| "Debian's package".to_owned(), |version| version.to_string())
     };
-    if there.version == asked.version {
+    if existing.version == requested.version {
         return Ok(());
     }
-    Err(Error::Different { what: "the etcd", there: describe(&there), asked: describe(asked) })
+    Err(Error::Different {
+        setting: "the etcd",
+        existing: describe(&existing),
+        requested: describe(requested),
+    })
 }
 
 fn cluster(place: &Place, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {

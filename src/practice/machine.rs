@@ -129,8 +129,8 @@ impl Machine {
         Err(self.boot_error("does not answer on port 22"))
     }
 
-    fn boot_error(&self, what: &'static str) -> Error {
-        Error::Boot { machine: self.name.clone(), what, tail: self.console_tail() }
+    fn boot_error(&self, problem: &'static str) -> Error {
+        Error::Boot { machine: self.name.clone(), problem, tail: self.console_tail() }
     }
 
     fn console_tail(&self) -> String {

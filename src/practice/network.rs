@@ -6,8 +6,8 @@ use super::{command, error::Error};
 
 /// Creates the bridge if needed, and gives it the first address of the subnet.
 pub(super) fn up(bridge: &str, subnet: Ipv4Addr) -> Result<(), Error> {
-    if let Some(by) = conflicting_interface(subnet, bridge) {
-        return Err(Error::SubnetTaken { subnet, by });
+    if let Some(interface) = conflicting_interface(subnet, bridge) {
+        return Err(Error::SubnetTaken { subnet, interface });
     }
     if !exists(bridge) {
         ip(&["link", "add", bridge, "type", "bridge"])?;

@@ -32,7 +32,7 @@ fn fetch_from(page: &str, place: &Place, version: EtcdVersion) -> Result<PathBuf
         // apt-helper honors this computer's proxy settings.
         let args = ["-o", "APT::Sandbox::User=root", "download-file", &url, &*destination];
         command::run("/usr/lib/apt/apt-helper", &args).map_err(|error| match error {
-            Error::Command { says, .. } => Error::Download { version, says },
+            Error::Command { message, .. } => Error::Download { version, message },
             other => other,
         })?;
     }

@@ -1,9 +1,9 @@
-//! How far mmdebstrap is, read from what it and apt print: real counts, never a clock.
+//! Estimates mmdebstrap's progress from the package counts in its output, not from elapsed time.
 
 use super::Progress;
 
-/// The stages mmdebstrap announces ("I: …"), and the percent at which each begins. Measured on
-/// two cores and a near mirror; a slow network makes the second and third longer, no more.
+/// The stages that mmdebstrap announces ("I: …"), and the percentage at which each starts. Measured
+/// on two cores with a nearby mirror; a slow network lengthens only the second and third.
 const STAGES: [(&str, u8, &str); 6] = [
     ("I: running apt-get update", 1, "reading Debian's package lists"),
     ("I: downloading packages", 10, "downloading the base system"),
@@ -12,10 +12,10 @@ const STAGES: [(&str, u8, &str); 6] = [
     ("I: installing remaining packages", 61, "installing systemd and openssh-server"),
     ("I: running --customize-hook", 92, "downloading the etcd packages for later"),
 ];
-/// Where the last stage ends.
+/// The percentage at which the last stage ends.
 const END: u8 = 96;
 
-/// Reads lines, gives steps.
+/// Converts output lines to progress updates.
 #[derive(Debug, Default)]
 pub(super) struct Gauge {
     stage: usize,
@@ -25,42 +25,44 @@ pub(super) struct Gauge {
 }
 
 impl Gauge {
-    /// What a line tells, if anything. The percent never falls.
+    /// Returns the progress that a line indicates, if any. The percentage never decreases.
     pub(super) fn read(&mut self, line: &str) -> Option<Progress> {
         let line = line.trim_end();
-        if let Some(at) = STAGES.iter().position(|(begin, ..)| line.starts_with(begin)) {
-            self.stage = at;
+        if let Some(index) = STAGES.iter().position(|(begin, ..)| line.starts_with(begin)) {
+            self.stage = index;
             self.done = 0;
-            let (_, _, doing) = STAGES.get(at)?;
-            return Some(self.step((*doing).to_owned()));
+            let (_, _, activity) = STAGES.get(index)?;
+            return Some(self.step((*activity).to_owned()));
         }
         if let Some(new) = newly_installed(line) {
             self.packages = new;
             return None;
         }
-        let words = |after: &str| after.split([' ', ':']).next().unwrap_or_default().to_owned();
-        let doing = if line.starts_with("Get:") {
+        let package_name =
+            |after: &str| after.split([' ', ':']).next().unwrap_or_default().to_owned();
+        let activity = if line.starts_with("Get:") {
             format!("downloading {}", line.split(' ').nth(4).unwrap_or("package lists"))
         } else if let Some(rest) = line.strip_prefix("Unpacking ") {
-            format!("unpacking {}", words(rest))
+            format!("unpacking {}", package_name(rest))
         } else if let Some(rest) = line.strip_prefix("Setting up ") {
-            format!("installing {}", words(rest))
+            format!("installing {}", package_name(rest))
         } else {
             return None;
         };
         self.done = self.done.saturating_add(1);
-        Some(self.step(doing))
+        Some(self.step(activity))
     }
 
-    fn step(&mut self, doing: String) -> Progress {
+    fn step(&mut self, activity: String) -> Progress {
         let begin = STAGES.get(self.stage).map_or(0, |s| s.1);
         let end = STAGES.get(self.stage + 1).map_or(END, |s| s.1);
         // A package is fetched, unpacked and set up: up to three lines.
-        let all = self.packages.max(1).saturating_mul(if self.stage < 3 { 1 } else { 3 });
-        let within = u32::from(end - begin).saturating_mul(self.done.min(all)) / all;
+        let total_lines = self.packages.max(1).saturating_mul(if self.stage < 3 { 1 } else { 3 });
+        let within =
+            u32::from(end - begin).saturating_mul(self.done.min(total_lines)) / total_lines;
         let percent = begin.saturating_add(u8::try_from(within).unwrap_or(0));
         self.percent = self.percent.max(percent);
-        Progress { percent: self.percent, doing }
+        Progress { percent: self.percent, doing: activity }
     }
 }
 
@@ -95,14 +97,14 @@ I: success in 26.7 seconds
 ";
 
     #[test]
-    fn says_what_is_being_done_and_never_goes_back() {
+    fn progress_names_the_activity_and_never_decreases() {
         let mut gauge = Gauge::default();
         let steps: Vec<_> = OUTPUT.lines().filter_map(|l| gauge.read(l)).collect();
         assert!(steps.is_sorted_by_key(|s| s.percent), "{steps:?}");
-        let doing: Vec<_> = steps.iter().map(|s| s.doing.as_str()).collect();
-        assert!(doing.contains(&"downloading libc6"), "{doing:?}");
-        assert!(doing.contains(&"unpacking openssh-server"), "{doing:?}");
-        assert!(doing.contains(&"installing openssh-server"), "{doing:?}");
+        let activity: Vec<_> = steps.iter().map(|s| s.doing.as_str()).collect();
+        assert!(activity.contains(&"downloading libc6"), "{activity:?}");
+        assert!(activity.contains(&"unpacking openssh-server"), "{activity:?}");
+        assert!(activity.contains(&"installing openssh-server"), "{activity:?}");
         assert_eq!(steps.last().map(|s| s.percent), Some(92));
     }
 

@@ -1,5 +1,4 @@
-//! The machines' own source of packages: the etcd of their release, fetched while there is a
-//! network, so that later there need be none.
+//! A local apt repository with the release's etcd packages, so that the machines need no network.
 
 use std::{fmt::Write as _, fs, path::Path};
 
@@ -10,11 +9,11 @@ use super::super::{
 };
 use crate::cluster::{Digest, Release};
 
-/// Where it is, on a machine; `bootstrap.sh` puts the packages there.
+/// Relative to the image's root. `bootstrap.sh` downloads the packages there.
 const REPO: &str = "srv/quorate/repo";
 
-/// A package that suggests `etcd`: the mirrors have such ones, and make apt answer "Package 'etcd'
-/// has no installation candidate" where it is gone, not "Unable to locate package".
+/// A package that suggests `etcd`, as some on the real mirrors do. It makes apt report "Package
+/// 'etcd' has no installation candidate" instead of "Unable to locate package".
 const MENTIONS_ETCD: &str = "\
 Package: quorate-practice
 Version: 1
@@ -24,7 +23,7 @@ Suggests: etcd
 Description: mentions etcd, as packages on the real mirrors do
 ";
 
-/// Writes its index, and makes it the only source of the machine.
+/// Writes the `Packages` index, and makes the repository the image's only apt source.
 pub(super) fn index(root: &Path, release: Release) -> Result<(), Error> {
     let repo = root.join(REPO);
     let mut index = String::new();
@@ -53,7 +52,7 @@ pub(super) fn index(root: &Path, release: Release) -> Result<(), Error> {
     Ok(())
 }
 
-/// A package's paragraph (Debian repository format): its control file, and where its file is.
+/// Formats an entry of the `Packages` index (Debian repository format).
 fn stanza(control: &str, name: &str, size: usize, digest: &Digest) -> String {
     let mut stanza = control.trim_end().to_owned();
     let _ = write!(stanza, "\nFilename: ./{name}\nSize: {size}\nSHA256: {digest}\n\n");

@@ -1,5 +1,4 @@
-//! What is taken from and added to a fresh Debian, so that machines boot fast and each becomes
-//! its own: nothing here is secret, and nothing is a machine's alone.
+//! Customizes a fresh Debian system to boot quickly, and removes its host keys and machine ID.
 
 use std::{fs, os::unix::fs::symlink, path::Path};
 
@@ -8,8 +7,7 @@ use super::super::{
     place::{remove, write_whole},
 };
 
-/// Units that a throw-away machine without a network, a console or a clock of its own only waits
-/// for.
+/// Units that only delay booting a disposable machine with no network, console or clock of its own.
 const MASKED: [&str; 18] = [
     "apt-daily.timer",
     "apt-daily-upgrade.timer",
@@ -31,7 +29,7 @@ const MASKED: [&str; 18] = [
     "systemd-update-utmp-runlevel.service",
 ];
 
-/// Files of the image, from its root.
+/// Paths relative to the image's root, and their contents.
 const FILES: [(&str, &str); 6] = [
     ("etc/hosts", "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"),
     ("etc/resolv.conf", "# No network, no names: the members are in /etc/hosts.\n"),
@@ -47,7 +45,7 @@ const FILES: [(&str, &str); 6] = [
     ),
 ];
 
-/// Makes the image of a fresh system.
+/// Turns the bootstrapped system at `root` into a shareable image.
 pub(super) fn settle(root: &Path) -> Result<(), Error> {
     let ssh = root.join("etc/ssh");
     for entry in fs::read_dir(&ssh).at(&ssh)?.flatten() {
@@ -67,11 +65,11 @@ pub(super) fn settle(root: &Path) -> Result<(), Error> {
     for unit in MASKED {
         link(Path::new("/dev/null"), &units.join(unit))?;
     }
-    // The image's own default is the graphical target, which waits for nothing here but itself.
+    // Debian defaults to graphical.target, which the machines do not need.
     link(Path::new("/lib/systemd/system/multi-user.target"), &units.join("default.target"))
 }
 
-fn link(to: &Path, at: &Path) -> Result<(), Error> {
-    remove(at)?;
-    symlink(to, at).at(at)
+fn link(target: &Path, path: &Path) -> Result<(), Error> {
+    remove(path)?;
+    symlink(target, path).at(path)
 }
