@@ -37,7 +37,7 @@ const EXAMPLES: &str = "\
 Examples:
   quorate                       start the wizard, which guides you all the way
   quorate practice              create five practice machines here, and a cluster on them
-  quorate plan icc-etcd/        show command `up` would do, without connecting to any machine
+  quorate plan icc-etcd/        show what `up` would do, without connecting to any machine
   quorate up icc-etcd/          set up the cluster
   quorate check icc-etcd        check the cluster; changes nothing
 
