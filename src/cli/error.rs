@@ -1,0 +1,34 @@
+//! User errors and their exit codes.
+
+use color_eyre::eyre::Report;
+
+use crate::{exit::Exit, practice::Error as MachinesError};
+
+/// A user error and its exit code.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+struct CliError {
+    message: String,
+    exit: Exit,
+}
+
+/// Returns the exit code of the first user error in the chain, or [`Exit::Incomplete`].
+#[must_use]
+pub fn exit_of(error: &Report) -> Exit {
+    let exit = |error: &(dyn std::error::Error + 'static)| {
+        let practice_error = error.downcast_ref().filter(|error: &&MachinesError| error.is_usage());
+        let user_exit = error.downcast_ref::<CliError>().map(|user_exit| user_exit.exit);
+        user_exit.or(practice_error.map(|_| Exit::Usage))
+    };
+    error.chain().find_map(exit).unwrap_or(Exit::Incomplete)
+}
+
+/// An error in the command line or the cluster file (exit code 2).
+pub(super) fn wrong(message: impl Into<String>) -> Report {
+    CliError { message: message.into(), exit: Exit::Usage }.into()
+}
+
+/// An error that stops a command before its first change (exit code 3).
+pub(super) fn refused(message: impl Into<String>) -> Report {
+    CliError { message: message.into(), exit: Exit::Refused }.into()
+}
