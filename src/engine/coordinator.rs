@@ -2,7 +2,7 @@
 
 mod commands;
 mod drill;
-pub(super) mod output;
+mod output;
 mod reconcile;
 mod remedy;
 
@@ -19,7 +19,8 @@ use std::{
 
 use self::output::Outputs;
 use super::{
-    Connector, RunConfig,
+    config::RunConfig,
+    connector::Connector,
     etcd::quorum_monitor,
     job::{Done, Job},
     message::Message,

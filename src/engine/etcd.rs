@@ -2,5 +2,8 @@
 
 pub(super) mod client;
 pub(super) mod discover;
+mod error;
 pub mod identity;
 pub mod quorum_monitor;
+
+pub use self::error::NoAnswer;

@@ -16,8 +16,8 @@ use super::{
     connector::{Connection, Connector},
     diagnose::failures::no_survey,
     etcd::discover,
+    exec::{lines, read_only},
     vault::Vault,
-    worker::lines,
 };
 use crate::{
     cluster::{Cluster, Etcd, Member, MemberName},
@@ -184,17 +184,6 @@ pub fn first_open(
         }
     }
     Ok(None)
-}
-
-/// A text that needs no secret, as root.
-pub(super) fn read_only(script: &Script) -> Call<'_> {
-    Call { text: script.text.as_bytes(), root: true, limit: script.limit() }
-}
-
-/// Runs such a script, and returns its standard output.
-pub(super) fn run_one(host: &mut dyn Host, script: &Script) -> Result<String, HostError> {
-    let answers = host.run(&[read_only(script)], &mut |_, _, _| {})?;
-    Ok(answers.into_iter().map(|answer| answer.stdout).collect())
 }
 
 pub(super) fn unix_ms() -> i64 {

@@ -3,15 +3,10 @@
 //! It serves `up`, `check`, `members` and `reset` alike. A barrier is a job that is not handed out
 //! yet. After a lost connection, a node is surveyed again, and repeats its step.
 
-#[warn(clippy::disallowed_methods)] // pure
 pub mod manual_step;
-#[warn(clippy::disallowed_methods)] // pure
 pub(super) mod node_lock;
-#[warn(clippy::disallowed_methods)] // pure
 pub(super) mod peer_copy;
-#[warn(clippy::disallowed_methods)] // pure
 pub mod progress;
-#[warn(clippy::disallowed_methods)] // pure
 pub mod round;
 pub mod undo;
 

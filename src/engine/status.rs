@@ -6,7 +6,7 @@ mod poll;
 use std::collections::BTreeSet;
 
 pub use self::poll::{LogIn, StatusReader, log_in};
-use super::verify::NoAnswer;
+use super::etcd::NoAnswer;
 use crate::{
     cluster::{Address, MemberId, fault_tolerance, quorum},
     event::{

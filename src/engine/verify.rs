@@ -7,10 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-pub(crate) use super::etcd::client::identity_for;
-pub use super::etcd::client::{
-    NoAnswer, ask_as_client, ask_member, members_without_quorum, revision_without_quorum,
-};
+pub use super::etcd::NoAnswer;
 use super::{
     config::RunConfig,
     diagnose::failures,
@@ -18,6 +15,7 @@ use super::{
         client::{Asked, Told},
         identity::Identity,
     },
+    exec::{micros, run_all},
     job::{Done, Proof},
     vault::Vault,
 };
@@ -26,12 +24,10 @@ use crate::{
     event::{Finding, Observation, RunEvent},
     findings,
     pki::Bundle,
-    ssh::{Answer, Call, Cancel, Host, HostError},
+    ssh::{Cancel, Host, HostError},
     steps::verify::{self, Question},
 };
 
-/// How long one connection or answer may take.
-pub(super) const LIMIT: Duration = Duration::from_secs(5);
 /// How long a member may take to know all the others after it said that it is ready.
 const SETTLE: Duration = Duration::from_secs(5);
 /// How long to wait before asking such a member again.
@@ -130,7 +126,7 @@ impl Prover {
                 }
                 if !matches!(came, Came::Nothing) {
                     let took = began.elapsed();
-                    let said = run(node.host.as_mut(), &[UNIT])?.pop();
+                    let said = run_all(node.host.as_mut(), &[UNIT])?.pop();
                     let unit = said.map(|answer| answer.stdout).unwrap_or_default();
                     if !ran_for(&unit, took) {
                         let finding = failures::restarted(&self.member.name, &unit);
@@ -234,7 +230,7 @@ impl Prover {
         host: &mut dyn Host,
         tell: &mut Tell<'_>,
     ) -> Result<(), HostError> {
-        let said = run(host, &[UNIT, JOURNAL])?;
+        let said = run_all(host, &[UNIT, JOURNAL])?;
         let mut said = said.iter().map(|answer| answer.stdout.as_str());
         let mut unit = said.next().unwrap_or_default().lines();
         let state = unit.find_map(|line| line.strip_prefix("ActiveState=")).unwrap_or_default();
@@ -265,19 +261,6 @@ fn ran_for(unit: &str, time: Duration) -> bool {
     let age = unit.lines().find_map(|line| line.strip_prefix("running for ")?.strip_suffix(" s"));
     let age = age.and_then(|age| Duration::try_from_secs_f64(age.parse().ok()?).ok());
     age.is_some_and(|age| age + TICK >= time)
-}
-
-/// Runs read-only texts as root, in one round trip.
-pub(super) fn run(host: &mut dyn Host, texts: &[&str]) -> Result<Vec<Answer>, HostError> {
-    let calls: Vec<_> = texts
-        .iter()
-        .map(|text| Call { text: text.as_bytes(), root: true, limit: 2 * LIMIT })
-        .collect();
-    host.run(&calls, &mut |_, _, _| {})
-}
-
-pub(super) fn micros(since: Instant) -> u64 {
-    u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 
 mod node_lock;
 mod peer_copy;
+mod progress;
 mod upload;
 
 use std::{
@@ -16,11 +17,12 @@ use std::{
     time::{Duration, Instant},
 };
 
+use self::progress::ProgressFilter;
 use super::{
     config::RunConfig,
     connector::{Connection, Connector},
-    coordinator::output::Progress,
     diagnose::failures,
+    exec::lines,
     job::{Done, Job, Proof},
     message::Message,
     observe,
@@ -325,7 +327,7 @@ impl Worker {
         self.tell(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let reports = self.reports.clone();
         let began = Instant::now();
-        let mut told = Progress::default();
+        let mut told = ProgressFilter::default();
         // The change and the probe after it travel together.
         let answers = self.upload(task).and_then(|()| {
             self.run(&[&task.change, &task.holds], &mut |index, _, line| {
@@ -513,12 +515,6 @@ fn lost(reason: String) -> Done {
 
 fn gone() -> HostError {
     HostError::Lost { reason: "not connected".to_owned() }
-}
-
-pub(super) fn lines(answer: &Answer) -> Vec<String> {
-    let progress = |line: &&str| steps::install::progress(line).is_none();
-    let all = answer.stdout.lines().filter(progress).chain(answer.stderr.lines());
-    all.map(str::to_owned).collect()
 }
 
 fn ms(time: Duration) -> u64 {

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::Coordinator;
 use crate::{
-    engine::{Order, scheduler::manual_step},
+    engine::{command::Order, scheduler::manual_step},
     event::RunEvent,
 };
 

@@ -19,7 +19,7 @@ const KEPT: usize = 500;
 
 /// The lines that wait, by node.
 #[derive(Debug, Default)]
-pub(crate) struct Outputs(BTreeMap<MemberName, Output>);
+pub(super) struct Outputs(BTreeMap<MemberName, Output>);
 
 #[derive(Debug)]
 struct Output {
@@ -33,7 +33,7 @@ struct Output {
 
 impl Outputs {
     /// A node said a line.
-    pub(crate) fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
+    pub(super) fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
         let output = self.0.entry(node.clone()).or_insert_with(|| Output {
             task: task.clone(),
             waiting: Vec::new(),
@@ -57,12 +57,12 @@ impl Outputs {
 
     /// When the next batch is due.
     #[must_use]
-    pub(crate) fn due(&self) -> Option<Instant> {
+    pub(super) fn due(&self) -> Option<Instant> {
         self.0.values().filter_map(|o| o.since).min().map(|since| since + BATCH)
     }
 
     /// The batches that are due.
-    pub(crate) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
+    pub(super) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
         let due = |o: &&mut Output| o.since.is_some_and(|since| since + BATCH <= now);
         let mut events = Vec::new();
         for (node, output) in &mut self.0 {
@@ -76,7 +76,7 @@ impl Outputs {
     }
 
     /// All that a node said and was not told yet: its task ended.
-    pub(crate) fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
+    pub(super) fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
         let Some(output) = self.0.remove(node) else { return Vec::new() };
         let event = |lines, left_out| RunEvent::Output {
             node: node.clone(),
@@ -92,29 +92,6 @@ impl Outputs {
             events.push(event(output.last.into(), output.left_out));
         }
         events
-    }
-}
-
-/// What was told of a task's progress: each event is kept in the run log, so there is a limit.
-#[derive(Debug, Default)]
-pub(crate) struct Progress {
-    last: Option<(u8, String)>,
-    told: usize,
-}
-
-impl Progress {
-    /// Several times what apt says of a large installation.
-    const MOST: usize = 1000;
-
-    /// Whether this is worth telling.
-    pub(crate) fn is_news(&mut self, percent: u8, doing: &str) -> bool {
-        let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == doing);
-        if same || self.told == Self::MOST {
-            return false;
-        }
-        self.told += 1;
-        self.last = Some((percent, doing.to_owned()));
-        true
     }
 }
 
@@ -139,14 +116,5 @@ mod tests {
         };
         assert_eq!((head.len(), tail.len(), *left_out), (500, 500, 2_000));
         assert_eq!((head[0].as_str(), tail[499].as_str()), ("0", "2999"));
-    }
-
-    #[test]
-    fn a_flood_of_progress_does_not_fill_the_run_log() {
-        let mut progress = Progress::default();
-        assert!(progress.is_news(1, "unpacking etcd"));
-        assert!(!progress.is_news(1, "unpacking etcd"), "nothing new");
-        let told = (0..800_000).filter(|n| progress.is_news(2, &n.to_string())).count();
-        assert_eq!(told, Progress::MOST - 1);
     }
 }

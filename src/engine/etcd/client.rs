@@ -7,92 +7,25 @@ use std::{
 
 use serde_json::Value;
 
-use super::identity::Identity;
+use super::{error::NoAnswer, identity::Identity};
 use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
     engine::{
+        exec::{micros, run_all},
         vault::Vault,
-        verify::{LIMIT, micros, run},
     },
     event::observation::{KnownMember, MemberSeen},
     plan::Access,
     sanitize,
     ssh::{
-        Answer, Host, HostError, Wire,
-        https::{Connection, PathError, Request, TlsFault},
+        Answer, Host, Wire,
+        https::{Connection, Request},
     },
     steps::{survey::facts::Running, verify, verify::Question},
 };
 
-/// Why a member did not say who it is. Reads on from "icc-etcd-1 does not answer: ".
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoAnswer {
-    /// The SSH connection is lost, or the run was stopped: nothing was learned about the member.
-    #[error(transparent)]
-    Node(HostError),
-    /// Nothing accepts connections on the member's port: its etcd is down, or still starting.
-    #[error("nothing accepts connections on port {0}")]
-    NotListening(u16),
-    /// It accepts connections, or a firewall drops them, but no answer came.
-    #[error("no answer in time")]
-    TimedOut,
-    /// The member refuses our certificate, or its own is refused here. [`TlsFault`] says whether
-    /// one has expired, or is from another CA.
-    #[error("{}", PathError::Tls { reason: reason.clone(), from_peer: *by_member, fault: *fault })]
-    Certificate {
-        /// The member refuses ours; otherwise, its own is refused here.
-        by_member: bool,
-        /// What is wrong with it.
-        fault: TlsFault,
-        /// OpenSSL's words.
-        reason: String,
-    },
-    /// Something answers, but not as etcd does.
-    #[error("{0}")]
-    Unusable(String),
-}
-
-impl NoAnswer {
-    /// The member's certificate has expired, so no client can open a new connection.
-    #[must_use]
-    pub fn has_expired(&self) -> bool {
-        matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
-    }
-
-    /// A refusal of etcd's own users and roles.
-    pub(crate) fn is_authorization(&self) -> bool {
-        matches!(self, Self::Unusable(error) if verify::is_denial(error))
-    }
-
-    /// The JSON gateway is switched off, or takes no certificate with a common name once etcd has
-    /// users (from 3.4 on).
-    fn is_gateway(&self) -> bool {
-        let Self::Unusable(said) = self else { return false };
-        said.starts_with("HTTP 404") || said.contains("CommonName of client")
-    }
-}
-
-impl From<HostError> for NoAnswer {
-    fn from(error: HostError) -> Self {
-        match error {
-            HostError::Unreachable { to, .. } => Self::NotListening(to.port()),
-            HostError::TimedOut { .. } => Self::TimedOut,
-            other => Self::Node(other),
-        }
-    }
-}
-
-impl From<PathError> for NoAnswer {
-    fn from(error: PathError) -> Self {
-        match error {
-            PathError::Tls { reason, from_peer, fault } => {
-                Self::Certificate { by_member: from_peer, fault, reason }
-            }
-            PathError::TimedOut => Self::TimedOut,
-            other => Self::Unusable(other.to_string()),
-        }
-    }
-}
+/// The timeout for connecting, and for each response.
+const LIMIT: Duration = Duration::from_secs(5);
 
 /// Asks a single member, over its node's SSH connection, who it is, whom it knows, who leads, and
 /// whether it answers a consistent read; also its revision. It shows the certificate from `vault` that
@@ -335,7 +268,7 @@ impl Asked<'_> {
         let texts: Vec<_> =
             questions.iter().map(|q| q.etcdctl(self.member.address, pair)).collect();
         let texts: Vec<_> = texts.iter().map(String::as_str).collect();
-        Ok(run(self.host, &texts)?.iter().map(of_etcdctl).collect())
+        Ok(run_all(self.host, &texts)?.iter().map(of_etcdctl).collect())
     }
 }
 

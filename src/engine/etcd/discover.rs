@@ -1,13 +1,10 @@
 //! Asks the etcd that runs on a node who it is: as a client of this cluster, and where that is not
 //! accepted, with its own files.
 
+use super::{client::ask_member, error::NoAnswer};
 use crate::{
     cluster::{EtcdVersion, Member},
-    engine::{
-        observe::run_one,
-        vault::Vault,
-        verify::{NoAnswer, ask_member},
-    },
+    engine::{exec::run_one, vault::Vault},
     ssh::{Host, HostError, https::TlsFault},
     steps::{
         Facts,

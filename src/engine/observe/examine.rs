@@ -5,10 +5,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{read_only, run_one, tls, unix_ms};
+use super::{tls, unix_ms};
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    engine::{etcd::discover, vault::Vault, verify, worker::lines},
+    engine::{
+        etcd::{client, discover},
+        exec::{lines, read_only, run_one},
+        vault::Vault,
+    },
     event::{Intent, TaskId},
     plan::Rules,
     ssh::{Answer, Host, HostError},
@@ -90,10 +94,10 @@ impl Examination<'_> {
         if let Some(vault) =
             self.vault.filter(|_| listens && !has_list && self.intent == Intent::Up)
         {
-            facts.peer_members = verify::members_without_quorum(host, self.member, vault);
+            facts.peer_members = client::members_without_quorum(host, self.member, vault);
             if facts.is_silent() && facts.peer_members.is_some() {
                 facts.inspection.revision =
-                    verify::revision_without_quorum(host, self.member, vault, timeout);
+                    client::revision_without_quorum(host, self.member, vault, timeout);
             }
         }
         let others = reconcile::addresses_to_ask(

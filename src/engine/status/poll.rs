@@ -18,9 +18,12 @@ use super::{Asked, Status, needs_login};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     engine::{
-        Connector,
+        connector::Connector,
+        etcd::{
+            NoAnswer,
+            client::{ask_as_client, identity_for},
+        },
         vault::Vault,
-        verify::{NoAnswer, ask_as_client, identity_for},
     },
     event::observation::MemberSeen,
     ssh::{Answer, Call, Cancel, Host, HostError, Stream, Wire},

@@ -7,10 +7,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{NoAnswer, Node, Prover, SETTLE, Tell, fatal, micros};
+use super::{Node, Prover, SETTLE, Tell, fatal};
 use crate::{
     cluster::{CLIENT_PORT, Member, PEER_PORT},
-    engine::etcd::client::{got, next},
+    engine::{
+        etcd::{
+            NoAnswer,
+            client::{got, next},
+        },
+        exec::micros,
+    },
     event::{Observation, RunEvent, observation::PathSeen},
     ssh::{Cancel, Host, HostError},
     steps::verify::PathFault,

@@ -8,7 +8,7 @@ use std::{
 
 use super::{Worker, gone};
 use crate::{
-    engine::{RunConfig, diagnose::failures, job::Done},
+    engine::{config::RunConfig, diagnose::failures, job::Done},
     event::RunEvent,
     ssh::{Answer, Call, HostError},
     steps::{

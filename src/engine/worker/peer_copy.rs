@@ -2,10 +2,10 @@
 
 use std::time::Instant;
 
-use super::{super::message::Message, Worker, gone, lines, ms};
+use super::{Worker, gone, ms};
 use crate::{
     cluster::{Digest, MemberName, Secret},
-    engine::{job::Done, observe},
+    engine::{exec::lines, job::Done, message::Message, observe},
     event::{RunEvent, Step, TaskOutcome},
     sanitize,
     ssh::{Call, HostError, transfer},

@@ -1,8 +1,8 @@
 //! Uploads the file that a task needs.
 
-use super::{super::message::Message, Worker, gone};
+use super::{Worker, gone, progress::ProgressFilter};
 use crate::{
-    engine::coordinator::output::Progress,
+    engine::message::Message,
     event::RunEvent,
     ssh::{HostError, Upload},
     steps::Task,
@@ -14,7 +14,7 @@ impl Worker {
         let (from, bytes) = (upload.file.path.as_path(), upload.file.bytes as u64);
         let file = Upload { from, bytes, to: &upload.to, stop: &self.stopping };
         let doing = format!("uploading {}", upload.file.name);
-        let mut told = Progress::default();
+        let mut told = ProgressFilter::default();
         let (node, reports) = (&self.member.name, &self.reports);
         let host = self.host.as_mut().ok_or_else(gone)?;
         host.upload(&file, &mut |sent| {

@@ -1,0 +1,77 @@
+//! Errors from requests to etcd.
+
+use crate::{
+    ssh::{
+        HostError,
+        https::{PathError, TlsFault},
+    },
+    steps::verify,
+};
+
+/// A failed request to a member. The message follows a prefix such as "n1 does not answer: ".
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NoAnswer {
+    /// The SSH connection is lost, or the run was stopped: nothing was learned about the member.
+    #[error(transparent)]
+    Node(HostError),
+    /// Nothing accepts connections on the member's port: its etcd is down, or still starting.
+    #[error("nothing accepts connections on port {0}")]
+    NotListening(u16),
+    /// The member hangs, or a firewall drops the packets.
+    #[error("no answer in time")]
+    TimedOut,
+    /// One side rejected the other's certificate.
+    #[error("{}", PathError::Tls { reason: reason.clone(), from_peer: *by_member, fault: *fault })]
+    Certificate {
+        /// `true` if the member rejected the client certificate.
+        by_member: bool,
+        fault: TlsFault,
+        /// OpenSSL's error message.
+        reason: String,
+    },
+    /// An error response, a malformed response, or an unusable local certificate.
+    #[error("{0}")]
+    Unusable(String),
+}
+
+impl NoAnswer {
+    /// The member's certificate has expired, so no client can open a new connection.
+    #[must_use]
+    pub fn has_expired(&self) -> bool {
+        matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
+    }
+
+    /// Whether etcd's role-based access control denied the request.
+    pub(crate) fn is_authorization(&self) -> bool {
+        matches!(self, Self::Unusable(error) if verify::is_denial(error))
+    }
+
+    /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
+    /// certificates with a common name when authentication is on.
+    pub(super) fn is_gateway(&self) -> bool {
+        let Self::Unusable(said) = self else { return false };
+        said.starts_with("HTTP 404") || said.contains("CommonName of client")
+    }
+}
+
+impl From<HostError> for NoAnswer {
+    fn from(error: HostError) -> Self {
+        match error {
+            HostError::Unreachable { to, .. } => Self::NotListening(to.port()),
+            HostError::TimedOut { .. } => Self::TimedOut,
+            other => Self::Node(other),
+        }
+    }
+}
+
+impl From<PathError> for NoAnswer {
+    fn from(error: PathError) -> Self {
+        match error {
+            PathError::Tls { reason, from_peer, fault } => {
+                Self::Certificate { by_member: from_peer, fault, reason }
+            }
+            PathError::TimedOut => Self::TimedOut,
+            other => Self::Unusable(other.to_string()),
+        }
+    }
+}

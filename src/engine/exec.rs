@@ -1,0 +1,41 @@
+//! Helpers for running read-only scripts on a node, and timing them.
+
+use std::time::{Duration, Instant};
+
+use crate::{
+    ssh::{Answer, Call, Host, HostError},
+    steps::{self, Script},
+};
+
+const SCRIPT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Prepares a script to run as root. Placeholders for secrets are not filled in.
+pub(super) fn read_only(script: &Script) -> Call<'_> {
+    Call { text: script.text.as_bytes(), root: true, limit: script.limit() }
+}
+
+/// Runs a script as root, and returns its standard output.
+pub(super) fn run_one(host: &mut dyn Host, script: &Script) -> Result<String, HostError> {
+    let answers = host.run(&[read_only(script)], &mut |_, _, _| {})?;
+    Ok(answers.into_iter().map(|answer| answer.stdout).collect())
+}
+
+/// Runs short scripts as root, in one round trip.
+pub(super) fn run_all(host: &mut dyn Host, texts: &[&str]) -> Result<Vec<Answer>, HostError> {
+    let calls: Vec<_> = texts
+        .iter()
+        .map(|text| Call { text: text.as_bytes(), root: true, limit: SCRIPT_TIMEOUT })
+        .collect();
+    host.run(&calls, &mut |_, _, _| {})
+}
+
+/// Standard output without progress reports, followed by standard error.
+pub(super) fn lines(answer: &Answer) -> Vec<String> {
+    let progress = |line: &&str| steps::install::progress(line).is_none();
+    let all = answer.stdout.lines().filter(progress).chain(answer.stderr.lines());
+    all.map(str::to_owned).collect()
+}
+
+pub(super) fn micros(since: Instant) -> u64 {
+    u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX)
+}

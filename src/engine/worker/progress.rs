@@ -1,0 +1,37 @@
+//! Limits the progress events of a task, because each one is stored in the run log.
+
+#[derive(Debug, Default)]
+pub(super) struct ProgressFilter {
+    last: Option<(u8, String)>,
+    emitted: usize,
+}
+
+impl ProgressFilter {
+    /// Several times as many as apt reports for a large installation.
+    const MAX_EVENTS: usize = 1000;
+
+    /// Records an update, and returns whether it is new and within the limit.
+    pub(super) fn is_news(&mut self, percent: u8, doing: &str) -> bool {
+        let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == doing);
+        if same || self.emitted == Self::MAX_EVENTS {
+            return false;
+        }
+        self.emitted += 1;
+        self.last = Some((percent, doing.to_owned()));
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flood_of_progress_does_not_fill_the_run_log() {
+        let mut progress = ProgressFilter::default();
+        assert!(progress.is_news(1, "unpacking etcd"));
+        assert!(!progress.is_news(1, "unpacking etcd"), "nothing new");
+        let emitted = (0..800_000).filter(|n| progress.is_news(2, &n.to_string())).count();
+        assert_eq!(emitted, ProgressFilter::MAX_EVENTS - 1);
+    }
+}
