@@ -16,21 +16,20 @@ use std::{
     time::Duration,
 };
 
-use serde_json::Value;
-
-use super::{config::RunConfig, connector::Connector, etcd::identity::Identity, message::Message};
+use super::{
+    config::RunConfig,
+    connector::Connector,
+    etcd::{NoAnswer, connection::EtcdConnection, identity::Identity},
+    message::Message,
+};
 use crate::{
     cluster::{Address, CLIENT_PORT, EtcdVersion, Member, MemberName},
     event::{
         RunEvent,
         drill::{Drilled, Pulse},
     },
-    sanitize,
-    ssh::{
-        Cancel, Host, HostError, Wire,
-        https::{Connection, Request, TlsClient},
-    },
-    steps::{training::drill, verify::ApiRequest},
+    ssh::{Cancel, Host, HostError, https::TlsClient},
+    steps::training::drill,
 };
 
 /// Between two writes, and between two reads.
@@ -203,21 +202,14 @@ impl Shared {
 }
 
 /// A connection to that member's client port.
-fn open<'a>(
+fn connect<'a>(
     host: &'a mut dyn Host,
     tls: &TlsClient,
     to: Address,
-) -> Result<Option<Connection<Box<dyn Wire + 'a>>>, HostError> {
-    match host.dial(SocketAddr::new(to.ip(), CLIENT_PORT), LIMIT) {
-        Ok(wire) => Ok(tls.open(wire, to.ip()).ok()),
-        Err(error @ (HostError::Lost { .. } | HostError::Cancelled)) => Err(error),
+) -> Result<Option<EtcdConnection<'a>>, HostError> {
+    match EtcdConnection::open(host, tls, SocketAddr::new(to.ip(), CLIENT_PORT), LIMIT) {
+        Ok(connection) => Ok(Some(connection)),
+        Err(NoAnswer::Node(error @ (HostError::Lost { .. } | HostError::Cancelled))) => Err(error),
         Err(_) => Ok(None),
     }
-}
-
-fn ask(line: &mut Connection<Box<dyn Wire + '_>>, (path, body): ApiRequest) -> Option<Value> {
-    let answer = line.send(&Request { method: "POST", path, body: Some(body) }).ok()?;
-    (answer.status == 200)
-        .then(|| serde_json::from_slice(&answer.body).map(sanitize::answer).ok())
-        .flatten()
 }

@@ -1,9 +1,12 @@
-//! Requests to etcd members.
+//! The etcd client. Every HTTPS request that the engine sends to a member goes through here.
 
 pub(super) mod client;
+pub(super) mod connection;
 pub(super) mod discover;
 mod error;
 pub mod identity;
 pub mod quorum_monitor;
+#[warn(clippy::disallowed_methods)] // pure
+pub(super) mod response;
 
 pub use self::error::NoAnswer;

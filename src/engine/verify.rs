@@ -7,13 +7,16 @@ use std::{
     time::{Duration, Instant},
 };
 
+use serde::de::IgnoredAny;
+
 pub use super::etcd::NoAnswer;
 use super::{
     config::RunConfig,
     diagnose::failures,
     etcd::{
-        client::{Asked, Told},
+        client::{EtcdClient, MemberSnapshot},
         identity::Identity,
+        response::RangeResponse,
     },
     exec::{micros, run_all},
     job::{Done, Proof},
@@ -138,7 +141,9 @@ impl Prover {
             Proof::Write(value) => {
                 let began = Instant::now();
                 let value = verify::larger_than_a_packet(value);
-                let answer = self.asked(version, node.host.as_mut()).any(&Question::Write(&value));
+                let answer = self
+                    .asked(version, node.host.as_mut())
+                    .call::<IgnoredAny>(&Question::Write(&value));
                 self.outcome(answer.map(|_| Done::Written), &mut node, tell, |by| {
                     Observation::Written { by, took_us: micros(began) }
                 })
@@ -146,8 +151,9 @@ impl Prover {
             Proof::Read(value) => {
                 let began = Instant::now();
                 let value = verify::larger_than_a_packet(value);
-                let answer = self.asked(version, node.host.as_mut()).any(&Question::Read);
-                let same = answer.as_ref().is_ok_and(|a| verify::holds_value(a, &value));
+                let answer =
+                    self.asked(version, node.host.as_mut()).call::<RangeResponse>(&Question::Read);
+                let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
                 let done = if same { Done::ReadBack } else { Done::Failed };
                 self.outcome(answer.map(|_| done), &mut node, tell, |by| Observation::Read {
                     by,
@@ -170,7 +176,7 @@ impl Prover {
         let began = Instant::now();
         for attempt in 1.. {
             match self.asked(version, host).member(true) {
-                Ok(Told { seen, metrics, .. }) => {
+                Ok(MemberSnapshot { seen, metrics, .. }) => {
                     // Others may have been added since.
                     let started = seen.knows.iter().filter(|known| !known.client_urls.is_empty());
                     let knows_all = started.count() > self.others.len();
@@ -197,8 +203,8 @@ impl Prover {
         Ok(Came::Nothing)
     }
 
-    fn asked<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> Asked<'a> {
-        Asked { host, member: &self.member, version, identity: &self.identity }
+    fn asked<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> EtcdClient<'a> {
+        EtcdClient { host, member: &self.member, version, identity: &self.identity }
     }
 
     fn outcome(

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
-
-use super::{EVERY, Shared, ask, open};
+use super::{EVERY, Shared, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
+    engine::etcd::{connection::post, response::StatusResponse},
     event::drill::Drilled,
     ssh::{Host, HostError, https::TlsClient},
     steps::verify,
@@ -14,7 +13,7 @@ use crate::{
 
 /// What a member said: who it is, who leads, its term, and how far its log is.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Said {
+struct RaftStatus {
     id: MemberId,
     leader: Option<MemberId>,
     term: u64,
@@ -33,10 +32,12 @@ pub(super) fn look(
     let mut led: Option<(MemberId, u64)> = None;
     let mut behind: Vec<MemberName> = Vec::new();
     loop {
-        let mut now: BTreeMap<&MemberName, Said> = BTreeMap::new();
+        let mut now: BTreeMap<&MemberName, RaftStatus> = BTreeMap::new();
         for member in members {
-            let said = match open(host, tls, member.address)? {
-                Some(mut line) => ask(&mut line, verify::status(shared.version)).map(|a| said(&a)),
+            let said = match connect(host, tls, member.address)? {
+                Some(mut line) => {
+                    line.call(&post(verify::status(shared.version))).ok().as_ref().map(raft_status)
+                }
                 None => None,
             };
             if shared.cancel.is_cancelled() {
@@ -56,7 +57,7 @@ pub(super) fn look(
             }
         }
         for (id, term) in now.values().filter_map(|s| Some((s.leader?, s.term))) {
-            let follow = |s: &&Said| (s.leader, s.term) == (Some(id), term);
+            let follow = |s: &&RaftStatus| (s.leader, s.term) == (Some(id), term);
             let quorum = now.values().filter(follow).count() > members.len() / 2;
             // By what it says itself: one that has joined again has an ID that nobody could calculate.
             let leader = now.iter().find(|(_, said)| said.id == id && follow(said));
@@ -86,16 +87,11 @@ pub(super) fn look(
     }
 }
 
-fn said(status: &Value) -> Said {
-    let number = |at: &str| {
-        let value = status.pointer(at);
-        value.and_then(Value::as_str).and_then(|s| s.parse::<u64>().ok()).unwrap_or_default()
-    };
-    let leader = number("/leader");
-    Said {
-        id: MemberId(number("/header/member_id")),
-        leader: (leader != 0).then_some(MemberId(leader)),
-        term: number("/header/raft_term"),
-        index: number("/raftIndex"),
+fn raft_status(status: &StatusResponse) -> RaftStatus {
+    RaftStatus {
+        id: MemberId(status.header.member_id),
+        leader: status.leader(),
+        term: status.header.raft_term,
+        index: status.raft_index,
     }
 }

@@ -2,9 +2,10 @@
 
 use std::{sync::atomic::Ordering::SeqCst, time::Duration};
 
-use super::{EVERY, Shared, ask, open};
+use super::{EVERY, Shared, connect};
 use crate::{
     cluster::{Address, Member},
+    engine::etcd::connection::post,
     ssh::{Host, HostError, https::TlsClient},
     steps::training::drill,
 };
@@ -19,7 +20,7 @@ pub(super) fn read(
 ) -> Result<(), HostError> {
     let endpoints = shared.endpoints(member);
     for to in endpoints.iter().cycle() {
-        let mut line = open(host, tls, *to)?;
+        let mut line = connect(host, tls, *to)?;
         while let Some(open) = &mut line {
             if shared.cancel.sleep(EVERY) {
                 return Ok(());
@@ -28,14 +29,14 @@ pub(super) fn read(
             if shared.finishing().is_some() {
                 continue;
             }
-            match ask(open, drill::read(shared.version, &shared.prefix, n, false)) {
-                Some(answer) if drill::held(&answer, &shared.prefix) == [n] => {
+            match open.call(&post(drill::read(shared.version, &shared.prefix, n, false))) {
+                Ok(answer) if drill::held(&answer, &shared.prefix) == [n] => {
                     shared.read.fetch_add(1, SeqCst);
                 }
                 // Taken away meanwhile: the drill is at its end.
-                Some(_) if shared.finishing().is_some() => {}
-                Some(_) => drop(shared.wrong.fetch_add(1, SeqCst)),
-                None => line = None,
+                Ok(_) if shared.finishing().is_some() => {}
+                Ok(_) => drop(shared.wrong.fetch_add(1, SeqCst)),
+                Err(_) => line = None,
             }
         }
         drop(line);
@@ -55,8 +56,8 @@ fn plainly(
     to: Address,
 ) -> Result<(), HostError> {
     let plain = drill::read(shared.version, &shared.prefix, 0, true);
-    if let Some(mut line) = open(host, tls, to)?
-        && ask(&mut line, plain).is_some_and(|a| drill::held(&a, &shared.prefix) == [0])
+    if let Some(mut line) = connect(host, tls, to)?
+        && line.call(&post(plain)).is_ok_and(|a| drill::held(&a, &shared.prefix) == [0])
     {
         shared.plain.fetch_add(1, SeqCst);
     }

@@ -5,9 +5,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{EVERY, Shared, ask, open};
+use serde::de::IgnoredAny;
+
+use super::{EVERY, Shared, connect};
 use crate::{
     cluster::{Member, MemberName},
+    engine::etcd::connection::post,
     event::drill::Drilled,
     ssh::{Host, HostError, https::TlsClient},
     steps::training::drill,
@@ -34,7 +37,7 @@ pub(super) fn write(
     };
     let (mut last, mut told) = (Instant::now(), 0);
     for to in endpoints.iter().cycle() {
-        let mut line = open(host, tls, *to)?;
+        let mut line = connect(host, tls, *to)?;
         while let Some(open) = &mut line {
             if shared.cancel.is_cancelled() {
                 return Ok(());
@@ -51,7 +54,8 @@ pub(super) fn write(
                 }
                 continue;
             }
-            if ask(open, drill::write(shared.version, &shared.prefix, n)).is_none() {
+            let request = post(drill::write(shared.version, &shared.prefix, n));
+            if open.call::<IgnoredAny>(&request).is_err() {
                 line = None;
                 continue;
             }
@@ -83,7 +87,7 @@ fn prove(shared: &Shared, through: &MemberName, host: &mut dyn Host, tls: &TlsCl
     let until = Instant::now() + PROOF;
     let Some(member) = shared.config.cluster.member(through) else { return };
     while Instant::now() < until && !shared.cancel.is_cancelled() {
-        let Ok(Some(mut line)) = open(host, tls, member.address) else {
+        let Ok(Some(mut line)) = connect(host, tls, member.address) else {
             if shared.cancel.sleep(EVERY) {
                 return;
             }
@@ -93,19 +97,19 @@ fn prove(shared: &Shared, through: &MemberName, host: &mut dyn Host, tls: &TlsCl
         let mut from = 0;
         let mut whole = true;
         while from < written && whole {
-            match ask(&mut line, drill::page(shared.version, &shared.prefix, from)) {
-                Some(answer) => {
+            match line.call(&post(drill::page(shared.version, &shared.prefix, from))) {
+                Ok(answer) => {
                     let held = drill::held(&answer, &shared.prefix);
                     found += held.iter().filter(|n| **n < written).count();
                 }
-                None => whole = false,
+                Err(_) => whole = false,
             }
             from += drill::PAGE;
         }
         if whole {
             let lost = written.saturating_sub(u64::try_from(found).unwrap_or(u64::MAX));
-            let cleaned =
-                ask(&mut line, drill::take_away(shared.version, &shared.prefix)).is_some();
+            let delete = post(drill::take_away(shared.version, &shared.prefix));
+            let cleaned = line.call::<IgnoredAny>(&delete).is_ok();
             let by = through.clone();
             shared.tell(Drilled::Checked { by, written, lost, cleaned });
             return;

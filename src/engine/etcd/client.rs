@@ -1,13 +1,22 @@
-//! Asking a single member: over its JSON gateway, or with `etcdctl` on its node where that is off.
+//! Queries a member through its JSON gateway, falling back to `etcdctl` on its node.
 
 use std::{
     net::SocketAddr,
     time::{Duration, Instant},
 };
 
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
 
-use super::{error::NoAnswer, identity::Identity};
+use super::{
+    connection::{EtcdConnection, decode, get, post},
+    error::NoAnswer,
+    identity::Identity,
+    response::{
+        AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
+        VersionResponse,
+    },
+};
 use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
     engine::{
@@ -17,15 +26,12 @@ use crate::{
     event::observation::{KnownMember, MemberSeen},
     plan::Access,
     sanitize,
-    ssh::{
-        Answer, Host, Wire,
-        https::{Connection, Request},
-    },
+    ssh::{Answer, Host, https::Request},
     steps::{survey::facts::Running, verify, verify::Question},
 };
 
 /// The timeout for connecting, and for each response.
-const LIMIT: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Asks a single member, over its node's SSH connection, who it is, whom it knows, who leads, and
 /// whether it answers a consistent read; also its revision. It shows the certificate from `vault` that
@@ -33,14 +39,14 @@ const LIMIT: Duration = Duration::from_secs(5);
 ///
 /// # Errors
 /// [`NoAnswer`] tells a member that is down from one that does not accept our certificate.
-pub fn ask_member(
+pub(crate) fn ask_member(
     host: &mut dyn Host,
     member: &Member,
     version: EtcdVersion,
     vault: &Vault,
 ) -> Result<Running, NoAnswer> {
     let identity = identity_for(vault, &member.name)?;
-    either(identity, |identity| Asked { host, member, version, identity }.member(false)).map(
+    either(identity, |identity| EtcdClient { host, member, version, identity }.member(false)).map(
         |told| {
             let access = if told.seen.errors.iter().any(|error| error == verify::USERS) {
                 Access::Denied
@@ -49,7 +55,12 @@ pub fn ask_member(
             } else {
                 Access::Open
             };
-            Running::new(&told.seen, &told.status, access)
+            let running = Running::new(&told.seen, &Value::Null, access);
+            Running {
+                index: told.status.raft_index,
+                revision: Some(told.status.header.revision),
+                ..running
+            }
         },
     )
 }
@@ -68,7 +79,7 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<Identity,
 ///
 /// # Errors
 /// As [`ask_member`].
-pub fn ask_as_client(
+pub(crate) fn ask_as_client(
     host: &mut dyn Host,
     member: &Member,
     identity: Identity,
@@ -76,10 +87,9 @@ pub fn ask_as_client(
 ) -> Result<(MemberSeen, Option<u64>), NoAnswer> {
     either(identity, |identity| {
         let version = EtcdVersion::new(3, 5, 0);
-        let mut asked = Asked { host, member, version, identity };
-        let told = get(&mut asked.open(CLIENT_PORT)?, "/version")?;
-        let told = told.get("etcdserver").and_then(Value::as_str);
-        asked.version = told.and_then(|told| told.parse().ok()).unwrap_or(version);
+        let mut asked = EtcdClient { host, member, version, identity };
+        let response: VersionResponse = asked.open(CLIENT_PORT)?.call(&get("/version"))?;
+        asked.version = response.server.parse().unwrap_or(version);
         asked.member(with_quota).map(|told| (told.seen, told.metrics.quota_bytes))
     })
 }
@@ -98,39 +108,37 @@ fn either<T>(
 }
 
 /// The member list of an etcd that finds no quorum, and so answers only its peers.
-pub fn members_without_quorum(
+pub(crate) fn members_without_quorum(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
 ) -> Option<Vec<KnownMember>> {
-    let members = ask_as_peer(host, member, vault, &got("/members"), LIMIT)?;
-    Some(verify::known_members(&verify::of_peers(&members))).filter(|members| !members.is_empty())
+    let members: Vec<ListedMember> = ask_as_peer(host, member, vault, &get("/members"), TIMEOUT)?;
+    (!members.is_empty()).then(|| members.into_iter().map(KnownMember::from).collect())
 }
 
 /// The revision of such an etcd. It reads all of its data for that.
-pub fn revision_without_quorum(
+pub(crate) fn revision_without_quorum(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
     timeout: Duration,
 ) -> Option<u64> {
-    let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..got("/members/hashkv") };
-    ask_as_peer(host, member, vault, &request, timeout)?.pointer("/header/revision")?.as_u64()
+    let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..get("/members/hashkv") };
+    ask_as_peer::<HashKvResponse>(host, member, vault, &request, timeout)?.revision()
 }
 
-fn ask_as_peer(
+fn ask_as_peer<T: DeserializeOwned + Default>(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
     request: &Request,
     timeout: Duration,
-) -> Option<Value> {
-    let (identity, ip) = (Identity::of(vault, &member.name)?.ok()?, member.address.ip());
-    let wire = host.dial(SocketAddr::new(ip, PEER_PORT), timeout).ok()?;
-    json(&identity.on(PEER_PORT).send(wire, ip, request).ok()?).ok()
+) -> Option<T> {
+    let identity = Identity::of(vault, &member.name)?.ok()?;
+    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
+    EtcdConnection::open(host, identity.on(PEER_PORT), address, timeout).ok()?.call(request).ok()
 }
-
-type Open<'h> = Connection<Box<dyn Wire + 'h>>;
 
 /// What a member measures, as far as it was asked.
 #[derive(Default)]
@@ -142,31 +150,30 @@ pub(crate) struct Metrics {
 }
 
 /// All that a member says about itself.
-pub(crate) struct Told {
+pub(crate) struct MemberSnapshot {
     pub(crate) seen: MemberSeen,
-    status: Value,
+    status: StatusResponse,
     /// The gateway's refusal shows that authentication is on.
     has_users: bool,
     pub(crate) metrics: Metrics,
 }
 
 /// A member, and the ways to it.
-pub(crate) struct Asked<'a> {
+pub(crate) struct EtcdClient<'a> {
     pub(crate) host: &'a mut dyn Host,
     pub(crate) member: &'a Member,
     pub(crate) version: EtcdVersion,
     pub(crate) identity: &'a Identity,
 }
 
-impl Asked<'_> {
-    fn open(&mut self, port: u16) -> Result<Open<'_>, NoAnswer> {
-        let ip = self.member.address.ip();
-        let wire = self.host.dial(SocketAddr::new(ip, port), LIMIT)?;
-        Ok(self.identity.on(port).open(wire, ip)?)
+impl EtcdClient<'_> {
+    fn open(&mut self, port: u16) -> Result<EtcdConnection<'_>, NoAnswer> {
+        let address = SocketAddr::new(self.member.address.ip(), port);
+        EtcdConnection::open(self.host, self.identity.on(port), address, TIMEOUT)
     }
 
     /// All that a member says about itself; what it measures, only `with_metrics`.
-    pub(crate) fn member(&mut self, with_metrics: bool) -> Result<Told, NoAnswer> {
+    pub(crate) fn member(&mut self, with_metrics: bool) -> Result<MemberSnapshot, NoAnswer> {
         match self.by_gateway(with_metrics) {
             Err(refusal) if refusal.is_gateway() => {
                 let mut told = self.by_etcdctl()?;
@@ -174,7 +181,7 @@ impl Asked<'_> {
                 told.seen.errors.push(verify::NO_GATEWAY.to_owned());
                 if with_metrics
                     && let Ok(mut open) = self.open(CLIENT_PORT)
-                    && open.ask(&got("/metrics")).is_ok()
+                    && open.pipeline([&get("/metrics")]).is_ok()
                 {
                     told.metrics = metrics(&mut open);
                 }
@@ -191,72 +198,83 @@ impl Asked<'_> {
     }
 
     /// A single question, whichever way the member answers it.
-    pub(crate) fn any(&mut self, question: &Question<'_>) -> Result<Value, NoAnswer> {
+    pub(crate) fn call<T: DeserializeOwned + Default>(
+        &mut self,
+        question: &Question<'_>,
+    ) -> Result<T, NoAnswer> {
         let request = question.request(self.version);
-        match self.open(CLIENT_PORT).and_then(|mut open| post(&mut open, request)) {
+        match self.open(CLIENT_PORT).and_then(|mut open| open.call(&post(request))) {
             Err(refusal) if refusal.is_gateway() => {
                 let mut answers = self.etcdctl(&[question])?;
-                answers.pop().unwrap_or_else(|| Err(nothing()))
+                answers.pop().unwrap_or_else(|| Err(nothing())).map(decode)
             }
             other => other,
         }
     }
 
     /// All over one connection.
-    fn by_gateway(&mut self, with_metrics: bool) -> Result<Told, NoAnswer> {
+    fn by_gateway(&mut self, with_metrics: bool) -> Result<MemberSnapshot, NoAnswer> {
         let (began, member, version) = (Instant::now(), self.member, self.version);
         let mut open = self.open(CLIENT_PORT)?;
-        let status = post(&mut open, Question::Status.request(version))?;
+        let status: StatusResponse = open.call(&post(Question::Status.request(version)))?;
         let took_us = micros(began);
         // The list comes after the read, so that it is at least as new.
-        let mut others = vec![posted(Question::Members.request(version))];
+        let mut others = vec![post(Question::Members.request(version))];
         if !verify::status_has_alarms(version) {
-            others.push(posted(Question::Alarms.request(version)));
+            others.push(post(Question::Alarms.request(version)));
         }
         if with_metrics {
-            others.push(got("/metrics"));
+            others.push(get("/metrics"));
         }
         // Without a leader, a consistent read would only end with its timeout.
-        let read = if verify::has_leader(&status) {
-            let read = posted(Question::Read.request(version));
-            ask_all(&mut open, std::iter::once(&read).chain(&others))?;
-            Some(next(&mut open))
+        let read = if status.leader().is_some() {
+            let read = post(Question::Read.request(version));
+            open.pipeline(std::iter::once(&read).chain(&others))?;
+            Some(open.receive())
         } else {
-            ask_all(&mut open, &others)?;
+            open.pipeline(&others)?;
             None
         };
         if matches!(read, Some(Err(NoAnswer::TimedOut))) {
             drop(open);
             open = self.open(CLIENT_PORT)?;
-            ask_all(&mut open, &others)?;
+            open.pipeline(&others)?;
         }
-        let list = next(&mut open);
-        let alarms = if verify::status_has_alarms(version) { None } else { Some(next(&mut open)?) };
+        let list = open.receive();
+        let alarms = if verify::status_has_alarms(version) {
+            AlarmResponse::default()
+        } else {
+            open.receive()?
+        };
         let metrics = if with_metrics { metrics(&mut open) } else { Metrics::default() };
         drop(open);
         let list = match list {
             // A learner tells its clients nothing, but its peers.
             Err(NoAnswer::Unusable(said)) if said.contains("learner") => {
-                let members = get(&mut self.open(PEER_PORT)?, "/members")?;
-                verify::of_peers(&members)
+                let members = self.open(PEER_PORT)?.call(&get("/members"))?;
+                MemberListResponse { members: Some(members) }
             }
             list => list?,
         };
-        let seen = seen(member, &status, &list, read.as_ref())?;
-        let errors = alarms.as_ref().map(verify::alarms).unwrap_or_default();
-        let errors = seen.errors.iter().cloned().chain(errors).collect();
-        Ok(Told { seen: MemberSeen { took_us, errors, ..seen }, status, has_users: false, metrics })
+        let seen = seen(member, &status, list, read.as_ref())?;
+        let errors = seen.errors.iter().cloned().chain(alarms.status_errors()).collect();
+        Ok(MemberSnapshot {
+            seen: MemberSeen { took_us, errors, ..seen },
+            status,
+            has_users: false,
+            metrics,
+        })
     }
 
-    fn by_etcdctl(&mut self) -> Result<Told, NoAnswer> {
+    fn by_etcdctl(&mut self) -> Result<MemberSnapshot, NoAnswer> {
         let (began, member) = (Instant::now(), self.member);
         let questions = [&Question::Status, &Question::Read, &Question::Members];
         let mut answers = self.etcdctl(&questions)?.into_iter();
         let mut next = || answers.next().unwrap_or_else(|| Err(nothing()));
-        let (status, read, list) = (next()?, next(), next()?);
-        let seen = seen(member, &status, &list, Some(&read))?;
+        let (status, read, list) = (decode(next()?), next().map(decode), decode(next()?));
+        let seen = seen(member, &status, list, Some(&read))?;
         let seen = MemberSeen { took_us: micros(began), ..seen };
-        Ok(Told { seen, status, has_users: false, metrics: Metrics::default() })
+        Ok(MemberSnapshot { seen, status, has_users: false, metrics: Metrics::default() })
     }
 
     /// `etcdctl` on the node, with the member's own files.
@@ -274,11 +292,12 @@ impl Asked<'_> {
 
 fn seen(
     member: &Member,
-    status: &Value,
-    list: &Value,
-    read: Option<&Result<Value, NoAnswer>>,
+    status: &StatusResponse,
+    list: MemberListResponse,
+    read: Option<&Result<IgnoredAny, NoAnswer>>,
 ) -> Result<MemberSeen, NoAnswer> {
-    let seen = verify::member(&member.name, status, list)
+    let seen = status
+        .observation(&member.name, list)
         .ok_or_else(|| NoAnswer::Unusable("its answer is not one of etcd's".to_owned()))?;
     let refused = matches!(read, Some(Err(refusal)) if refusal.is_authorization());
     let reads = refused || matches!(read, Some(Ok(_)));
@@ -302,50 +321,9 @@ fn nothing() -> NoAnswer {
     NoAnswer::Unusable("etcdctl gave no JSON".to_owned())
 }
 
-fn posted((path, body): verify::ApiRequest) -> Request {
-    Request { method: "POST", path, body: Some(body) }
-}
-
-/// Asks for a path.
-pub(crate) fn got(path: &str) -> Request {
-    Request { method: "GET", path: path.to_owned(), body: None }
-}
-
-fn post(open: &mut Open<'_>, request: verify::ApiRequest) -> Result<Value, NoAnswer> {
-    json(&open.send(&posted(request))?)
-}
-
-fn get(open: &mut Open<'_>, path: &str) -> Result<Value, NoAnswer> {
-    json(&open.send(&got(path))?)
-}
-
-/// In one round trip.
-fn ask_all<'r>(
-    open: &mut Open<'_>,
-    requests: impl IntoIterator<Item = &'r Request>,
-) -> Result<(), NoAnswer> {
-    Ok(requests.into_iter().try_for_each(|request| open.ask(request))?)
-}
-
-/// The answer to the next request.
-pub(crate) fn next(open: &mut Open<'_>) -> Result<Value, NoAnswer> {
-    json(&open.answer()?)
-}
-
 /// The answer to `/metrics`. A member may serve them elsewhere (`listen-client-http-urls`); it is none the
 /// worse for that.
-fn metrics(open: &mut Open<'_>) -> Metrics {
-    let Ok(answer) = open.answer() else { return Metrics::default() };
-    let text = String::from_utf8_lossy(&answer.body);
+fn metrics(open: &mut EtcdConnection<'_>) -> Metrics {
+    let Ok(text) = open.receive_text() else { return Metrics::default() };
     Metrics { fsync: verify::fsync(&text), quota_bytes: verify::quota(&text) }
-}
-
-fn json(answer: &crate::ssh::https::Response) -> Result<Value, NoAnswer> {
-    let said = || sanitize::words(&String::from_utf8_lossy(&answer.body), 200).trim().to_owned();
-    if answer.status != 200 {
-        return Err(NoAnswer::Unusable(format!("HTTP {}: {}", answer.status, said())));
-    }
-    serde_json::from_slice(&answer.body)
-        .map(sanitize::answer)
-        .map_err(|_| NoAnswer::Unusable(format!("no JSON: {}", said())))
 }

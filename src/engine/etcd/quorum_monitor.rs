@@ -11,14 +11,12 @@ use std::{
     time::Duration,
 };
 
+use super::connection::EtcdConnection;
 use crate::{
     cluster::{Member, MemberName, PEER_PORT},
     engine::{config::RunConfig, connector::Connector, message::Message},
     event::{Observation, RunEvent},
-    ssh::{
-        Cancel, Host,
-        https::{Request, TlsClient},
-    },
+    ssh::{Cancel, Host, https::TlsClient},
 };
 
 /// How long to wait between two looks.
@@ -90,14 +88,8 @@ fn look(
 /// Whether it answers on its peer port, and whether it has seen a leader: only then does it know
 /// the cluster's version.
 fn asked(host: &mut dyn Host, tls: &TlsClient, member: &Member) -> (bool, bool) {
-    let ip = member.address.ip();
-    let Ok(wire) = host.dial(SocketAddr::new(ip, PEER_PORT), LIMIT) else { return (false, false) };
-    let request = Request { method: "GET", path: "/version".to_owned(), body: None };
-    match tls.send(wire, ip, &request) {
-        Ok(answer) => {
-            let text = String::from_utf8_lossy(&answer.body);
-            (true, answer.status == 200 && !text.contains("not_decided"))
-        }
-        Err(_) => (false, false),
-    }
+    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
+    EtcdConnection::open(host, tls, address, LIMIT)
+        .and_then(|mut connection| connection.has_seen_leader())
+        .map_or((false, false), |decided| (true, decided))
 }

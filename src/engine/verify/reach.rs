@@ -7,13 +7,15 @@ use std::{
     time::{Duration, Instant},
 };
 
+use serde::de::IgnoredAny;
+
 use super::{Node, Prover, SETTLE, Tell, fatal};
 use crate::{
     cluster::{CLIENT_PORT, Member, PEER_PORT},
     engine::{
         etcd::{
             NoAnswer,
-            client::{got, next},
+            connection::{EtcdConnection, get},
         },
         exec::micros,
     },
@@ -108,7 +110,7 @@ impl Prover {
 
     /// Asks them all at the same time. Those whose answer is missing have not been tried.
     fn requests(&self, host: &mut dyn Host, to: &[SocketAddr]) -> Vec<Result<(), NoAnswer>> {
-        let version = got(&format!("/version?{}", "0".repeat(LARGE)));
+        let version = get(&format!("/version?{}", "0".repeat(LARGE)));
         let dialed = host.dial_all(to, LIMIT).into_iter().zip(to);
         let greeted: Vec<Result<_, NoAnswer>> = dialed
             .map(|(wire, to)| Ok(self.identity.on(to.port()).greet(wire?, to.ip())?))
@@ -116,12 +118,12 @@ impl Prover {
         let asked: Vec<Result<_, NoAnswer>> = greeted
             .into_iter()
             .map(|greeted| {
-                let mut open = greeted?.open()?;
-                open.ask(&version)?;
+                let mut open = EtcdConnection::from_handshake(greeted?)?;
+                open.pipeline([&version])?;
                 Ok(open)
             })
             .collect();
-        asked.into_iter().map(|open| next(&mut open?).map(drop)).collect()
+        asked.into_iter().map(|open| open?.receive::<IgnoredAny>().map(drop)).collect()
     }
 }
 

@@ -1,0 +1,94 @@
+//! An HTTPS connection to an etcd member, and the decoding of its responses.
+
+use std::{net::SocketAddr, time::Duration};
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use super::{error::NoAnswer, response::VersionResponse};
+use crate::{
+    sanitize,
+    ssh::{
+        Host, Wire,
+        https::{Connection, PendingHandshake, Request, Response, TlsClient},
+    },
+    steps::verify::ApiRequest,
+};
+
+/// A reusable connection to a member's client port or peer port. Requests are never retried.
+pub(crate) struct EtcdConnection<'h>(Connection<Box<dyn Wire + 'h>>);
+
+impl<'h> EtcdConnection<'h> {
+    /// Connects from `host`. The timeout applies to connecting, and to each response.
+    pub(crate) fn open(
+        host: &'h mut dyn Host,
+        tls: &TlsClient,
+        address: SocketAddr,
+        timeout: Duration,
+    ) -> Result<Self, NoAnswer> {
+        Ok(Self(tls.open(host.dial(address, timeout)?, address.ip())?))
+    }
+
+    pub(crate) fn from_handshake(
+        handshake: PendingHandshake<Box<dyn Wire + 'h>>,
+    ) -> Result<Self, NoAnswer> {
+        Ok(Self(handshake.open()?))
+    }
+
+    /// Sends a request and waits for its response.
+    pub(crate) fn call<T: DeserializeOwned + Default>(
+        &mut self,
+        request: &Request,
+    ) -> Result<T, NoAnswer> {
+        parse(&self.0.send(request)?)
+    }
+
+    /// Sends requests without waiting, so that they share one round trip.
+    pub(crate) fn pipeline<'r>(
+        &mut self,
+        requests: impl IntoIterator<Item = &'r Request>,
+    ) -> Result<(), NoAnswer> {
+        Ok(requests.into_iter().try_for_each(|request| self.0.ask(request))?)
+    }
+
+    /// Reads the response to the oldest pipelined request.
+    pub(crate) fn receive<T: DeserializeOwned + Default>(&mut self) -> Result<T, NoAnswer> {
+        parse(&self.0.answer()?)
+    }
+
+    /// Reads the next response as plain text, whatever its HTTP status.
+    pub(super) fn receive_text(&mut self) -> Result<String, NoAnswer> {
+        Ok(String::from_utf8_lossy(&self.0.answer()?.body).into_owned())
+    }
+
+    /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
+    pub(super) fn has_seen_leader(&mut self) -> Result<bool, NoAnswer> {
+        let response = self.0.send(&get("/version"))?;
+        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.is_decided()))
+    }
+}
+
+pub(crate) fn get(path: &str) -> Request {
+    Request { method: "GET", path: path.to_owned(), body: None }
+}
+
+pub(crate) fn post((path, body): ApiRequest) -> Request {
+    Request { method: "POST", path, body: Some(body) }
+}
+
+/// Converts sanitized JSON to a response type. JSON of the wrong shape counts as an empty response.
+pub(super) fn decode<T: DeserializeOwned + Default>(json: Value) -> T {
+    serde_json::from_value(json).unwrap_or_default()
+}
+
+fn parse<T: DeserializeOwned + Default>(response: &Response) -> Result<T, NoAnswer> {
+    let excerpt =
+        || sanitize::words(&String::from_utf8_lossy(&response.body), 200).trim().to_owned();
+    if response.status != 200 {
+        return Err(NoAnswer::Unusable(format!("HTTP {}: {}", response.status, excerpt())));
+    }
+    serde_json::from_slice(&response.body)
+        .map(sanitize::answer)
+        .map(decode)
+        .map_err(|_| NoAnswer::Unusable(format!("no JSON: {}", excerpt())))
+}

@@ -1,0 +1,251 @@
+//! etcd's JSON responses, from the gateway, the peer port or `etcdctl -w json`.
+//!
+//! All three omit zero values. The gateway encodes 64-bit integers as strings, and the other two
+//! as numbers.
+
+use openssl::base64::encode_block;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+use crate::{
+    cluster::{ClusterId, MemberId, MemberName},
+    event::observation::{KnownMember, MemberSeen},
+};
+
+/// The response to `GET /version`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct VersionResponse {
+    #[serde(rename = "etcdserver")]
+    pub(crate) server: String,
+    #[serde(rename = "etcdcluster")]
+    cluster: String,
+}
+
+impl VersionResponse {
+    /// A member learns the cluster version only once a leader has been elected.
+    pub(crate) fn is_decided(&self) -> bool {
+        self.cluster != "not_decided"
+    }
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Header {
+    #[serde(deserialize_with = "integer")]
+    cluster_id: u64,
+    #[serde(deserialize_with = "integer")]
+    pub(crate) member_id: u64,
+    #[serde(deserialize_with = "integer")]
+    pub(crate) revision: u64,
+    #[serde(deserialize_with = "integer")]
+    pub(crate) raft_term: u64,
+}
+
+/// The response to `maintenance/status`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct StatusResponse {
+    pub(crate) header: Header,
+    version: String,
+    #[serde(deserialize_with = "integer")]
+    db_size: u64,
+    #[serde(deserialize_with = "integer")]
+    leader: u64,
+    #[serde(deserialize_with = "integer")]
+    pub(crate) raft_index: u64,
+    /// Includes the active alarms. Added in etcd 3.4.
+    errors: Option<Vec<String>>,
+}
+
+impl StatusResponse {
+    pub(crate) fn leader(&self) -> Option<MemberId> {
+        (self.leader != 0).then_some(MemberId(self.leader))
+    }
+
+    /// Combines the status with the member list. Returns `None` if either is not from etcd.
+    pub(crate) fn observation(
+        &self,
+        node: &MemberName,
+        list: MemberListResponse,
+    ) -> Option<MemberSeen> {
+        Some(MemberSeen {
+            node: node.clone(),
+            cluster: ClusterId(self.header.cluster_id),
+            id: MemberId(self.header.member_id),
+            leader: self.leader(),
+            term: self.header.raft_term,
+            version: self.version.parse().ok()?,
+            db_bytes: self.db_size,
+            reads: false,
+            took_us: 0,
+            knows: list.members?.into_iter().map(KnownMember::from).collect(),
+            errors: self.errors.clone().unwrap_or_default(),
+        })
+    }
+}
+
+/// The response to `cluster/member/list`.
+#[derive(Debug, Default, Deserialize)]
+pub(crate) struct MemberListResponse {
+    pub(crate) members: Option<Vec<ListedMember>>,
+}
+
+/// An entry of the member list, or of `GET /members` on the peer port.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct ListedMember {
+    #[serde(alias = "ID", deserialize_with = "integer")]
+    id: u64,
+    name: String,
+    #[serde(rename = "peerURLs")]
+    peer_urls: Option<Vec<String>>,
+    #[serde(rename = "clientURLs")]
+    client_urls: Option<Vec<String>>,
+    #[serde(rename = "isLearner")]
+    is_learner: bool,
+}
+
+impl From<ListedMember> for KnownMember {
+    fn from(member: ListedMember) -> Self {
+        Self {
+            id: MemberId(member.id),
+            name: member.name,
+            peer_urls: member.peer_urls.unwrap_or_default(),
+            client_urls: member.client_urls.unwrap_or_default(),
+            learner: member.is_learner,
+        }
+    }
+}
+
+/// The response to `maintenance/alarm`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct AlarmResponse {
+    alarms: Vec<Alarm>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Alarm {
+    #[serde(rename = "memberID", deserialize_with = "integer")]
+    member_id: u64,
+    #[serde(rename = "alarm")]
+    kind: String,
+}
+
+impl AlarmResponse {
+    /// Formats the alarms as etcd 3.4 and later do in the errors of a status.
+    pub(crate) fn status_errors(&self) -> impl Iterator<Item = String> {
+        self.alarms.iter().map(|alarm| format!("memberID:{} alarm:{}", alarm.member_id, alarm.kind))
+    }
+}
+
+/// The response to `kv/range`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct RangeResponse {
+    kvs: Vec<KeyValue>,
+}
+
+#[derive(Debug, Deserialize)]
+struct KeyValue {
+    /// Base64-encoded.
+    value: Option<String>,
+}
+
+impl RangeResponse {
+    pub(crate) fn first_value_is(&self, expected: &str) -> bool {
+        self.kvs.first().is_some_and(|kv| kv.value == Some(encode_block(expected.as_bytes())))
+    }
+}
+
+/// The response to `GET /members/hashkv` on the peer port.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct HashKvResponse {
+    header: Header,
+}
+
+impl HashKvResponse {
+    /// Revisions start at 1, so 0 means that the field is missing.
+    pub(crate) fn revision(&self) -> Option<u64> {
+        (self.header.revision != 0).then_some(self.header.revision)
+    }
+}
+
+/// Accepts a number or a decimal string. Anything else counts as 0.
+fn integer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    Ok(match Value::deserialize(deserializer)? {
+        Value::String(digits) => digits.parse().unwrap_or_default(),
+        other => other.as_u64().unwrap_or_default(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse<T: serde::de::DeserializeOwned>(json: &str) -> T {
+        serde_json::from_str(json).unwrap()
+    }
+
+    #[test]
+    fn parses_real_responses_like_the_survey_does() {
+        let node = "n1".parse().unwrap();
+        for (status, list, revision, index) in [
+            (
+                include_str!("../../steps/samples/status-3.3.json"),
+                include_str!("../../steps/samples/members-3.3.json"),
+                3,
+                14,
+            ),
+            (
+                include_str!("../../steps/samples/status-3.4.json"),
+                include_str!("../../steps/samples/members-3.4.json"),
+                2,
+                13,
+            ),
+            (
+                include_str!("../../steps/samples/status-3.5.json"),
+                include_str!("../../steps/samples/members-3.5.json"),
+                3,
+                14,
+            ),
+        ] {
+            let expected =
+                crate::steps::verify::member(&node, &parse(status), &parse(list)).unwrap();
+            let status: StatusResponse = parse(status);
+            assert_eq!((status.header.revision, status.raft_index), (revision, index));
+            assert_eq!(status.observation(&node, parse(list)), Some(expected));
+        }
+    }
+
+    #[test]
+    fn missing_fields_are_zero_but_version_and_members_are_required() {
+        let (node, list) = ("n1".parse().unwrap(), r#"{"members":[{}]}"#);
+        let status: StatusResponse = parse(r#"{"version":"3.4.23","errors":["no leader"]}"#);
+        let seen = status.observation(&node, parse(list)).unwrap();
+        assert_eq!((seen.leader, seen.term, seen.errors.len()), (None, 0, 1));
+        assert_eq!(status.observation(&node, parse("{}")), None);
+        assert_eq!(parse::<StatusResponse>("{}").observation(&node, parse(list)), None);
+    }
+
+    #[test]
+    fn parses_peer_port_responses() {
+        let json = r#"{"id":18446744073709551615,"peerURLs":null,"isLearner":true}"#;
+        let member = KnownMember::from(parse::<ListedMember>(json));
+        assert_eq!((member.id, member.learner), (MemberId(u64::MAX), true));
+        assert_eq!(parse::<HashKvResponse>(r#"{"header":{"revision":7}}"#).revision(), Some(7));
+        assert_eq!(parse::<HashKvResponse>("{}").revision(), None);
+        assert!(!parse::<VersionResponse>(r#"{"etcdcluster":"not_decided"}"#).is_decided());
+    }
+
+    #[test]
+    fn parses_alarms_and_values() {
+        let alarms: AlarmResponse = parse(r#"{"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
+        assert_eq!(alarms.status_errors().collect::<Vec<_>>(), ["memberID:1 alarm:NOSPACE"]);
+        let range: RangeResponse = parse(r#"{"kvs":[{"value":"NDE="}],"count":"1"}"#);
+        assert!(range.first_value_is("41") && !range.first_value_is("42"));
+    }
+}
