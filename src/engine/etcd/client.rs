@@ -33,12 +33,11 @@ use crate::{
 /// The timeout for connecting, and for each response.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Asks a single member, over its node's SSH connection, who it is, whom it knows, who leads, and
-/// whether it answers a consistent read; also its revision. It shows the certificate from `vault` that
-/// etcd accepts.
+/// Queries a member's status and member list through its node's SSH connection, and tries a
+/// linearizable read. Authenticates with a certificate from `vault`.
 ///
 /// # Errors
-/// [`NoAnswer`] tells a member that is down from one that does not accept our certificate.
+/// [`NoAnswer`] distinguishes a member that is down from one that rejects the certificate.
 pub(crate) fn ask_member(
     host: &mut dyn Host,
     member: &Member,
@@ -46,39 +45,40 @@ pub(crate) fn ask_member(
     vault: &Vault,
 ) -> Result<Running, NoAnswer> {
     let identity = identity_for(vault, &member.name)?;
-    either(identity, |identity| EtcdClient { host, member, version, identity }.member(false)).map(
-        |told| {
-            let access = if told.seen.errors.iter().any(|error| error == verify::USERS) {
+    either(identity, |identity| EtcdClient { host, member, version, identity }.query(false)).map(
+        |details| {
+            let access = if details.seen.errors.iter().any(|error| error == verify::USERS) {
                 Access::Denied
-            } else if told.has_users {
+            } else if details.has_users {
                 Access::Granted
             } else {
                 Access::Open
             };
-            let running = Running::new(&told.seen, &Value::Null, access);
+            let running = Running::new(&details.seen, &Value::Null, access);
             Running {
-                index: told.status.raft_index,
-                revision: Some(told.status.header.revision),
+                index: details.status.raft_index,
+                revision: Some(details.status.header.revision),
                 ..running
             }
         },
     )
 }
 
-/// What to show to that member. One that the file lacks accepts the same clients as the others.
+/// The certificates to present to a member. For a member that is not in the cluster file, another
+/// member's are used: all of them accept the same clients.
 pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<Identity, NoAnswer> {
     let unusable = |reason: String| NoAnswer::Unusable(format!("the certificate here: {reason}"));
-    let another = || vault.materials().keys().next().and_then(|name| Identity::of(vault, name));
-    let identity = Identity::of(vault, name).or_else(another);
+    let fallback = || vault.materials().keys().next().and_then(|name| Identity::of(vault, name));
+    let identity = Identity::of(vault, name).or_else(fallback);
     let identity = identity.ok_or_else(|| unusable("missing".to_owned()))?;
     identity.map_err(|error| unusable(error.to_string()))
 }
 
-/// The same with a client certificate, whatever the member's version is. `with_quota` also asks how large its
-/// database may become.
+/// Queries a member whose etcd version is unknown. With `with_quota`, also returns its database
+/// quota in bytes.
 ///
 /// # Errors
-/// As [`ask_member`].
+/// See [`ask_member`].
 pub(crate) fn ask_as_client(
     host: &mut dyn Host,
     member: &Member,
@@ -87,14 +87,15 @@ pub(crate) fn ask_as_client(
 ) -> Result<(MemberSeen, Option<u64>), NoAnswer> {
     either(identity, |identity| {
         let version = EtcdVersion::new(3, 5, 0);
-        let mut asked = EtcdClient { host, member, version, identity };
-        let response: VersionResponse = asked.open(CLIENT_PORT)?.call(&get("/version"))?;
-        asked.version = response.server.parse().unwrap_or(version);
-        asked.member(with_quota).map(|told| (told.seen, told.metrics.quota_bytes))
+        let mut client = EtcdClient { host, member, version, identity };
+        let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
+        client.version = response.server.parse().unwrap_or(version);
+        client.query(with_quota).map(|details| (details.seen, details.metrics.quota_bytes))
     })
 }
 
-/// Asks as a client, and otherwise as a member: its clients may get a CA of their own only now.
+/// Tries the client certificate, then the member certificate, because the member may not trust a
+/// newly configured client CA yet.
 fn either<T>(
     identity: Identity,
     mut ask: impl FnMut(&Identity) -> Result<T, NoAnswer>,
@@ -107,7 +108,7 @@ fn either<T>(
     }
 }
 
-/// The member list of an etcd that finds no quorum, and so answers only its peers.
+/// Gets the member list from the peer port, which responds even without a quorum.
 pub(crate) fn members_without_quorum(
     host: &mut dyn Host,
     member: &Member,
@@ -117,7 +118,7 @@ pub(crate) fn members_without_quorum(
     (!members.is_empty()).then(|| members.into_iter().map(KnownMember::from).collect())
 }
 
-/// The revision of such an etcd. It reads all of its data for that.
+/// Gets the revision from the peer port. This is slow, because etcd hashes its whole keyspace.
 pub(crate) fn revision_without_quorum(
     host: &mut dyn Host,
     member: &Member,
@@ -140,25 +141,25 @@ fn ask_as_peer<T: DeserializeOwned + Default>(
     EtcdConnection::open(host, identity.on(PEER_PORT), address, timeout).ok()?.call(request).ok()
 }
 
-/// What a member measures, as far as it was asked.
+/// Values from `/metrics`. Empty if they were not requested.
 #[derive(Default)]
 pub(crate) struct Metrics {
-    /// How long 99 of 100 log writes took at most, in microseconds, and of how many.
+    /// The 99th percentile of WAL fsync latency in microseconds, and the sample count.
     pub(crate) fsync: Option<(u64, u64)>,
-    /// How large its database may become.
+    /// The maximum database size.
     quota_bytes: Option<u64>,
 }
 
-/// All that a member says about itself.
-pub(crate) struct MemberSnapshot {
+/// A member's self-reported state.
+pub(crate) struct MemberDetails {
     pub(crate) seen: MemberSeen,
     status: StatusResponse,
-    /// The gateway's refusal shows that authentication is on.
+    /// Authentication is on, as inferred from the gateway's error message.
     has_users: bool,
     pub(crate) metrics: Metrics,
 }
 
-/// A member, and the ways to it.
+/// A client for one member.
 pub(crate) struct EtcdClient<'a> {
     pub(crate) host: &'a mut dyn Host,
     pub(crate) member: &'a Member,
@@ -172,93 +173,93 @@ impl EtcdClient<'_> {
         EtcdConnection::open(self.host, self.identity.on(port), address, TIMEOUT)
     }
 
-    /// All that a member says about itself; what it measures, only `with_metrics`.
-    pub(crate) fn member(&mut self, with_metrics: bool) -> Result<MemberSnapshot, NoAnswer> {
+    /// Queries the member's status, member list and alarms, and optionally its metrics.
+    pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, NoAnswer> {
         match self.by_gateway(with_metrics) {
-            Err(refusal) if refusal.is_gateway() => {
-                let mut told = self.by_etcdctl()?;
-                told.has_users = refusal.to_string().contains("CommonName");
-                told.seen.errors.push(verify::NO_GATEWAY.to_owned());
+            Err(error) if error.is_gateway() => {
+                let mut details = self.by_etcdctl()?;
+                details.has_users = error.to_string().contains("CommonName");
+                details.seen.errors.push(verify::NO_GATEWAY.to_owned());
                 if with_metrics
-                    && let Ok(mut open) = self.open(CLIENT_PORT)
-                    && open.pipeline([&get("/metrics")]).is_ok()
+                    && let Ok(mut connection) = self.open(CLIENT_PORT)
+                    && connection.pipeline([&get("/metrics")]).is_ok()
                 {
-                    told.metrics = metrics(&mut open);
+                    details.metrics = read_metrics(&mut connection);
                 }
-                Ok(told)
+                Ok(details)
             }
-            // The node's own certificate still counts.
+            // The member still accepts the old certificate on its node.
             Err(NoAnswer::Certificate { by_member: true, .. }) if self.identity.has_old_ca() => {
-                let mut told = self.by_etcdctl()?;
-                told.seen.errors.push(verify::OLD_CA.to_owned());
-                Ok(told)
+                let mut details = self.by_etcdctl()?;
+                details.seen.errors.push(verify::OLD_CA.to_owned());
+                Ok(details)
             }
             other => other,
         }
     }
 
-    /// A single question, whichever way the member answers it.
+    /// Sends one request, through `etcdctl` if the gateway is unavailable.
     pub(crate) fn call<T: DeserializeOwned + Default>(
         &mut self,
         question: &Question<'_>,
     ) -> Result<T, NoAnswer> {
         let request = question.request(self.version);
-        match self.open(CLIENT_PORT).and_then(|mut open| open.call(&post(request))) {
-            Err(refusal) if refusal.is_gateway() => {
-                let mut answers = self.etcdctl(&[question])?;
-                answers.pop().unwrap_or_else(|| Err(nothing())).map(decode)
+        match self.open(CLIENT_PORT).and_then(|mut connection| connection.call(&post(request))) {
+            Err(error) if error.is_gateway() => {
+                let mut responses = self.etcdctl(&[question])?;
+                responses.pop().unwrap_or_else(|| Err(nothing())).map(decode)
             }
             other => other,
         }
     }
 
-    /// All over one connection.
-    fn by_gateway(&mut self, with_metrics: bool) -> Result<MemberSnapshot, NoAnswer> {
-        let (began, member, version) = (Instant::now(), self.member, self.version);
-        let mut open = self.open(CLIENT_PORT)?;
-        let status: StatusResponse = open.call(&post(Question::Status.request(version)))?;
-        let took_us = micros(began);
+    /// Pipelines the requests on one connection, and reconnects only if the read times out.
+    fn by_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, NoAnswer> {
+        let (started_at, member, version) = (Instant::now(), self.member, self.version);
+        let mut connection = self.open(CLIENT_PORT)?;
+        let status: StatusResponse = connection.call(&post(Question::Status.request(version)))?;
+        let took_us = micros(started_at);
         // The list comes after the read, so that it is at least as new.
-        let mut others = vec![post(Question::Members.request(version))];
+        let mut requests = vec![post(Question::Members.request(version))];
         if !verify::status_has_alarms(version) {
-            others.push(post(Question::Alarms.request(version)));
+            requests.push(post(Question::Alarms.request(version)));
         }
         if with_metrics {
-            others.push(get("/metrics"));
+            requests.push(get("/metrics"));
         }
-        // Without a leader, a consistent read would only end with its timeout.
+        // Without a leader, a linearizable read would only time out.
         let read = if status.leader().is_some() {
             let read = post(Question::Read.request(version));
-            open.pipeline(std::iter::once(&read).chain(&others))?;
-            Some(open.receive())
+            connection.pipeline(std::iter::once(&read).chain(&requests))?;
+            Some(connection.receive())
         } else {
-            open.pipeline(&others)?;
+            connection.pipeline(&requests)?;
             None
         };
         if matches!(read, Some(Err(NoAnswer::TimedOut))) {
-            drop(open);
-            open = self.open(CLIENT_PORT)?;
-            open.pipeline(&others)?;
+            drop(connection);
+            connection = self.open(CLIENT_PORT)?;
+            connection.pipeline(&requests)?;
         }
-        let list = open.receive();
+        let list = connection.receive();
         let alarms = if verify::status_has_alarms(version) {
             AlarmResponse::default()
         } else {
-            open.receive()?
+            connection.receive()?
         };
-        let metrics = if with_metrics { metrics(&mut open) } else { Metrics::default() };
-        drop(open);
+        let metrics = if with_metrics { read_metrics(&mut connection) } else { Metrics::default() };
+        drop(connection);
         let list = match list {
-            // A learner tells its clients nothing, but its peers.
-            Err(NoAnswer::Unusable(said)) if said.contains("learner") => {
+            // A learner serves the member list only on its peer port.
+            Err(NoAnswer::Unusable(message)) if message.contains("learner") => {
                 let members = self.open(PEER_PORT)?.call(&get("/members"))?;
                 MemberListResponse { members: Some(members) }
             }
             list => list?,
         };
-        let seen = seen(member, &status, list, read.as_ref())?;
+        let seen = observe_member(member, &status, list, read.as_ref())?;
         let errors = seen.errors.iter().cloned().chain(alarms.status_errors()).collect();
-        Ok(MemberSnapshot {
+        Ok(MemberDetails {
             seen: MemberSeen { took_us, errors, ..seen },
             status,
             has_users: false,
@@ -266,31 +267,31 @@ impl EtcdClient<'_> {
         })
     }
 
-    fn by_etcdctl(&mut self) -> Result<MemberSnapshot, NoAnswer> {
-        let (began, member) = (Instant::now(), self.member);
+    fn by_etcdctl(&mut self) -> Result<MemberDetails, NoAnswer> {
+        let (started_at, member) = (Instant::now(), self.member);
         let questions = [&Question::Status, &Question::Read, &Question::Members];
-        let mut answers = self.etcdctl(&questions)?.into_iter();
-        let mut next = || answers.next().unwrap_or_else(|| Err(nothing()));
+        let mut responses = self.etcdctl(&questions)?.into_iter();
+        let mut next = || responses.next().unwrap_or_else(|| Err(nothing()));
         let (status, read, list) = (decode(next()?), next().map(decode), decode(next()?));
-        let seen = seen(member, &status, list, Some(&read))?;
-        let seen = MemberSeen { took_us: micros(began), ..seen };
-        Ok(MemberSnapshot { seen, status, has_users: false, metrics: Metrics::default() })
+        let seen = observe_member(member, &status, list, Some(&read))?;
+        let seen = MemberSeen { took_us: micros(started_at), ..seen };
+        Ok(MemberDetails { seen, status, has_users: false, metrics: Metrics::default() })
     }
 
-    /// `etcdctl` on the node, with the member's own files.
+    /// Runs `etcdctl` on the node, with the certificates installed there.
     fn etcdctl(
         &mut self,
         questions: &[&Question<'_>],
     ) -> Result<Vec<Result<Value, NoAnswer>>, NoAnswer> {
         let pair = self.identity.on_node();
-        let texts: Vec<_> =
+        let scripts: Vec<_> =
             questions.iter().map(|q| q.etcdctl(self.member.address, pair)).collect();
-        let texts: Vec<_> = texts.iter().map(String::as_str).collect();
-        Ok(run_all(self.host, &texts)?.iter().map(of_etcdctl).collect())
+        let scripts: Vec<_> = scripts.iter().map(String::as_str).collect();
+        Ok(run_all(self.host, &scripts)?.iter().map(of_etcdctl).collect())
     }
 }
 
-fn seen(
+fn observe_member(
     member: &Member,
     status: &StatusResponse,
     list: MemberListResponse,
@@ -299,21 +300,21 @@ fn seen(
     let seen = status
         .observation(&member.name, list)
         .ok_or_else(|| NoAnswer::Unusable("its answer is not one of etcd's".to_owned()))?;
-    let refused = matches!(read, Some(Err(refusal)) if refusal.is_authorization());
+    let refused = matches!(read, Some(Err(error)) if error.is_authorization());
     let reads = refused || matches!(read, Some(Ok(_)));
-    let users = refused.then(|| verify::USERS.to_owned());
-    let errors = seen.errors.iter().cloned().chain(users).collect();
+    let auth_error = refused.then(|| verify::USERS.to_owned());
+    let errors = seen.errors.iter().cloned().chain(auth_error).collect();
     Ok(MemberSeen { reads, errors, ..seen })
 }
 
-fn of_etcdctl(answer: &Answer) -> Result<Value, NoAnswer> {
-    let last = answer.stderr.lines().last().unwrap_or("etcdctl said nothing");
-    if answer.status != 0 {
-        return Err(NoAnswer::Unusable(last.trim_start_matches("Error: ").to_owned()));
+fn of_etcdctl(output: &Answer) -> Result<Value, NoAnswer> {
+    let last_error = output.stderr.lines().last().unwrap_or("etcdctl said nothing");
+    if output.status != 0 {
+        return Err(NoAnswer::Unusable(last_error.trim_start_matches("Error: ").to_owned()));
     }
     let value =
-        serde_json::from_str(&answer.stdout).map(sanitize::answer).map_err(|_| nothing())?;
-    // The status comes as a list of endpoints.
+        serde_json::from_str(&output.stdout).map(sanitize::answer).map_err(|_| nothing())?;
+    // `etcdctl endpoint status` prints one entry per endpoint.
     Ok(value.pointer("/0/Status").cloned().unwrap_or(value))
 }
 
@@ -321,9 +322,9 @@ fn nothing() -> NoAnswer {
     NoAnswer::Unusable("etcdctl gave no JSON".to_owned())
 }
 
-/// The answer to `/metrics`. A member may serve them elsewhere (`listen-client-http-urls`); it is none the
-/// worse for that.
-fn metrics(open: &mut EtcdConnection<'_>) -> Metrics {
-    let Ok(text) = open.receive_text() else { return Metrics::default() };
+/// Reads the response to `/metrics`. Errors are ignored, because a healthy member may serve metrics
+/// on another port (`listen-client-http-urls`).
+fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
+    let Ok(text) = connection.receive_text() else { return Metrics::default() };
     Metrics { fsync: verify::fsync(&text), quota_bytes: verify::quota(&text) }
 }

@@ -64,7 +64,8 @@ impl<'h> EtcdConnection<'h> {
     /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
     pub(super) fn has_seen_leader(&mut self) -> Result<bool, NoAnswer> {
         let response = self.0.send(&get("/version"))?;
-        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.is_decided()))
+        let version: VersionResponse = parse(&response).unwrap_or_default();
+        Ok(response.status == 200 && version.is_decided())
     }
 }
 

@@ -1,5 +1,5 @@
-//! Asks the etcd that runs on a node who it is: as a client of this cluster, and where that is not
-//! accepted, with its own files.
+//! Identifies the etcd that runs on a node. Tries the cluster's certificates first, then `etcdctl`
+//! with the node's own.
 
 use super::{client::ask_member, error::NoAnswer};
 use crate::{
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// The running etcd, if one is up and answers.
+/// Returns the running etcd's state, or `None` if it is down or does not respond.
 ///
 /// # Errors
 /// If the connection to the node is gone.
@@ -22,21 +22,21 @@ pub(crate) fn ask(
     facts: &Facts,
     vault: Option<&Vault>,
 ) -> Result<Option<Running>, HostError> {
-    // One that still waits for a quorum answers nobody.
+    // etcd serves no clients until it first reaches a quorum.
     let Some(process) = facts.process.as_ref().filter(|_| facts.may_be_ready()) else {
         return Ok(None);
     };
     let version = facts.installed.unwrap_or(EtcdVersion::new(3, 5, 0));
-    let mut answer = vault.map(|vault| ask_member(host, member, version, vault));
-    if let (Some(vault), Some(Err(error))) = (vault, &answer)
+    let mut result = vault.map(|vault| ask_member(host, member, version, vault));
+    if let (Some(vault), Some(Err(error))) = (vault, &result)
         && is_distrust(error)
-        && let Some((old, files)) =
+        && let Some((old_ca, files)) =
             facts.inspection.pem.get(PEER_CA.0).zip(vault.material(&member.name))
     {
-        vault.old_ca.learn(old, &files.ca);
-        answer = Some(ask_member(host, member, version, vault));
+        vault.old_ca.learn(old_ca, &files.ca);
+        result = Some(ask_member(host, member, version, vault));
     }
-    let distrust = match answer {
+    let tls_error = match result {
         Some(Ok(running)) => return Ok(Some(running)),
         Some(Err(NoAnswer::Node(error @ (HostError::Lost { .. } | HostError::Cancelled)))) => {
             return Err(error);
@@ -45,10 +45,11 @@ pub(crate) fn ask(
         _ => None,
     };
     let output = run_one(host, &local_etcd::own(facts, process))?;
-    Ok(local_etcd::read(&output, local_etcd::OWN).map(|running| Running { distrust, ..running }))
+    Ok(local_etcd::read(&output, local_etcd::OWN)
+        .map(|running| Running { distrust: tls_error, ..running }))
 }
 
-/// Whether the two sides trust different CAs. Any other fault ends with a renewal.
+/// Whether the two sides trust different CAs. Renewing a certificate fixes the other TLS faults.
 fn is_distrust(error: &NoAnswer) -> bool {
     use TlsFault::{Expired, NotYetValid, OtherAddress};
     let NoAnswer::Certificate { fault, .. } = error else { return false };

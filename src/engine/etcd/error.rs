@@ -49,8 +49,8 @@ impl NoAnswer {
     /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
     /// certificates with a common name when authentication is on.
     pub(super) fn is_gateway(&self) -> bool {
-        let Self::Unusable(said) = self else { return false };
-        said.starts_with("HTTP 404") || said.contains("CommonName of client")
+        let Self::Unusable(message) = self else { return false };
+        message.starts_with("HTTP 404") || message.contains("CommonName of client")
     }
 }
 

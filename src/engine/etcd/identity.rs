@@ -1,4 +1,4 @@
-//! Who quorate is to a member: the member at its node, and on the client port a client.
+//! The TLS certificates that quorate presents to etcd.
 
 use openssl::error::ErrorStack;
 
@@ -9,20 +9,20 @@ use crate::{
     steps::certificates::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
 };
 
-/// The certificates to show, by port.
+/// TLS clients for a member's peer port and client port.
 pub struct Identity {
     member: TlsClient,
-    /// Where clients have a CA of their own.
+    /// Set if clients have a separate CA.
     client: Option<TlsClient>,
-    /// Members may still trust another CA.
+    /// A CA rotation is in progress.
     old_ca: bool,
 }
 
 impl Identity {
-    /// That member's; `None` if the vault has no files of it.
+    /// Builds the identity for `member`. Returns `None` if the vault lacks its certificate.
     ///
     /// # Errors
-    /// If OpenSSL cannot use them.
+    /// If OpenSSL rejects a certificate or key.
     #[must_use]
     pub fn of(vault: &Vault, member: &MemberName) -> Option<Result<Self, ErrorStack>> {
         let (files, key) = vault.tls(member)?;
@@ -34,31 +34,30 @@ impl Identity {
         Some(member.and_then(|member| Ok(Self { member, client: client.transpose()?, old_ca })))
     }
 
-    /// Whether clients have a certificate of their own.
+    /// Whether there is a separate client certificate.
     #[must_use]
     pub fn has_client(&self) -> bool {
         self.client.is_some()
     }
 
-    /// Whether members may refuse it because they still trust another CA.
+    /// Whether members may reject this identity because they still trust the old CA.
     #[must_use]
     pub fn has_old_ca(&self) -> bool {
         self.old_ca
     }
 
-    /// The certificate and key of a client on the node itself.
+    /// Paths of the certificate and key that `etcdctl` uses on the node.
     #[must_use]
     pub fn on_node(&self) -> [&'static str; 2] {
         if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
     }
 
-    /// The same for an etcd that accepts clients from the members' CA.
+    /// Drops the client certificate, so that the member certificate is used on both ports.
     #[must_use]
     pub fn as_member(self) -> Self {
         Self { client: None, ..self }
     }
 
-    /// What that port accepts.
     #[must_use]
     pub fn on(&self, port: u16) -> &TlsClient {
         self.client.as_ref().filter(|_| port == CLIENT_PORT).unwrap_or(&self.member)

@@ -19,28 +19,26 @@ use crate::{
     ssh::{Cancel, Host, https::TlsClient},
 };
 
-/// How long to wait between two looks.
 const EVERY: Duration = Duration::from_millis(200);
-/// How long an answer may take.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// Reports changes until `stop` is cancelled. If it cannot connect, that is no failure: the start
-/// itself is checked elsewhere.
+/// Spawns a thread that reports changes until `stop` is cancelled. Connection failures are ignored,
+/// because the workers verify the start.
 ///
 /// # Errors
-/// If the system has no thread to give.
+/// If a thread cannot be spawned.
 pub fn start(
     config: RunConfig,
-    connect: Arc<dyn Connector>,
+    connector: Arc<dyn Connector>,
     stop: Cancel,
     reports: SyncSender<Message>,
 ) -> std::io::Result<()> {
     thread::Builder::new().name("quorum-monitor".to_owned()).spawn(move || {
         for member in &config.cluster.members {
             if let Some(tls) = client(&config, member)
-                && let Ok(mut entry) = connect.connect(member, &stop)
+                && let Ok(mut connection) = connector.connect(member, &stop)
             {
-                look(&config, entry.host.as_mut(), &tls, &stop, &reports);
+                look(&config, connection.host.as_mut(), &tls, &stop, &reports);
                 return;
             }
             if stop.is_cancelled() {
@@ -63,30 +61,29 @@ fn look(
     stop: &Cancel,
     reports: &SyncSender<Message>,
 ) {
-    let mut known: BTreeMap<MemberName, (bool, bool)> = BTreeMap::new();
+    let mut last_states: BTreeMap<MemberName, (bool, bool)> = BTreeMap::new();
     loop {
         for member in &config.cluster.members {
-            let seen = asked(host, tls, member);
+            let state = asked(host, tls, member);
             if stop.is_cancelled() {
                 return;
             }
-            if known.insert(member.name.clone(), seen) == Some(seen) {
+            if last_states.insert(member.name.clone(), state) == Some(state) {
                 continue;
             }
-            let (answers, decided) = seen;
-            let what = Observation::Quorum { node: member.name.clone(), answers, decided };
-            if reports.send(Message::Event(RunEvent::Seen { what })).is_err() {
+            let (answers, decided) = state;
+            let observation = Observation::Quorum { node: member.name.clone(), answers, decided };
+            if reports.send(Message::Event(RunEvent::Seen { what: observation })).is_err() {
                 return;
             }
         }
-        if known.values().all(|seen| *seen == (true, true)) || stop.sleep(EVERY) {
+        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(EVERY) {
             return;
         }
     }
 }
 
-/// Whether it answers on its peer port, and whether it has seen a leader: only then does it know
-/// the cluster's version.
+/// Returns whether the member responds on its peer port, and whether it has seen a leader.
 fn asked(host: &mut dyn Host, tls: &TlsClient, member: &Member) -> (bool, bool) {
     let address = SocketAddr::new(member.address.ip(), PEER_PORT);
     EtcdConnection::open(host, tls, address, LIMIT)
