@@ -1,5 +1,5 @@
-//! The clients of a drill: one writes, one reads, one looks who leads; each on a connection of its
-//! own, and none through the member alone that is stopped.
+//! The drill's clients: a writer, a reader and a leader monitor. Each has its own SSH connection,
+//! and none depends on the member being stopped.
 
 mod leader_monitor;
 mod reader;
@@ -32,15 +32,14 @@ use crate::{
     steps::training::drill,
 };
 
-/// Between two writes, and between two reads.
 const EVERY: Duration = Duration::from_millis(100);
-/// How long an answer may take: a request that went to a leader that is no more never gets one.
+/// Short, because a request forwarded to a stopped leader never gets a response.
 const LIMIT: Duration = Duration::from_millis(400);
 
-/// What a client does with its connection, until it is lost or the drill is over.
+/// A client's main loop. Returns when the connection is lost or the drill ends.
 type Act = fn(&Shared, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>;
 
-/// What the clients share.
+/// State shared by the client threads.
 struct Shared {
     config: RunConfig,
     version: EtcdVersion,
@@ -48,9 +47,9 @@ struct Shared {
     connect: Arc<dyn Connector>,
     reports: SyncSender<Message>,
     cancel: Cancel,
-    /// Set when no more is to be written; then through whom all is read back.
+    /// Once set, writing stops and all writes are read back through this member.
     finish: Mutex<Option<MemberName>>,
-    /// The first write that is not acknowledged yet: all before are.
+    /// The number of acknowledged writes, which is also the next sequence number.
     acked: AtomicU64,
     due: AtomicU64,
     written: AtomicU64,
@@ -66,15 +65,15 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    /// Starts them; `avoid` is the member whose node they do not begin from.
+    /// Starts the clients, connecting through nodes other than `avoid`.
     ///
     /// # Errors
-    /// If the system has no thread to give.
+    /// If a thread cannot be spawned.
     pub(super) fn start(
         config: &RunConfig,
         version: EtcdVersion,
         avoid: &MemberName,
-        connect: Arc<dyn Connector>,
+        connector: Arc<dyn Connector>,
         reports: SyncSender<Message>,
     ) -> std::io::Result<Self> {
         let prefix = format!("{}{}/", drill::PREFIX, config.nonce);
@@ -82,7 +81,7 @@ impl Clients {
             config: config.clone(),
             version,
             prefix: prefix.clone(),
-            connect,
+            connect: connector,
             reports,
             cancel: Cancel::default(),
             finish: Mutex::default(),
@@ -105,15 +104,15 @@ impl Clients {
             prefix,
             back_s: drill::BACK_S,
         });
-        let acts: [(&str, Member, Act); 3] = [
+        let clients: [(&str, Member, Act); 3] = [
             ("writer", writer, writer::write),
             ("reader", reader, reader::read),
             ("leader_monitor", leader_monitor, leader_monitor::look),
         ];
         let mut threads = Vec::new();
-        for (name, member, act) in acts {
+        for (name, member, client_loop) in clients {
             let shared = Arc::clone(&shared);
-            let run = move || shared.connected(name, &member, act);
+            let run = move || shared.connected(name, &member, client_loop);
             threads.push(thread::Builder::new().name(format!("drill-{name}")).spawn(run)?);
         }
         let pulse = Arc::clone(&shared);
@@ -122,53 +121,53 @@ impl Clients {
         Ok(Self { shared, threads })
     }
 
-    /// Writes no more, reads all back through that member, and takes the keys away.
+    /// Stops writing, verifies all writes through the given member, and deletes the drill's keys.
     pub(super) fn finish(&self, through: MemberName) {
         *self.shared.finish.lock().unwrap_or_else(PoisonError::into_inner) = Some(through);
     }
 
-    /// Ends all threads.
+    /// Cancels and joins all threads.
     pub(super) fn end(self) {
         self.shared.cancel.cancel();
         for thread in self.threads {
-            // A panic there was told by the hook.
+            // The panic hook has already reported any panic.
             let _ = thread.join();
         }
     }
 }
 
 impl Shared {
-    fn tell(&self, what: Drilled) {
-        // Nobody is left to tell: the program is leaving.
-        let _ = self.reports.send(Message::Event(RunEvent::Drill { what }));
+    fn tell(&self, event: Drilled) {
+        // The channel closes only during shutdown.
+        let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }));
     }
 
     fn finishing(&self) -> Option<MemberName> {
         self.finish.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Does that over a connection of its own, which is made anew when it is lost.
+    /// Runs a client on its own SSH connection, and reconnects whenever that is lost.
     fn connected(
         &self,
         name: &str,
         member: &Member,
-        act: impl Fn(&Self, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>,
+        client_loop: impl Fn(&Self, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>,
     ) {
         let identity = Identity::of(&self.config.vault, &member.name);
         let Some(Ok(identity)) = identity else { return };
         let tls = identity.on(CLIENT_PORT);
         while !self.cancel.is_cancelled() {
             match self.connect.connect(member, &self.cancel) {
-                Ok(mut entry) => {
-                    if act(self, member, entry.host.as_mut(), tls).is_ok() {
+                Ok(mut connection) => {
+                    if client_loop(self, member, connection.host.as_mut(), tls).is_ok() {
                         return;
                     }
                 }
-                // Later a client that is away is seen in the pulses.
-                Err(no) if self.due.load(SeqCst) == 0 && !self.cancel.is_cancelled() => {
-                    let (node, reason) = (&member.name, &no.reason);
-                    let says = format!("The {name} cannot connect to {node} yet: {reason}.");
-                    self.tell(Drilled::Failed { says });
+                // Once writing has begun, the pulse events reveal a disconnected client.
+                Err(failure) if self.due.load(SeqCst) == 0 && !self.cancel.is_cancelled() => {
+                    let (node, reason) = (&member.name, &failure.reason);
+                    let message = format!("The {name} cannot connect to {node} yet: {reason}.");
+                    self.tell(Drilled::Failed { says: message });
                 }
                 Err(_) => {}
             }
@@ -194,20 +193,21 @@ impl Shared {
         }
     }
 
-    /// Whom a client asks, its own node's member first.
+    /// All member addresses in failover order, starting with `member`.
     fn endpoints(&self, member: &Member) -> Vec<Address> {
         let others = self.config.cluster.members.iter().filter(|m| m.name != member.name);
         std::iter::once(member).chain(others).map(|m| m.address).collect()
     }
 }
 
-/// A connection to that member's client port.
+/// Connects to a member's client port. Returns `None` if the member is unavailable, and an error if
+/// the SSH connection is.
 fn connect<'a>(
     host: &'a mut dyn Host,
     tls: &TlsClient,
-    to: Address,
+    address: Address,
 ) -> Result<Option<EtcdConnection<'a>>, HostError> {
-    match EtcdConnection::open(host, tls, SocketAddr::new(to.ip(), CLIENT_PORT), LIMIT) {
+    match EtcdConnection::open(host, tls, SocketAddr::new(address.ip(), CLIENT_PORT), LIMIT) {
         Ok(connection) => Ok(Some(connection)),
         Err(NoAnswer::Node(error @ (HostError::Lost { .. } | HostError::Cancelled))) => Err(error),
         Err(_) => Ok(None),

@@ -1,4 +1,4 @@
-//! The one who reads.
+//! The drill's read client.
 
 use std::{sync::atomic::Ordering::SeqCst, time::Duration};
 
@@ -10,8 +10,8 @@ use crate::{
     steps::training::drill,
 };
 
-/// Reads the newest acknowledged write ten times a second, by a quorum; while that does not answer,
-/// plainly too.
+/// Reads the latest acknowledged write ten times a second. Reads are linearizable; after each
+/// failure, a serializable read is tried.
 pub(super) fn read(
     shared: &Shared,
     member: &Member,
@@ -19,28 +19,33 @@ pub(super) fn read(
     tls: &TlsClient,
 ) -> Result<(), HostError> {
     let endpoints = shared.endpoints(member);
-    for to in endpoints.iter().cycle() {
-        let mut line = connect(host, tls, *to)?;
-        while let Some(open) = &mut line {
+    for endpoint in endpoints.iter().cycle() {
+        let mut session = connect(host, tls, *endpoint)?;
+        while let Some(connection) = &mut session {
             if shared.cancel.sleep(EVERY) {
                 return Ok(());
             }
-            let Some(n) = shared.acked.load(SeqCst).checked_sub(1) else { continue };
+            let Some(sequence) = shared.acked.load(SeqCst).checked_sub(1) else { continue };
             if shared.finishing().is_some() {
                 continue;
             }
-            match open.call(&post(drill::read(shared.version, &shared.prefix, n, false))) {
-                Ok(answer) if drill::held(&answer, &shared.prefix) == [n] => {
+            match connection.call(&post(drill::read(
+                shared.version,
+                &shared.prefix,
+                sequence,
+                false,
+            ))) {
+                Ok(response) if drill::held(&response, &shared.prefix) == [sequence] => {
                     shared.read.fetch_add(1, SeqCst);
                 }
-                // Taken away meanwhile: the drill is at its end.
+                // The drill is ending, and has deleted the key.
                 Ok(_) if shared.finishing().is_some() => {}
                 Ok(_) => drop(shared.wrong.fetch_add(1, SeqCst)),
-                Err(_) => line = None,
+                Err(_) => session = None,
             }
         }
-        drop(line);
-        plainly(shared, host, tls, *to)?;
+        drop(session);
+        plainly(shared, host, tls, *endpoint)?;
         if shared.cancel.sleep(Duration::from_millis(20)) {
             return Ok(());
         }
@@ -48,16 +53,18 @@ pub(super) fn read(
     Ok(())
 }
 
-/// A plain read: what one member has, whatever the others say.
+/// Reads from one member's local state, which works without a quorum.
 fn plainly(
     shared: &Shared,
     host: &mut dyn Host,
     tls: &TlsClient,
-    to: Address,
+    endpoint: Address,
 ) -> Result<(), HostError> {
-    let plain = drill::read(shared.version, &shared.prefix, 0, true);
-    if let Some(mut line) = connect(host, tls, to)?
-        && line.call(&post(plain)).is_ok_and(|a| drill::held(&a, &shared.prefix) == [0])
+    let request = drill::read(shared.version, &shared.prefix, 0, true);
+    if let Some(mut session) = connect(host, tls, endpoint)?
+        && session
+            .call(&post(request))
+            .is_ok_and(|response| drill::held(&response, &shared.prefix) == [0])
     {
         shared.plain.fetch_add(1, SeqCst);
     }

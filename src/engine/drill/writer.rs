@@ -1,4 +1,4 @@
-//! The one who writes, and at the end reads all back.
+//! The drill's write client, which also verifies all writes at the end.
 
 use std::{
     sync::atomic::Ordering::SeqCst,
@@ -16,12 +16,11 @@ use crate::{
     steps::training::drill,
 };
 
-/// From here on a time without an acknowledged write is told.
+/// Longer pauses between acknowledged writes are reported as gaps.
 const GAP: Duration = Duration::from_millis(200);
-/// How long the last look may take.
 const PROOF: Duration = Duration::from_secs(20);
 
-/// Writes ten times a second, each until it is acknowledged; a write that is due meanwhile waits.
+/// Writes ten times a second. Each write is retried until acknowledged, while later ones queue up.
 pub(super) fn write(
     shared: &Shared,
     member: &Member,
@@ -29,16 +28,15 @@ pub(super) fn write(
     tls: &TlsClient,
 ) -> Result<(), HostError> {
     let endpoints = shared.endpoints(member);
-    let (began, before) = (Instant::now(), shared.acked.load(SeqCst));
-    // How many are due by now.
+    let (started_at, initially_acked) = (Instant::now(), shared.acked.load(SeqCst));
     let due_now = || {
-        let passed = began.elapsed().as_millis() / EVERY.as_millis();
-        before + u64::try_from(passed).unwrap_or(u64::MAX)
+        let intervals = started_at.elapsed().as_millis() / EVERY.as_millis();
+        initially_acked + u64::try_from(intervals).unwrap_or(u64::MAX)
     };
-    let (mut last, mut told) = (Instant::now(), 0);
-    for to in endpoints.iter().cycle() {
-        let mut line = connect(host, tls, *to)?;
-        while let Some(open) = &mut line {
+    let (mut last_ack, mut ack_count) = (Instant::now(), 0);
+    for endpoint in endpoints.iter().cycle() {
+        let mut session = connect(host, tls, *endpoint)?;
+        while let Some(connection) = &mut session {
             if shared.cancel.is_cancelled() {
                 return Ok(());
             }
@@ -47,28 +45,28 @@ pub(super) fn write(
             }
             let due = due_now() + 1;
             shared.due.store(due, SeqCst);
-            let n = shared.acked.load(SeqCst);
-            if n >= due {
+            let sequence = shared.acked.load(SeqCst);
+            if sequence >= due {
                 if shared.cancel.sleep(Duration::from_millis(10)) {
                     return Ok(());
                 }
                 continue;
             }
-            let request = post(drill::write(shared.version, &shared.prefix, n));
-            if open.call::<IgnoredAny>(&request).is_err() {
-                line = None;
+            let request = post(drill::write(shared.version, &shared.prefix, sequence));
+            if connection.call::<IgnoredAny>(&request).is_err() {
+                session = None;
                 continue;
             }
-            let took = last.elapsed();
-            (last, told) = (Instant::now(), told + 1);
-            shared.acked.store(n + 1, SeqCst);
+            let gap = last_ack.elapsed();
+            (last_ack, ack_count) = (Instant::now(), ack_count + 1);
+            shared.acked.store(sequence + 1, SeqCst);
             shared.written.fetch_add(1, SeqCst);
-            if took > GAP && told > 1 {
-                let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
-                shared.tell(Drilled::Gap { ms, waited: due_now().saturating_sub(n) });
+            if gap > GAP && ack_count > 1 {
+                let ms = u64::try_from(gap.as_millis()).unwrap_or(u64::MAX);
+                shared.tell(Drilled::Gap { ms, waited: due_now().saturating_sub(sequence) });
             }
         }
-        drop(line);
+        drop(session);
         if let Some(through) = shared.finishing() {
             prove(shared, &through, host, tls);
             return Ok(());
@@ -81,13 +79,13 @@ pub(super) fn write(
     Ok(())
 }
 
-/// Reads all acknowledged writes back, and takes them away.
+/// Reads all acknowledged writes back, then deletes them.
 fn prove(shared: &Shared, through: &MemberName, host: &mut dyn Host, tls: &TlsClient) {
     let written = shared.acked.load(SeqCst);
-    let until = Instant::now() + PROOF;
+    let deadline = Instant::now() + PROOF;
     let Some(member) = shared.config.cluster.member(through) else { return };
-    while Instant::now() < until && !shared.cancel.is_cancelled() {
-        let Ok(Some(mut line)) = connect(host, tls, member.address) else {
+    while Instant::now() < deadline && !shared.cancel.is_cancelled() {
+        let Ok(Some(mut connection)) = connect(host, tls, member.address) else {
             if shared.cancel.sleep(EVERY) {
                 return;
             }
@@ -95,28 +93,28 @@ fn prove(shared: &Shared, through: &MemberName, host: &mut dyn Host, tls: &TlsCl
         };
         let mut found = 0;
         let mut from = 0;
-        let mut whole = true;
-        while from < written && whole {
-            match line.call(&post(drill::page(shared.version, &shared.prefix, from))) {
-                Ok(answer) => {
-                    let held = drill::held(&answer, &shared.prefix);
-                    found += held.iter().filter(|n| **n < written).count();
+        let mut complete = true;
+        while from < written && complete {
+            match connection.call(&post(drill::page(shared.version, &shared.prefix, from))) {
+                Ok(response) => {
+                    let stored = drill::held(&response, &shared.prefix);
+                    found += stored.iter().filter(|n| **n < written).count();
                 }
-                Err(_) => whole = false,
+                Err(_) => complete = false,
             }
             from += drill::PAGE;
         }
-        if whole {
+        if complete {
             let lost = written.saturating_sub(u64::try_from(found).unwrap_or(u64::MAX));
             let delete = post(drill::take_away(shared.version, &shared.prefix));
-            let cleaned = line.call::<IgnoredAny>(&delete).is_ok();
+            let cleaned = connection.call::<IgnoredAny>(&delete).is_ok();
             let by = through.clone();
             shared.tell(Drilled::Checked { by, written, lost, cleaned });
             return;
         }
     }
-    let says = format!(
+    let message = format!(
         "The {written} acknowledged writes could not be checked through {through} within 20 s."
     );
-    shared.tell(Drilled::Failed { says });
+    shared.tell(Drilled::Failed { says: message });
 }
