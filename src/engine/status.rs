@@ -1,5 +1,4 @@
-//! How a cluster is right now, as its own members say: whether clients can write, and how many members may
-//! still fail.
+//! Live cluster health: whether clients can write, and how many more members can fail.
 
 mod poll;
 
@@ -17,40 +16,38 @@ use crate::{
     steps::{diagnose::why_down::WhyDown, verify},
 };
 
-/// All members, as they answered at one moment.
+/// The result of polling all members once.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Status {
-    /// Those in the file, in its order; then those that only the cluster knows.
+    /// Members in cluster file order, followed by any that are only in etcd's member list.
     pub members: Vec<Asked>,
 }
 
-/// A member that was asked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Asked {
     pub name: String,
     pub address: Address,
     pub said: Result<MemberSeen, NoAnswer>,
-    /// How large its database may become, if it was asked.
+    /// The maximum database size, if known.
     pub quota_bytes: Option<u64>,
-    /// What its machine says, if it is down.
+    /// The diagnosis, if the member is down.
     pub why: Option<WhyDown>,
 }
 
-/// What that means for the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
     /// All members are up.
     Healthy,
     /// Clients can write, but not all members are up.
     Degraded,
-    /// Nobody can write.
+    /// Clients cannot write.
     NoWrites,
-    /// No member could be asked.
+    /// No member could be queried.
     Unknown,
 }
 
 impl Health {
-    /// For scripts.
+    /// A stable identifier for machine-readable output.
     #[must_use]
     pub fn id(self) -> &'static str {
         match self {
@@ -63,13 +60,13 @@ impl Health {
 }
 
 impl Asked {
-    /// It answered a read that needs a quorum.
+    /// Whether the member served a linearizable read.
     #[must_use]
     pub fn is_up(&self) -> bool {
         self.said.as_ref().is_ok_and(|seen| seen.reads)
     }
 
-    /// Why it is not up as seen from here, as a clause.
+    /// Why the member does not count as up, as a lower-case clause.
     #[must_use]
     pub fn trouble(&self) -> Option<String> {
         match &self.said {
@@ -82,7 +79,7 @@ impl Asked {
         self.said.as_ref().is_err_and(needs_login)
     }
 
-    /// It may be running, but its certificate has expired.
+    /// Whether the member's certificate has expired. etcd may still be running.
     fn has_expired(&self) -> bool {
         self.said.as_ref().is_err_and(NoAnswer::has_expired)
     }
@@ -97,15 +94,15 @@ fn needs_login(error: &NoAnswer) -> bool {
     matches!(error, NoAnswer::Node(HostError::NoRoot(_)))
 }
 
-/// What it means that all of so many voters are up.
+/// The headline for a healthy cluster with this many voters.
 #[must_use]
 pub fn all_up(voters: usize) -> String {
     let is = if voters == 1 { "is" } else { "are" };
-    let more = match fault_tolerance(voters) {
+    let tolerance = match fault_tolerance(voters) {
         0 => "None may fail.".to_owned(),
         spare => format!("You can lose {}.", number(spare)),
     };
-    format!("{} {is} up. {more}", capital(&all(voters, "member")))
+    format!("{} {is} up. {tolerance}", capital(&all(voters, "member")))
 }
 
 impl Status {
@@ -116,7 +113,7 @@ impl Status {
         newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
     }
 
-    /// Who may vote. Without any answer, those are the members in the file.
+    /// The number of voting members. Falls back to the cluster file if no member responded.
     fn voters(&self) -> usize {
         match self.list().iter().filter(|known| !known.learner).count() {
             0 => self.members.len(),
@@ -124,16 +121,16 @@ impl Status {
         }
     }
 
-    /// Voters for which that holds.
-    fn count(&self, fits: impl Fn(&Asked) -> bool) -> usize {
+    /// Counts the responding voters that match a predicate.
+    fn count(&self, predicate: impl Fn(&Asked) -> bool) -> usize {
         let learners = self.list().iter().filter(|known| known.learner);
         let learners: BTreeSet<MemberId> = learners.map(|known| known.id).collect();
-        let counts = |seen: &MemberSeen| !learners.contains(&seen.id);
-        let voters = self.members.iter().filter(|member| member.said.as_ref().is_ok_and(counts));
-        voters.filter(|member| fits(member)).count()
+        let is_voter = |seen: &MemberSeen| !learners.contains(&seen.id);
+        let voters = self.members.iter().filter(|member| member.said.as_ref().is_ok_and(is_voter));
+        voters.filter(|member| predicate(member)).count()
     }
 
-    /// An alarm stops the writes, not a lack of members.
+    /// Whether an alarm is blocking writes.
     #[must_use]
     pub fn has_alarm(&self) -> bool {
         self.members.iter().any(|member| member.has_alarm("NOSPACE") || member.has_alarm("CORRUPT"))
@@ -176,19 +173,19 @@ impl Status {
         if all { Health::Healthy } else { Health::Degraded }
     }
 
-    /// The same in a sentence or two.
+    /// Summarizes the cluster's health in a sentence or two.
     #[must_use]
     pub fn says(&self) -> String {
         let voters = self.voters();
         match self.health() {
             Health::Healthy => all_up(voters),
             Health::Degraded => {
-                let more = match self.spare() {
+                let tolerance = match self.spare() {
                     0 => ", but no other member may fail".to_owned(),
                     1 => "; you can lose one more member".to_owned(),
                     spare => format!("; you can lose {} more members", number(spare)),
                 };
-                format!("{} Writes still work{more}.", self.silent())
+                format!("{} Writes still work{tolerance}.", self.silent())
             }
             Health::NoWrites => self.why_no_writes(),
             Health::Unknown if self.members.iter().any(Asked::needs_login) => {
@@ -198,31 +195,32 @@ impl Status {
         }
     }
 
-    /// Who is not up.
+    /// A sentence that names the members that are not up.
     fn silent(&self) -> String {
-        let silent: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
-        let names: Vec<_> = silent.iter().map(|member| member.name.as_str()).collect();
+        let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
+        let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
         let down = |member: &&Asked| matches!(member.said, Err(NoAnswer::NotListening(_)));
-        let alone = |member: &&Asked| member.said.is_ok();
-        let what = match (silent.iter().all(down), silent.iter().all(alone), names.len()) {
-            (true, _, 1) => "is down",
-            (true, ..) => "are down",
-            (_, true, _) => "cannot reach the others",
-            _ if silent.iter().all(|member| member.needs_login()) => {
-                "cannot be checked without SSH"
-            }
-            (.., 1) => "does not answer",
-            _ => "do not answer",
-        };
-        let expired = silent.iter().all(|member| member.has_expired());
+        let isolated = |member: &&Asked| member.said.is_ok();
+        let predicate =
+            match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
+                (true, _, 1) => "is down",
+                (true, ..) => "are down",
+                (_, true, _) => "cannot reach the others",
+                _ if unavailable.iter().all(|member| member.needs_login()) => {
+                    "cannot be checked without SSH"
+                }
+                (.., 1) => "does not answer",
+                _ => "do not answer",
+            };
+        let expired = unavailable.iter().all(|member| member.has_expired());
         match names.as_slice() {
             [] => "Not all members could be asked.".to_owned(),
             [one] if expired => format!("{one}'s certificate has expired."),
-            [one] => format!("{one} {what}."),
+            [one] => format!("{one} {predicate}."),
             [first @ .., last] if expired => {
                 format!("The certificates of {} and {last} have expired.", first.join(", "))
             }
-            [first @ .., last] => format!("{} and {last} {what}.", first.join(", ")),
+            [first @ .., last] => format!("{} and {last} {predicate}.", first.join(", ")),
         }
     }
 
@@ -237,16 +235,16 @@ impl Status {
         if self.has_expired() {
             return "No client can connect: the members' certificates have expired.".to_owned();
         }
-        let (voters, answer) = (self.voters(), self.count(|_| true));
+        let (voters, responding) = (self.voters(), self.count(|_| true));
         let needed = quorum(voters);
-        if answer >= needed {
+        if responding >= needed {
             return "No writes: the members have no leader. They may not reach each other."
                 .to_owned();
         }
-        let (only, are) = match answer {
+        let (only, are) = match responding {
             0 => ("none".to_owned(), "is"),
             1 => ("only one".to_owned(), "is"),
-            _ => (format!("only {}", number(answer)), "are"),
+            _ => (format!("only {}", number(responding)), "are"),
         };
         let need = if needed == 1 { "is" } else { "are" };
         format!(
@@ -267,8 +265,8 @@ mod tests {
 
     const DOWN: NoAnswer = NoAnswer::NotListening(2379);
 
-    /// Members of a cluster of that size; each answers a consistent read, answers without a quorum, or says
-    /// nothing.
+    /// Builds a status with one member per entry: `Ok(true)` is up, `Ok(false)` has no quorum, and
+    /// `Err` does not respond.
     fn status(said: &[Result<bool, NoAnswer>]) -> Status {
         let known = |n: usize| KnownMember {
             id: MemberId(n as u64),
@@ -278,12 +276,12 @@ mod tests {
             learner: false,
         };
         let list: Vec<_> = (1..=said.len()).map(known).collect();
-        let asked = |(at, said): (usize, &Result<bool, NoAnswer>)| {
-            let name = format!("n{}", at + 1);
+        let member_status = |(index, said): (usize, &Result<bool, NoAnswer>)| {
+            let name = format!("n{}", index + 1);
             let seen = |reads| MemberSeen {
                 node: name.parse().unwrap(),
                 cluster: ClusterId(1),
-                id: MemberId(at as u64 + 1),
+                id: MemberId(index as u64 + 1),
                 leader: Some(MemberId(1)),
                 term: 2,
                 version: EtcdVersion::new(3, 6, 17),
@@ -293,17 +291,17 @@ mod tests {
                 knows: list.clone(),
                 errors: Vec::new(),
             };
-            let address = format!("10.0.0.{}", at + 1).parse().unwrap();
+            let address = format!("10.0.0.{}", index + 1).parse().unwrap();
             Asked { address, said: said.clone().map(seen), name, quota_bytes: None, why: None }
         };
-        Status { members: said.iter().enumerate().map(asked).collect() }
+        Status { members: said.iter().enumerate().map(member_status).collect() }
     }
 
     #[test]
-    fn the_headline_says_what_it_means_for_the_cluster() {
+    fn the_headline_describes_cluster_health() {
         let up = || Ok(true);
         let down = || Err(DOWN);
-        let silent = || Err(NoAnswer::TimedOut);
+        let unavailable = || Err(NoAnswer::TimedOut);
         let no_login = || Err(NoAnswer::Node(HostError::NoRoot(String::new())));
         let expired = || {
             let (fault, reason) = (TlsFault::Expired, String::new());
@@ -365,14 +363,14 @@ mod tests {
             ),
             (vec![silent(); 3], Health::Unknown, "No member answers."),
         ];
-        for (said, health, says) in cases {
-            let status = status(&said);
-            assert_eq!((status.health(), status.says().as_str()), (health, says));
+        for (responses, health, headline) in cases {
+            let status = status(&responses);
+            assert_eq!((status.health(), status.says().as_str()), (health, headline));
         }
     }
 
     #[test]
-    fn a_full_database_takes_no_writes_although_all_are_up() {
+    fn a_full_database_blocks_writes_with_all_members_up() {
         let mut full = status(&[Ok(true), Ok(true), Ok(true)]);
         let seen = full.members[0].said.as_mut().unwrap();
         seen.errors.push("memberID:1 alarm:NOSPACE ".to_owned());

@@ -1,5 +1,5 @@
-//! Asks all members at the same time, as a client does: with a certificate, and without root. SSH is
-//! the fallback where that fails, and finds out why a member is down.
+//! Polls all members in parallel on their client ports, which needs a certificate but no login. SSH
+//! is the fallback, and is also used to find out why a member is down.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,95 +30,97 @@ use crate::{
     steps::diagnose::{why_down, why_down::WhyDown},
 };
 
-/// How long a connection or an answer may take.
+/// The timeout for connecting, and for each response.
 const LIMIT: Duration = Duration::from_secs(2);
-/// How long a status waits for the causes; later ones are in the next status.
+/// How long a poll waits for diagnoses. Slower ones appear in the next poll.
 const PATIENCE: Duration = Duration::from_millis(500);
 
 /// Logs in to a member's node.
 pub type LogIn = dyn Fn(&Member) -> Result<Box<dyn Host>, NoAnswer> + Send + Sync;
 
-/// Logs in to a member's node over that connector.
+/// Logs in to a member's node through a [`Connector`].
 ///
 /// # Errors
-/// If the node cannot be reached, or refuses.
-pub fn log_in(connect: &dyn Connector, member: &Member) -> Result<Box<dyn Host>, NoAnswer> {
-    let connection = connect.connect(member, &Cancel::default());
-    connection.map(|open| open.host).map_err(|no| NoAnswer::Unusable(no.reason))
+/// If the node is unreachable or rejects the login.
+pub fn log_in(connector: &dyn Connector, member: &Member) -> Result<Box<dyn Host>, NoAnswer> {
+    let connection = connector.connect(member, &Cancel::default());
+    connection.map(|open| open.host).map_err(|failure| NoAnswer::Unusable(failure.reason))
 }
 
-/// Asks the members as often as you like: from this computer, or through SSH if none can be reached from here.
+/// Polls the members directly, or through SSH if none is reachable from this computer.
 pub struct StatusReader {
     cluster: Arc<Cluster>,
     vault: Arc<Vault>,
     log_in: Option<Box<LogIn>>,
-    /// SSH was needed the last time.
+    /// The last poll needed SSH.
     far: AtomicBool,
-    /// Logins that stay open until the next time.
+    /// SSH connections kept open between polls.
     hosts: Mutex<BTreeMap<MemberName, Box<dyn Host>>>,
     causes: Mutex<Causes>,
-    /// How large each member's database may become, if it says so. That changes only when etcd is restarted.
+    /// Cached database quotas in bytes. A quota changes only when etcd restarts.
     quotas: Mutex<BTreeMap<Address, Option<u64>>>,
 }
 
-/// Why members are down.
+/// Diagnoses of the members that are down.
 #[derive(Default)]
 struct Causes {
     known: BTreeMap<MemberName, WhyDown>,
-    /// Their machines have not answered yet.
+    /// Members whose diagnosis is still running.
     asked: BTreeSet<MemberName>,
 }
 
 impl StatusReader {
-    /// Without `log_in`, it never uses SSH.
+    /// Creates a reader. Without `log_in`, SSH is never used.
     #[must_use]
     pub fn new(cluster: Arc<Cluster>, vault: Arc<Vault>, log_in: Option<Box<LogIn>>) -> Self {
-        let (far, hosts) = (AtomicBool::new(false), Mutex::default());
+        let (tunneled, hosts) = (AtomicBool::new(false), Mutex::default());
         let (causes, quotas) = (Mutex::default(), Mutex::default());
-        Self { cluster, vault, log_in, far, hosts, causes, quotas }
+        Self { cluster, vault, log_in, far: tunneled, hosts, causes, quotas }
     }
 
-    /// Asks all members, and the machines of those that are down.
+    /// Polls all members, and diagnoses those that are down.
     pub fn with_causes(self: &Arc<Self>) -> Status {
         let mut status = self.members();
-        // Those in the file come first, in its order.
-        let both = self.cluster.members.iter().zip(&mut status.members);
-        let (down, up): (Vec<_>, Vec<_>) = both.partition(|(_, asked)| asked.said.is_err());
+        // `status.members` starts with the cluster file's members, in the same order.
+        let pairs = self.cluster.members.iter().zip(&mut status.members);
+        let (down, up): (Vec<_>, Vec<_>) =
+            pairs.partition(|(_, member_status)| member_status.said.is_err());
         for (member, _) in up {
             self.causes().known.remove(&member.name);
         }
         self.ask_why(down.iter().map(|(member, _)| (*member).clone()));
-        for (member, asked) in down {
-            asked.why = self.causes().known.get(&member.name).cloned();
+        for (member, member_status) in down {
+            member_status.why = self.causes().known.get(&member.name).cloned();
         }
         status
     }
 
-    /// Each on a thread of its own: a machine that is off takes longer than anyone wants to wait.
+    /// Diagnoses each member on a background thread, because connecting to a machine that is off
+    /// takes too long to wait for.
     fn ask_why(self: &Arc<Self>, down: impl Iterator<Item = Member>) {
         let (done, answers) = channel();
-        let mut open = 0;
+        let mut pending = 0;
         for member in down {
             if self.log_in.is_none() || !self.causes().asked.insert(member.name.clone()) {
                 continue;
             }
             let (reader, done) = (Arc::clone(self), done.clone());
-            let asking = thread::Builder::new().name("cause".to_owned()).spawn(move || {
-                let why = reader.why(&member);
+            let spawned = thread::Builder::new().name("cause".to_owned()).spawn(move || {
+                let cause = reader.why(&member);
                 let mut causes = reader.causes();
                 causes.asked.remove(&member.name);
                 causes.known.remove(&member.name);
-                causes.known.extend(why.map(|why| (member.name, why)));
+                causes.known.extend(cause.map(|cause| (member.name, cause)));
                 drop(causes);
                 // The receiver is gone if the answer is late.
                 let _ = done.send(());
             });
-            open += usize::from(asking.is_ok());
+            pending += usize::from(spawned.is_ok());
         }
-        let until = Instant::now() + PATIENCE;
-        for _ in 0..open {
-            let left = until.saturating_duration_since(Instant::now());
-            if answers.recv_timeout(left).is_err() {
+        let deadline = Instant::now() + PATIENCE;
+        for _ in 0..pending {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            if answers.recv_timeout(remaining).is_err() {
                 return;
             }
         }
@@ -133,17 +135,17 @@ impl StatusReader {
         why_down::read(&member.name, &answers.first()?.stdout)
     }
 
-    /// Asks all members.
+    /// Polls all members, without diagnosing those that are down.
     pub fn members(&self) -> Status {
         let mut refused = BTreeMap::new();
         if !self.is_tunneled() {
             let status = self.ask(&|member| self.directly(member));
-            let answers = status.members.iter().any(|member| member.said.is_ok());
+            let any_responded = status.members.iter().any(|member| member.said.is_ok());
             // A firewall's REJECT looks like a closed port (iptables-extensions(8)).
             let unreachable = |member: &Asked| {
                 matches!(member.said, Err(NoAnswer::TimedOut | NoAnswer::NotListening(_)))
             };
-            if answers || self.log_in.is_none() || !status.members.iter().any(unreachable) {
+            if any_responded || self.log_in.is_none() || !status.members.iter().any(unreachable) {
                 return status;
             }
             let errors =
@@ -174,10 +176,10 @@ impl StatusReader {
         }
     }
 
-    /// Asks those in the file, then those that only the cluster knows.
-    fn ask(&self, one: &AskOne<'_>) -> Status {
+    /// Queries the members in the cluster file, then any others in etcd's member list.
+    fn ask(&self, query: &AskOne<'_>) -> Status {
         let in_file = &self.cluster.members;
-        let mut status = Status { members: side_by_side(in_file, one) };
+        let mut status = Status { members: side_by_side(in_file, query) };
         let unlisted = status.list().iter().filter_map(|known| {
             let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
             let is_in_file = in_file.iter().any(|member| member.address == address);
@@ -186,9 +188,10 @@ impl StatusReader {
             Some(Member { name, address, ..first.clone() })
         });
         let unlisted: Vec<_> = unlisted.collect();
-        status.members.extend(side_by_side(&unlisted, one));
-        for asked in &mut status.members {
-            asked.quota_bytes = self.quotas().get(&asked.address).copied().flatten();
+        status.members.extend(side_by_side(&unlisted, query));
+        for member_status in &mut status.members {
+            member_status.quota_bytes =
+                self.quotas().get(&member_status.address).copied().flatten();
         }
         status
     }
@@ -198,34 +201,34 @@ impl StatusReader {
         mut host: Box<dyn Host>,
         member: &Member,
     ) -> Result<MemberSeen, NoAnswer> {
-        let said = self.one(host.as_mut(), member);
-        // Any other answer may mean that the connection is lost.
-        if matches!(said, Ok(_) | Err(NoAnswer::NotListening(_))) {
+        let response = self.one(host.as_mut(), member);
+        // After any other error, the SSH connection may be broken.
+        if matches!(response, Ok(_) | Err(NoAnswer::NotListening(_))) {
             self.hosts().insert(member.name.clone(), host);
         }
-        said
+        response
     }
 
     fn one(&self, host: &mut dyn Host, member: &Member) -> Result<MemberSeen, NoAnswer> {
         let identity = identity_for(&self.vault, &member.name)?;
         let with_quota = !self.quotas().contains_key(&member.address);
-        let told = ask_as_client(host, member, identity, with_quota);
-        match &told {
+        let result = ask_as_client(host, member, identity, with_quota);
+        match &result {
             Ok((_, quota)) if with_quota => drop(self.quotas().insert(member.address, *quota)),
             Ok(_) => {}
             Err(_) => drop(self.quotas().remove(&member.address)),
         }
-        told.map(|(seen, _)| seen)
+        result.map(|(seen, _)| seen)
     }
 
-    /// The open login to a member's node, or a new one.
+    /// Takes the cached connection to a member's node, or opens a new one.
     fn host(&self, member: &Member) -> Result<Box<dyn Host>, NoAnswer> {
-        let open = self.hosts().remove(&member.name);
+        let cached = self.hosts().remove(&member.name);
         let log_in = || match &self.log_in {
             Some(log_in) => log_in(member),
             None => Err(NoAnswer::TimedOut),
         };
-        open.map_or_else(log_in, Ok)
+        cached.map_or_else(log_in, Ok)
     }
 
     fn hosts(&self) -> MutexGuard<'_, BTreeMap<MemberName, Box<dyn Host>>> {
@@ -241,7 +244,7 @@ impl StatusReader {
     }
 }
 
-/// From this computer straight to the members.
+/// A [`Host`] that dials from this computer, without SSH. It cannot run scripts.
 struct Direct;
 
 impl Host for Direct {
@@ -271,18 +274,18 @@ impl Host for Direct {
     }
 }
 
-/// Asks a member.
 type AskOne<'a> = dyn Fn(&Member) -> Result<MemberSeen, NoAnswer> + Sync + 'a;
 
-fn side_by_side(members: &[Member], one: &AskOne<'_>) -> Vec<Asked> {
+fn side_by_side(members: &[Member], query: &AskOne<'_>) -> Vec<Asked> {
     thread::scope(|scope| {
-        let asked: Vec<_> =
+        let threads: Vec<_> =
             members.iter().map(|member| (member, scope.spawn(move || one(member)))).collect();
-        let answers = asked.into_iter().map(|(member, thread)| {
-            let broken = |_| Err(NoAnswer::Unusable("internal error; please report it".to_owned()));
-            let said = thread.join().unwrap_or_else(broken);
+        let answers = threads.into_iter().map(|(member, thread)| {
+            let panicked =
+                |_| Err(NoAnswer::Unusable("internal error; please report it".to_owned()));
+            let response = thread.join().unwrap_or_else(panicked);
             let (name, address) = (member.name.to_string(), member.address);
-            Asked { name, address, said, quota_bytes: None, why: None }
+            Asked { name, address, said: response, quota_bytes: None, why: None }
         });
         answers.collect()
     })
