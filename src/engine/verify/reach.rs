@@ -1,5 +1,5 @@
-//! Whether the others can be reached from a member's node: on the peer port, as its etcd does it,
-//! and the next one on its client port too.
+//! Checks connectivity from a member's node to every other member's peer port, and to the next
+//! member's client port.
 
 use std::{
     io::{Read, Write},
@@ -24,39 +24,40 @@ use crate::{
     steps::verify::PathFault,
 };
 
-/// How long connecting may take, and each answer. Members are near each other: an election begins
-/// after 1 s.
+/// The timeout for connecting, and for each response. It is ample, given etcd's election timeout of
+/// 1 s.
 const LIMIT: Duration = Duration::from_secs(2);
-/// More bytes than fit into any packet, jumbo frames included: raft sends such requests too.
+/// Exceeds any MTU, including jumbo frames, as Raft messages can.
 const LARGE: usize = 10_000;
 
 impl Prover {
-    /// Calls all other members; what was seen goes to `tell`.
+    /// Probes the path to each other member, and emits the results.
     pub(super) fn reach_others(
         &self,
         node: &mut Node<'_>,
         cancel: &Cancel,
-        tell: &mut Tell<'_>,
+        emit: &mut Tell<'_>,
     ) -> Result<(), HostError> {
-        let first = Instant::now();
-        let ports = |nth| if nth == 0 { &[PEER_PORT, CLIENT_PORT][..] } else { &[PEER_PORT] };
-        let all = self.others.iter().enumerate().flat_map(|(nth, other)| {
-            ports(nth).iter().map(|port| SocketAddr::new(other.address.ip(), *port))
+        let started_at = Instant::now();
+        let ports = |index| if index == 0 { &[PEER_PORT, CLIENT_PORT][..] } else { &[PEER_PORT] };
+        let addresses = self.others.iter().enumerate().flat_map(|(index, other)| {
+            ports(index).iter().map(|port| SocketAddr::new(other.address.ip(), *port))
         });
-        let all: Vec<_> = all.collect();
-        let answers = self.requests(node.host.as_mut(), &all);
-        let answered = all.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
+        let addresses: Vec<_> = addresses.collect();
+        let answers = self.requests(node.host.as_mut(), &addresses);
+        let answered =
+            addresses.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
         let answered: Vec<_> = answered.collect();
-        for (nth, other) in self.others.iter().enumerate() {
+        for (index, other) in self.others.iter().enumerate() {
             let mut fault = None;
-            for port in ports(nth) {
+            for port in ports(index) {
                 if answered.contains(&&SocketAddr::new(other.address.ip(), *port)) {
                     continue;
                 }
-                // Asked again alone, to learn why there was no answer.
+                // Retry this address alone, to classify the failure.
                 fault = self.reach(node, other, *port)?;
-                // A short loss of the network passes.
-                if matches!(fault, Some(PathFault::Silent(_))) && first.elapsed() < SETTLE {
+                // Tolerate a brief network outage.
+                if matches!(fault, Some(PathFault::Silent(_))) && started_at.elapsed() < SETTLE {
                     fault = self.reach(node, other, *port)?;
                 }
                 if fault.is_some() {
@@ -66,14 +67,14 @@ impl Prover {
             if cancel.is_cancelled() {
                 return Err(HostError::Cancelled);
             }
-            let what = Observation::Path(PathSeen {
+            let observation = Observation::Path(PathSeen {
                 from: self.member.name.clone(),
                 to: other.name.clone(),
                 address: other.address,
                 fault: fault.map(|fault| fault.to_string()),
-                took_us: micros(first),
+                took_us: micros(started_at),
             });
-            tell(RunEvent::Seen { what });
+            tell(RunEvent::Seen { what: observation });
         }
         Ok(())
     }
@@ -85,7 +86,7 @@ impl Prover {
         port: u16,
     ) -> Result<Option<PathFault>, HostError> {
         let to = SocketAddr::new(other.address.ip(), port);
-        let began = Instant::now();
+        let started_at = Instant::now();
         let fault = match self.requests(node.host.as_mut(), &[to]).pop() {
             Some(Ok(())) => return Ok(None),
             Some(Err(NoAnswer::Node(error))) if fatal(&error) => return Err(error),
@@ -93,8 +94,8 @@ impl Prover {
             None => NoAnswer::TimedOut,
         };
         Ok(Some(match fault {
-            NoAnswer::NotListening(_) if began.elapsed() >= LIMIT => {
-                // The node still tries, and opens no other tunnel on that connection meanwhile.
+            NoAnswer::NotListening(_) if started_at.elapsed() >= LIMIT => {
+                // sshd is still trying to connect, which blocks other tunnels on this connection.
                 let reason = "no second connection to it".to_owned();
                 *node.host = (node.connect)().ok_or(HostError::Lost { reason })?;
                 PathFault::Silent(port)
@@ -108,26 +109,31 @@ impl Prover {
         }))
     }
 
-    /// Asks them all at the same time. Those whose answer is missing have not been tried.
+    /// Probes the addresses concurrently. If the result is shorter, the remaining ones were not
+    /// tried.
     fn requests(&self, host: &mut dyn Host, to: &[SocketAddr]) -> Vec<Result<(), NoAnswer>> {
-        let version = get(&format!("/version?{}", "0".repeat(LARGE)));
+        let request = get(&format!("/version?{}", "0".repeat(LARGE)));
         let dialed = host.dial_all(to, LIMIT).into_iter().zip(to);
-        let greeted: Vec<Result<_, NoAnswer>> = dialed
+        let handshakes: Vec<Result<_, NoAnswer>> = dialed
             .map(|(wire, to)| Ok(self.identity.on(to.port()).greet(wire?, to.ip())?))
             .collect();
-        let asked: Vec<Result<_, NoAnswer>> = greeted
+        let connections: Vec<Result<_, NoAnswer>> = handshakes
             .into_iter()
-            .map(|greeted| {
-                let mut open = EtcdConnection::from_handshake(greeted?)?;
-                open.pipeline([&version])?;
-                Ok(open)
+            .map(|handshake| {
+                let mut connection = EtcdConnection::from_handshake(handshake?)?;
+                connection.pipeline([&request])?;
+                Ok(connection)
             })
             .collect();
-        asked.into_iter().map(|open| open?.receive::<IgnoredAny>().map(drop)).collect()
+        connections
+            .into_iter()
+            .map(|connection| connection?.receive::<IgnoredAny>().map(drop))
+            .collect()
     }
 }
 
-/// Whether anything comes back for a few bytes: a TLS server answers them, or hangs up.
+/// Whether a small packet gets through. A TLS server either responds to it or closes the
+/// connection.
 fn answers_a_small_packet(host: &mut dyn Host, to: SocketAddr) -> bool {
     let Ok(mut wire) = host.dial(to, LIMIT) else { return false };
     wire.write_all(b"GET / HTTP/1.0\r\n\r\n").is_ok() && wire.read(&mut [0; 1]).is_ok()
