@@ -1,4 +1,4 @@
-//! How the engine connects to a node.
+//! The interface through which the engine logs in to nodes.
 
 pub mod ssh;
 
@@ -10,32 +10,27 @@ use crate::{
 
 /// A connection to a node.
 pub struct Connection {
-    /// The connection.
     pub host: Box<dyn Host>,
-    /// As whom.
     pub user: String,
-    /// With what.
     pub with: With,
-    /// How root is had.
+    /// How root privileges are obtained, for display: for example, "sudo".
     pub root: String,
 }
 
-/// Why the connection failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConnectFailure {
-    /// As a clause: "the host key has changed".
+    /// A lower-case clause, such as "the host key has changed".
     pub reason: String,
-    /// Trying again may help, because there was no answer.
+    /// The node did not respond, so a retry may succeed.
     pub again: bool,
-    /// The finding that explains it.
     pub finding: Finding,
 }
 
 /// Connects to nodes: over SSH, or to simulated ones in tests.
 pub trait Connector: Send + Sync {
-    /// Logs in to that member's node.
+    /// Logs in to the member's node.
     ///
     /// # Errors
-    /// If it was not let in.
+    /// If the node is unreachable or rejects the login.
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>>;
 }

@@ -21,18 +21,16 @@ use crate::{
     },
 };
 
-/// A person may think for a day.
 const THINKING: Duration = Duration::from_hours(24);
-/// How soon a cancel is heard by who waits for another's password.
+/// How often a login that waits for another login's password checks for cancellation.
 const TICK: Duration = Duration::from_millis(50);
 
-/// Logs in over SSH.
 pub struct SshConnector {
     login: Login,
     keys: Keys,
     prompter: Arc<AskedOnce>,
     accept_new_host_keys: bool,
-    /// A member with a new machine.
+    /// A member whose machine was replaced, so its host key may have changed.
     replaced: Option<MemberName>,
     /// Machines that are known to be switched off, and the command that starts them.
     off: (Vec<MemberName>, String),
@@ -48,20 +46,20 @@ impl SshConnector {
         Self { login, keys, prompter, accept_new_host_keys: accept_new, replaced, off }
     }
 
-    /// Accepts a new host key from that member, because its machine was replaced.
+    /// Accepts a changed host key from a member whose machine was replaced.
     #[must_use]
     pub fn with_replaced(self, replaced: Option<MemberName>) -> Self {
         Self { replaced, ..self }
     }
 
-    /// Does not try these machines, because they are switched off. `start` is the command that
-    /// starts them.
+    /// Fails immediately for `nodes`, which are switched off. `start` is the command that starts
+    /// them.
     #[must_use]
     pub fn with_off(self, nodes: Vec<MemberName>, start: String) -> Self {
         Self { off: (nodes, start), ..self }
     }
 
-    /// Uses another login, and keeps the answers given so far.
+    /// Returns a connector for another login that shares the cached credentials.
     #[must_use]
     pub fn by(&self, login: Login) -> Self {
         Self {
@@ -74,13 +72,13 @@ impl SshConnector {
         }
     }
 
-    /// The same login, with the answers given so far. It asks nothing.
+    /// Returns a connector that uses the cached credentials and never prompts.
     #[must_use]
     pub fn without_questions(&self) -> Self {
         let silent = AskedOnce::new(Arc::new(Nobody));
-        for (whose, password) in self.prompter.passwords().iter() {
+        for (account, password) in self.prompter.passwords().iter() {
             if let Password::Right(secret) = password {
-                silent.passwords().insert(whose.clone(), Password::Right(secret.clone()));
+                silent.passwords().insert(account.clone(), Password::Right(secret.clone()));
             }
         }
         Self {
@@ -91,12 +89,12 @@ impl SshConnector {
         }
     }
 
-    /// Opens a shell for the person on that member's node, on a session of its own.
+    /// Opens an interactive shell on the member's node, in a new SSH session.
     ///
     /// # Errors
-    /// Why not, as a clause.
+    /// If the login fails or the shell cannot be opened. The message is a lower-case clause.
     pub fn shell(&self, member: &Member, size: Size, cancel: &Cancel) -> Result<Shell, String> {
-        let ssh = self.log_in(member, cancel).map_err(|no| no.reason)?;
+        let ssh = self.log_in(member, cancel).map_err(|failure| failure.reason)?;
         ssh.open_shell(size).map_err(|error| error.to_string())
     }
 
@@ -128,15 +126,15 @@ impl Connector for SshConnector {
     }
 }
 
-/// A password is asked for once and tried on one machine; only then the others use it. Five wrong
-/// ones at the same moment would lock the account (`pam_faillock`).
+/// Prompts for each password once, and tries it on one machine before sharing it. Five simultaneous
+/// failures would lock the account (`pam_faillock`).
 struct AskedOnce {
     person: Arc<dyn Prompter>,
     passwords: Mutex<BTreeMap<Whose, Password>>,
     settled: Condvar,
 }
 
-/// Whose password it is. The nodes share theirs; a host on the way has its own.
+/// The cache key of a password. Nodes share passwords, but each jump host has its own.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Whose {
     Login(String),
@@ -150,94 +148,101 @@ enum Password {
 }
 
 impl AskedOnce {
-    fn new(person: Arc<dyn Prompter>) -> Self {
-        Self { person, passwords: Mutex::default(), settled: Condvar::new() }
+    fn new(prompter: Arc<dyn Prompter>) -> Self {
+        Self { person: prompter, passwords: Mutex::default(), settled: Condvar::new() }
     }
 
     fn passwords(&self) -> MutexGuard<'_, BTreeMap<Whose, Password>> {
         self.passwords.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// This thread's login came to its end: what it tried is right, or is forgotten.
-    fn settle(&self, right: bool) {
-        let me = thread::current().id();
+    /// Ends this thread's login attempt. Its passwords are kept on success, and discarded
+    /// otherwise.
+    fn settle(&self, succeeded: bool) {
+        let this_thread = thread::current().id();
         let mut passwords = self.passwords();
-        for (whose, password) in std::mem::take(&mut *passwords) {
+        for (account, password) in std::mem::take(&mut *passwords) {
             let password = match password {
-                Password::OnTrial(who, secret) if who == me => match secret.filter(|_| right) {
-                    Some(secret) => Password::Right(secret),
-                    None => continue,
-                },
+                Password::OnTrial(owner, secret) if owner == this_thread => {
+                    match secret.filter(|_| succeeded) {
+                        Some(secret) => Password::Right(secret),
+                        None => continue,
+                    }
+                }
                 other => other,
             };
-            passwords.insert(whose, password);
+            passwords.insert(account, password);
         }
         self.settled.notify_all();
     }
 }
 
-/// Asks for one login, which may be cancelled while the person thinks.
+/// The prompter for a single login, which can be cancelled while a prompt is open.
 struct Asking<'a> {
     once: &'a AskedOnce,
     cancel: &'a Cancel,
 }
 
 impl Prompter for Asking<'_> {
-    fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        self.once.ask(ask, self.cancel)
+    fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+        self.once.ask(prompt, self.cancel)
     }
 
-    fn saw(&self, seen: &PresentedHostKey) {
-        self.once.person.saw(seen);
+    fn saw(&self, host_key: &PresentedHostKey) {
+        self.once.person.saw(host_key);
     }
 }
 
 impl AskedOnce {
-    /// Nobody takes a person's question back, so it is asked on a thread of its own.
-    fn person(&self, ask: &Prompt, cancel: &Cancel) -> Option<Reply> {
-        let (person, ask) = (Arc::clone(&self.person), ask.clone());
-        cancel.alone("question", THINKING, move || person.ask(&ask)).flatten()
+    /// Prompts on a separate thread, because a prompt cannot be interrupted.
+    fn prompt_user(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
+        let (prompter, prompt) = (Arc::clone(&self.person), prompt.clone());
+        cancel.alone("question", THINKING, move || prompter.ask(&prompt)).flatten()
     }
 
-    fn ask(&self, ask: &Prompt, cancel: &Cancel) -> Option<Reply> {
-        let (whose, again) = match ask {
-            Prompt::Password { user, host, hop: true, again } => {
-                (Whose::Hop { host: host.clone(), user: user.clone() }, *again)
+    fn ask(&self, prompt: &Prompt, cancel: &Cancel) -> Option<Reply> {
+        let (account, is_retry) = match prompt {
+            Prompt::Password { user, host, hop: true, again: is_retry } => {
+                (Whose::Hop { host: host.clone(), user: user.clone() }, *is_retry)
             }
-            Prompt::Password { user, again, .. } => (Whose::Login(user.clone()), *again),
-            Prompt::SudoPassword { user, again, .. } => (Whose::Sudo(user.clone()), *again),
-            // Each waits for its own answer.
+            Prompt::Password { user, again: is_retry, .. } => {
+                (Whose::Login(user.clone()), *is_retry)
+            }
+            Prompt::SudoPassword { user, again: is_retry, .. } => {
+                (Whose::Sudo(user.clone()), *is_retry)
+            }
+            // Replies to these prompts are not cached here.
             Prompt::HostKey { .. } | Prompt::Passphrase { .. } | Prompt::Interactive { .. } => {
-                return self.person(ask, cancel);
+                return self.prompt_user(prompt, cancel);
             }
         };
-        let me = thread::current().id();
+        let this_thread = thread::current().id();
         let mut passwords = self.passwords();
         loop {
-            match passwords.get(&whose) {
-                Some(Password::Right(secret)) if !again => {
+            match passwords.get(&account) {
+                Some(Password::Right(secret)) if !is_retry => {
                     return Some(Reply::Secret(secret.clone()));
                 }
-                Some(Password::OnTrial(who, _)) if *who != me => {
+                Some(Password::OnTrial(owner, _)) if *owner != this_thread => {
                     if cancel.is_cancelled() {
                         return None;
                     }
                     let waited = self.settled.wait_timeout(passwords, TICK);
                     passwords = waited.unwrap_or_else(PoisonError::into_inner).0;
                 }
-                // Right elsewhere and wrong here: this machine has one of its own.
+                // This machine rejected the shared password, so it must have a different one.
                 Some(Password::Right(_)) => {
                     drop(passwords);
-                    return self.person(ask, cancel);
+                    return self.prompt_user(prompt, cancel);
                 }
                 _ => break,
             }
         }
-        passwords.insert(whose.clone(), Password::OnTrial(me, None));
+        passwords.insert(account.clone(), Password::OnTrial(this_thread, None));
         drop(passwords);
-        let reply = self.person(ask, cancel);
+        let reply = self.prompt_user(prompt, cancel);
         if let Some(Reply::Secret(secret)) = &reply {
-            self.passwords().insert(whose, Password::OnTrial(me, Some(secret.clone())));
+            self.passwords().insert(account, Password::OnTrial(this_thread, Some(secret.clone())));
         }
         reply
     }
@@ -247,35 +252,35 @@ impl AskedOnce {
 mod tests {
     use super::*;
 
-    /// Every host has another password, and each question is counted.
+    /// Replies with the host name as the password, and records each prompt.
     #[derive(Default)]
     struct ByHost(Mutex<Vec<String>>);
 
     impl Prompter for ByHost {
-        fn ask(&self, ask: &Prompt) -> Option<Reply> {
-            let Prompt::Password { host, .. } = ask else { return None };
+        fn ask(&self, prompt: &Prompt) -> Option<Reply> {
+            let Prompt::Password { host, .. } = prompt else { return None };
             self.0.lock().unwrap().push(host.clone());
             Some(Reply::Secret(Secret::new(host.clone().into_bytes())))
         }
     }
 
     #[test]
-    fn a_host_on_the_way_has_a_password_of_its_own() {
-        let person = Arc::new(ByHost::default());
-        let once = AskedOnce::new(Arc::clone(&person) as Arc<_>);
-        let given = |host: &str, hop| {
+    fn a_jump_host_has_its_own_password() {
+        let prompter = Arc::new(ByHost::default());
+        let cache = AskedOnce::new(Arc::clone(&prompter) as Arc<_>);
+        let password_for = |host: &str, hop| {
             let (user, host) = ("ops".to_owned(), host.to_owned());
-            let ask = Prompt::Password { user, host, hop, again: false };
-            match once.ask(&ask, &Cancel::default()) {
+            let prompt = Prompt::Password { user, host, hop, again: false };
+            match cache.ask(&prompt, &Cancel::default()) {
                 Some(Reply::Secret(secret)) => secret.reveal().to_vec(),
                 _ => Vec::new(),
             }
         };
-        assert_eq!(given("bastion", true), b"bastion");
-        assert_eq!(given("n1", false), b"n1", "not what was typed for the bastion");
-        once.settle(true);
-        assert_eq!(given("bastion", true), b"bastion");
-        assert_eq!(given("n2", false), b"n1", "the nodes share theirs");
-        assert_eq!(*person.0.lock().unwrap(), ["bastion", "n1"]);
+        assert_eq!(password_for("bastion", true), b"bastion");
+        assert_eq!(password_for("n1", false), b"n1", "not what was typed for the bastion");
+        cache.settle(true);
+        assert_eq!(password_for("bastion", true), b"bastion");
+        assert_eq!(password_for("n2", false), b"n1", "the nodes share theirs");
+        assert_eq!(*prompter.0.lock().unwrap(), ["bastion", "n1"]);
     }
 }
