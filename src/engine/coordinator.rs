@@ -1,4 +1,4 @@
-//! The engine's main loop: it takes in reports and orders, updates the progress, and hands out jobs.
+//! The engine's main loop: handles worker reports and user commands, and dispatches jobs.
 
 mod commands;
 mod drill;
@@ -35,13 +35,13 @@ use crate::{
     steps::Facts,
 };
 
-/// How long it waits if nothing is due.
+/// The receive timeout when no timer is pending.
 const IDLE: Duration = Duration::from_hours(1);
 
 /// How long to wait for members that are just starting, or electing a leader, before anything is planned.
 const STARTING: Duration = Duration::from_secs(10);
 
-/// A run, from its first event to its last.
+/// Owns the state of a run, and emits all its events.
 pub(super) struct Coordinator {
     config: RunConfig,
     run: RunProgress,
@@ -71,7 +71,7 @@ pub(super) struct Coordinator {
     /// When the first survey of all nodes was complete, or the first one after the last change.
     surveyed_at: Option<Instant>,
     drill: Option<drill::Drill>,
-    /// For the clients of a drill.
+    /// Kept for starting the drill's clients.
     connect: Option<Arc<dyn Connector>>,
     inbox: Option<SyncSender<Message>>,
 }
@@ -105,7 +105,7 @@ impl Coordinator {
     /// Runs until everything is done, or the user leaves.
     pub(super) fn run_to_end(
         mut self,
-        connect: &Arc<dyn Connector>,
+        connector: &Arc<dyn Connector>,
         cancel: &Cancel,
         inbox: &SyncSender<Message>,
         messages: &Receiver<Message>,
@@ -115,17 +115,17 @@ impl Coordinator {
             frame::BEFORE,
             frame::AFTER
         ))));
-        if self.start_workers(connect, cancel, inbox).is_err() {
+        if self.start_workers(connector, cancel, inbox).is_err() {
             self.tell(RunEvent::RunEnded { ended: Ended::Incomplete });
             return;
         }
-        (self.connect, self.inbox) = (Some(Arc::clone(connect)), Some(inbox.clone()));
+        (self.connect, self.inbox) = (Some(Arc::clone(connector)), Some(inbox.clone()));
         let first = self.config.steps().first().copied().unwrap_or(Step::Preflight);
         for member in self.config.cluster.members.clone() {
             self.tell(RunEvent::StepStarted { node: member.name, step: first });
         }
         while !(self.hand_out_jobs() && self.is_over()) {
-            self.measure_quorum(connect, inbox);
+            self.measure_quorum(connector, inbox);
             let due = self.outputs.due().into_iter().chain(self.next_check).min();
             let wait = due.map_or(IDLE, |due| due.saturating_duration_since(Instant::now()));
             match messages.recv_timeout(wait) {
@@ -136,11 +136,11 @@ impl Coordinator {
             let due = self.outputs.take_due(Instant::now());
             self.tell_all(due);
             self.check_again(Instant::now());
-            let stops = self.state.stopping || (self.leaving && self.verdict.is_none());
-            if stops {
+            let should_stop = self.state.stopping || (self.leaving && self.verdict.is_none());
+            if should_stop {
                 self.stopping.cancel();
             }
-            if stops && self.changing.is_empty() {
+            if should_stop && self.changing.is_empty() {
                 // Read-only jobs and connections need not finish.
                 cancel.cancel();
             }
@@ -156,7 +156,8 @@ impl Coordinator {
         }
     }
 
-    /// Nothing is running: reports the result, and returns whether the run is over.
+    /// Called when all workers are idle. Reports the verdict once, and returns whether the run is
+    /// over.
     fn is_over(&mut self) -> bool {
         if self.verdict.is_none() {
             let ended = self.evaluate();
@@ -170,19 +171,19 @@ impl Coordinator {
 
     fn start_workers(
         &mut self,
-        connect: &Arc<dyn Connector>,
+        connector: &Arc<dyn Connector>,
         cancel: &Cancel,
         inbox: &SyncSender<Message>,
     ) -> io::Result<()> {
         for member in &self.config.cluster.members {
-            let (jobs, todo) = mpsc::channel();
+            let (jobs, job_receiver) = mpsc::channel();
             let thread = Worker::spawn(
                 self.config.clone(),
                 member.clone(),
-                Arc::clone(connect),
+                Arc::clone(connector),
                 cancel.clone(),
                 self.stopping.clone(),
-                todo,
+                job_receiver,
                 inbox.clone(),
             )?;
             self.workers.insert(member.name.clone(), (jobs, thread));
@@ -190,7 +191,7 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Checks the user's work again, if it is time.
+    /// Schedules another check of the manual steps, if the timer has expired.
     fn check_again(&mut self, now: Instant) {
         if self.next_check.is_some_and(|due| due <= now) {
             self.next_check = self.run.check_again().then(|| now + manual_step::EVERY);
@@ -198,7 +199,7 @@ impl Coordinator {
     }
 
     /// Runs the quorum monitor while members start.
-    fn measure_quorum(&mut self, connect: &Arc<dyn Connector>, inbox: &SyncSender<Message>) {
+    fn measure_quorum(&mut self, connector: &Arc<dyn Connector>, inbox: &SyncSender<Message>) {
         let starting = |progress: &progress::NodeProgress| {
             progress.starts_etcd() || progress.is_doing_by_hand(Step::Start)
         };
@@ -207,10 +208,10 @@ impl Coordinator {
             None if starting => {
                 let stop = Cancel::default();
                 self.monitor = Some(stop.clone());
-                // The start is verified without it, too.
+                // The monitor only feeds the display, so the run can continue without it.
                 let _ = quorum_monitor::start(
                     self.config.clone(),
-                    Arc::clone(connect),
+                    Arc::clone(connector),
                     stop,
                     inbox.clone(),
                 );
@@ -220,7 +221,7 @@ impl Coordinator {
         }
     }
 
-    /// Hands out all jobs that can be done now. True if nothing is left to do.
+    /// Dispatches all runnable jobs. Returns `true` if no work remains.
     fn hand_out_jobs(&mut self) -> bool {
         loop {
             self.evaluate_surveys();
@@ -267,7 +268,7 @@ impl Coordinator {
         !busy && !self.waits_for_user()
     }
 
-    /// Whether the run waits for the user to say go, or to allow more steps.
+    /// Whether the run waits for the user to confirm the plan or allow more steps.
     fn waits_for_user(&self) -> bool {
         if self.run.stopping || !self.run.cleared || !self.config.changes() {
             return false;
@@ -276,15 +277,15 @@ impl Coordinator {
             return true;
         }
         let last = self.config.steps().last();
-        let unaimed =
+        let needs_approval =
             self.run.nodes.keys().any(|n| self.run.run_until.get(n) != last.as_ref().copied());
-        unaimed && !self.run.nodes.values().any(progress::NodeProgress::failed)
+        needs_approval && !self.run.nodes.values().any(progress::NodeProgress::failed)
     }
 
-    /// Whether members may still need a moment before they answer.
+    /// Whether the grace period for starting members is still running.
     fn is_patient(&mut self) -> bool {
-        // Before 3.5, members at the wrong addresses keep disturbing the leader of the others. It has a
-        // moment between two elections.
+        // Before etcd 3.5, members at outdated addresses keep forcing elections. Wait longer, to
+        // catch a moment with a leader.
         let moved = self.run.nodes.keys().any(|node| self.run.has_moved(&self.config, node));
         let limit = if moved { 4 * STARTING } else { STARTING };
         self.surveyed_at.get_or_insert_with(Instant::now).elapsed() < limit
@@ -301,14 +302,14 @@ impl Coordinator {
             return;
         }
         let Some(overview) = self.assess() else { return };
-        let (ends, mut findings) = super::evaluate::before(&self.config, &overview);
+        let (expiry, mut findings) = super::evaluate::before(&self.config, &overview);
         findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
         if self.run.is_kept_out() {
-            // Another run is changing what was seen.
+            // Another run is changing the nodes, so the findings may be stale.
             findings.clear();
         }
-        if let Some(what) = ends {
-            self.tell(RunEvent::Seen { what });
+        if let Some(observation) = expiry {
+            self.tell(RunEvent::Seen { what: observation });
         }
         let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
         for finding in findings {
@@ -323,11 +324,11 @@ impl Coordinator {
             self.run.reconciles = !overview.plan.has(Kind::SetUp);
         }
         if self.run.reconciles {
-            // The planner has decided what can be done without them.
+            // The planner has already accounted for unreachable nodes.
             self.run.absent = self.run.unreachable().into_iter().filter(|_| !stop).collect();
         }
-        let all = self.run.all_ended(Step::Preflight);
-        self.run.cleared = !self.config.changes() || (all && !stop);
+        let all_passed = self.run.all_ended(Step::Preflight);
+        self.run.cleared = !self.config.changes() || (all_passed && !stop);
         if self.run.cleared && self.config.changes() {
             if self.run.reconciles {
                 self.review_changes(&overview);
@@ -354,30 +355,30 @@ impl Coordinator {
             Message::Event(event) => {
                 if let RunEvent::TaskEnded { node, .. } | RunEvent::TaskUndone { node, .. } = &event
                 {
-                    let said = self.outputs.end(node);
-                    self.tell_all(said);
+                    let output = self.outputs.end(node);
+                    self.tell_all(output);
                 }
                 self.tell(event.clone());
-                if let RunEvent::Drill { what } = &event {
-                    self.drill_saw(what);
+                if let RunEvent::Drill { what: drill_event } = &event {
+                    self.drill_saw(drill_event);
                 }
             }
             Message::Line(node, task, line) => {
                 self.outputs.line(&node, &task, line, Instant::now());
             }
-            Message::Done(node, done, _) if self.drill_done(&node, &done) => {}
+            Message::Done(node, result, _) if self.drill_done(&node, &result) => {}
             Message::Resurveyed(node, facts, resolves) => {
                 self.surveyed.insert(node.clone(), *facts);
                 self.compare(node, resolves);
             }
-            Message::Done(node, done, took_ms) => {
-                if let Done::Surveyed(facts) = &done {
+            Message::Done(node, result, took_ms) => {
+                if let Done::Surveyed(facts) = &result {
                     self.surveyed.insert(node.clone(), (**facts).clone());
                 }
-                let events = self.run.apply_report(&self.config, &node, done, took_ms);
+                let events = self.run.apply_report(&self.config, &node, result, took_ms);
                 self.tell_all(events);
             }
-            Message::Order(order) => self.handle_order(order),
+            Message::Order(command) => self.handle_order(command),
         }
     }
 

@@ -1,4 +1,4 @@
-//! Orders from the user.
+//! Handles commands from the front end.
 
 use std::time::{Duration, Instant};
 
@@ -9,9 +9,8 @@ use crate::{
 };
 
 impl Coordinator {
-    /// Does what the user wants.
-    pub(super) fn handle_order(&mut self, order: Order) {
-        match order {
+    pub(super) fn handle_order(&mut self, command: Order) {
+        match command {
             Order::Go => {
                 self.run.let_all_run(&self.config);
                 self.went();
@@ -28,7 +27,7 @@ impl Coordinator {
             Order::LookAgain { soon } => {
                 let due = Instant::now() + if soon { manual_step::SOON } else { Duration::ZERO };
                 // Continuous typing must not postpone the next check.
-                self.next_check = self.next_check.map(|look| look.min(due));
+                self.next_check = self.next_check.map(|scheduled| scheduled.min(due));
             }
             Order::Unwatch => self.run.end_manual_steps(),
             Order::Undo { node, step } => {
@@ -43,14 +42,14 @@ impl Coordinator {
             Order::Retry(node) => self.retry(node, None),
             Order::Remedy { node, remedy } => self.retry(node, Some(remedy)),
             Order::Mark(text) => self.tell(RunEvent::Marked { text }),
-            Order::Looked(looked) => self.tell(RunEvent::Looked(looked)),
+            Order::Looked(view) => self.tell(RunEvent::Looked(view)),
             Order::Drill(step) => self.drill(step),
             Order::Leave => {
                 self.leaving = true;
                 self.run.stopping |= self.verdict.is_none();
                 self.end_drill();
             }
-            // Nothing is running.
+            // The run has already finished.
             Order::Stop { .. } if self.verdict.is_some() => {}
             Order::Stop { at_once } => {
                 self.run.stopping = true;
@@ -59,7 +58,7 @@ impl Coordinator {
         }
     }
 
-    /// Reports once that machines may be changed now.
+    /// Emits the user's approval to change machines, at most once.
     fn went(&mut self) {
         if !self.state.went {
             self.tell(RunEvent::Went);

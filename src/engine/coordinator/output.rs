@@ -1,6 +1,6 @@
-//! What nodes say during a task, in batches: a screen is drawn 30 times a second, not a thousand.
+//! Batches task output, so that the screen redraws at most 30 times a second.
 //!
-//! Of each task the first and the last lines are kept, and how many lay between.
+//! Long output is truncated to its first and last lines, with a count of those omitted.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -12,12 +12,11 @@ use crate::{
     event::{RunEvent, TaskId},
 };
 
-/// How long a line may wait for others.
 const BATCH: Duration = Duration::from_millis(33);
 /// How many lines are kept from the beginning of a task, and from its end.
 const KEPT: usize = 500;
 
-/// The lines that wait, by node.
+/// Buffered output, by node.
 #[derive(Debug, Default)]
 pub(super) struct Outputs(BTreeMap<MemberName, Output>);
 
@@ -32,7 +31,6 @@ struct Output {
 }
 
 impl Outputs {
-    /// A node said a line.
     pub(super) fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
         let output = self.0.entry(node.clone()).or_insert_with(|| Output {
             task: task.clone(),
@@ -61,7 +59,6 @@ impl Outputs {
         self.0.values().filter_map(|o| o.since).min().map(|since| since + BATCH)
     }
 
-    /// The batches that are due.
     pub(super) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
         let due = |o: &&mut Output| o.since.is_some_and(|since| since + BATCH <= now);
         let mut events = Vec::new();
@@ -75,7 +72,7 @@ impl Outputs {
         events
     }
 
-    /// All that a node said and was not told yet: its task ended.
+    /// Flushes a node's remaining output when its task ends.
     pub(super) fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
         let Some(output) = self.0.remove(node) else { return Vec::new() };
         let event = |lines, left_out| RunEvent::Output {
@@ -101,7 +98,7 @@ mod tests {
     use crate::event::Step;
 
     #[test]
-    fn a_flood_keeps_its_beginning_and_its_end() {
+    fn long_output_keeps_its_head_and_tail() {
         let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
         let (mut outputs, start) = (Outputs::default(), Instant::now());
         for n in 0..3_000 {

@@ -1,4 +1,4 @@
-//! How a failed node differs from the others, and what they can donate.
+//! Compares a failed node with its peers, and retries it, optionally with files copied from one.
 
 use super::Coordinator;
 use crate::{
@@ -14,10 +14,13 @@ impl Coordinator {
     /// Reports how a failed node differs from the others, and what was ruled out. If it could not
     /// download something, the search for a donor begins.
     pub(super) fn compare(&mut self, node: MemberName, resolves: Option<bool>) {
-        let unlike = compare_nodes::unlike(&self.surveyed, &node);
+        let differences = compare_nodes::unlike(&self.surveyed, &node);
         let ruled_out = compare_nodes::ruled_out(&self.surveyed, &node, resolves);
-        let no_way = |f: &Finding| f.id == NO_WAY && f.node.as_ref() == Some(&node);
-        let facts = self.surveyed.get(&node).filter(|_| self.state.findings.iter().any(no_way));
+        let is_download_failure = |f: &Finding| f.id == NO_WAY && f.node.as_ref() == Some(&node);
+        let facts = self
+            .surveyed
+            .get(&node)
+            .filter(|_| self.state.findings.iter().any(is_download_failure));
         if let Some(facts) = facts {
             let file = compare_nodes::missing_file(&self.surveyed, &node);
             // The packages are of no use to a node that gets an upstream release.
@@ -26,16 +29,16 @@ impl Coordinator {
                 self.run.needs(&node, facts, missing);
             }
         }
-        self.tell(RunEvent::Compared { node, unlike, ruled_out });
+        self.tell(RunEvent::Compared { node, unlike: differences, ruled_out });
     }
 
-    /// Tries a failed node again, with a donation if the user accepted one.
+    /// Retries a failed node, applying the remedy if the user accepted one.
     pub(super) fn retry(&mut self, node: MemberName, with: Option<Remedy>) {
-        let tried = match &with {
+        let retried = match &with {
             Some(remedy) => self.run.accept_donation(&node, remedy),
             None => self.run.retry(&node),
         };
-        if tried {
+        if retried {
             self.verdict = None;
             self.overview.take_if(|_| self.run.round.is_some() || !self.run.cleared);
             self.tell(RunEvent::Retried { node, with });
