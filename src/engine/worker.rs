@@ -1,5 +1,5 @@
-//! One thread per node. It owns the connection, and does one job at a time. A bug in a job is a failure
-//! of that node only.
+//! One thread per node, which owns the connection and runs one job at a time. A panic in a job
+//! fails only that node.
 
 mod node_lock;
 mod peer_copy;
@@ -40,14 +40,12 @@ use crate::{
     steps::{NodeContext, Script, Task, reconcile, start, survey::inspect, task::works},
 };
 
-/// How often an idle connection is kept alive.
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
-/// How often a connection may be lost in a row before its node is given up.
+/// A node fails after this many consecutive lost connections.
 const LOSSES: u32 = 8;
-/// Fewer flushes of a disk say nothing about its speed.
+/// An average over fewer disk flushes is not meaningful.
 const ENOUGH: u64 = 100;
 
-/// A node's worker.
 pub struct Worker {
     config: RunConfig,
     member: Member,
@@ -62,7 +60,7 @@ pub struct Worker {
     ever_connected: bool,
     /// Connections lost since the last job that ended.
     losses: u32,
-    /// When the job began, apart from connecting.
+    /// When the current job started, excluding the time spent connecting.
     began: Instant,
     tried_release: bool,
     seen: manual_step::LastProbe,
@@ -74,7 +72,7 @@ impl Worker {
     /// Starts the thread; it ends when `jobs` closes.
     ///
     /// # Errors
-    /// If the system has no thread to give.
+    /// If a thread cannot be spawned.
     pub fn spawn(
         config: RunConfig,
         member: Member,
@@ -106,20 +104,20 @@ impl Worker {
         thread::Builder::new().name(format!("node-{}", worker.member.name)).spawn(move || {
             while let Some(job) = worker.next(&jobs) {
                 worker.began = Instant::now();
-                let done = catch_unwind(AssertUnwindSafe(|| worker.doing(job)));
-                let done = worker.count(done.unwrap_or_else(|panic| lost(bug(panic.as_ref()))));
+                let result = catch_unwind(AssertUnwindSafe(|| worker.doing(job)));
+                let result = worker.count(result.unwrap_or_else(|panic| lost(bug(panic.as_ref()))));
                 let node = worker.member.name.clone();
                 // A closed channel means that the program is ending.
                 let took_ms = ms(worker.began.elapsed());
-                if worker.reports.send(Message::Done(node, done, took_ms)).is_err() {
+                if worker.reports.send(Message::Done(node, result, took_ms)).is_err() {
                     return;
                 }
             }
         })
     }
 
-    /// The next job. Until there is one, the connection is kept alive: hardened servers close silent ones
-    /// (`ClientAliveInterval`, `sshd_config(5)`).
+    /// Waits for the next job, sending keepalives meanwhile: hardened servers close idle
+    /// connections (`ClientAliveInterval`, `sshd_config(5)`).
     fn next(&mut self, jobs: &Receiver<Job>) -> Option<Job> {
         loop {
             match jobs.recv_timeout(KEEP_ALIVE) {
@@ -131,26 +129,26 @@ impl Worker {
         }
     }
 
-    /// Gives up a node whose connection is lost again and again.
-    fn count(&mut self, done: Done) -> Done {
-        if matches!(done, Done::Lost { .. } | Done::Refused) {
+    /// Counts consecutive lost connections, and stops retrying at the limit.
+    fn count(&mut self, result: Done) -> Done {
+        if matches!(result, Done::Lost { .. } | Done::Refused) {
             self.host = None;
         }
-        let Done::Lost { reason, .. } = done else {
+        let Done::Lost { reason, .. } = result else {
             self.losses = 0;
-            return done;
+            return result;
         };
         self.losses += 1;
-        let again = self.losses < LOSSES;
-        if !again {
+        let will_retry = self.losses < LOSSES;
+        if !will_retry {
             self.losses = 0;
         }
-        Done::Lost { reason, again }
+        Done::Lost { reason, again: will_retry }
     }
 
     fn doing(&mut self, job: Job) -> Done {
         let failed = match job {
-            Job::Survey { after, .. } => self.connect(after),
+            Job::Survey { after: delay, .. } => self.connect(delay),
             Job::Lock => self.connect(Duration::ZERO),
             _ => None,
         };
@@ -160,7 +158,7 @@ impl Worker {
         if job.changes() || matches!(job, Job::CheckByHand(..)) {
             self.probes = None;
         }
-        let done = match job {
+        let result = match job {
             Job::Survey { unreachable, .. } => self.survey(&unreachable),
             Job::Lock => self.lock_node(),
             Job::Unlock => self.unlock_node(),
@@ -170,9 +168,9 @@ impl Worker {
             Job::Undo(task) => self.take_back(&task),
             Job::Ask { to, missing } => self.ask(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),
-            Job::Prove(proof) => self.prove(&proof),
+            Job::Prove(check) => self.prove(&check),
         };
-        done.unwrap_or_else(|error| match error {
+        result.unwrap_or_else(|error| match error {
             HostError::Cancelled => Done::Cancelled,
             HostError::Flooded => {
                 let reason = HostError::Flooded.to_string();
@@ -185,38 +183,38 @@ impl Worker {
     }
 
     fn tell(&self, event: RunEvent) {
-        // As above.
+        // The channel closes only during shutdown.
         let _ = self.reports.send(Message::Event(event));
     }
 
     /// Connects to the node, if necessary. Returns the reason if that failed.
-    fn connect(&mut self, after: Duration) -> Option<Done> {
+    fn connect(&mut self, delay: Duration) -> Option<Done> {
         let connected = self.host.is_some();
         let wait = if connected { Duration::ZERO } else { wait_before(self.losses) };
-        if self.cancel.sleep(wait.max(after)) {
+        if self.cancel.sleep(wait.max(delay)) {
             return Some(Done::Cancelled);
         }
         if connected {
             return None;
         }
         let node = self.member.name.clone();
-        let began = Instant::now();
+        let started_at = Instant::now();
         self.tell(RunEvent::Connecting { node: node.clone() });
         match self.connector.connect(&self.member, &self.cancel) {
             Ok(Connection { host, user, root, .. }) => {
                 self.host = Some(host);
                 self.lock.held = false;
                 self.ever_connected = true;
-                let (host, took_ms) = (self.member.host(), ms(began.elapsed()));
+                let (host, took_ms) = (self.member.host(), ms(started_at.elapsed()));
                 self.tell(RunEvent::Connected { node, user, root, host, took_ms });
                 self.began = Instant::now();
                 None
             }
             Err(_) if self.cancel.is_cancelled() => Some(Done::Cancelled),
-            // A machine that was there a moment ago may be rebooting.
-            Err(no) if no.again && self.ever_connected => Some(lost(no.reason)),
-            Err(no) => {
-                self.tell(RunEvent::Found { finding: no.finding });
+            // A machine that was reachable earlier may be rebooting.
+            Err(failure) if failure.again && self.ever_connected => Some(lost(failure.reason)),
+            Err(failure) => {
+                self.tell(RunEvent::Found { finding: failure.finding });
                 Some(Done::Refused)
             }
         }
@@ -230,11 +228,11 @@ impl Worker {
         let (locked, facts) =
             observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
         if let Some(locked) = &locked
-            && let Some(kept_out) = self.waits_for_node(locked)?
+            && let Some(conflict) = self.waits_for_node(locked)?
         {
-            return Ok(kept_out);
+            return Ok(conflict);
         }
-        // What was seen while another run had the node is old.
+        // A survey taken while another run held the lock is stale.
         let facts = if locked.is_some_and(|locked| locked.status != 0) {
             let host = self.host.as_mut().ok_or_else(gone)?;
             let etcd = self.config.vault.etcd();
@@ -262,7 +260,7 @@ impl Worker {
             };
             examination.run(host.as_mut(), &mut facts, &mut self.probes)?;
         }
-        // Before the first change; later, the installation itself says it.
+        // Test the download only before the first change. Later, the install step reports failures.
         if self.config.intent == Intent::Up && !self.tried_release {
             let host = self.host.as_mut().ok_or_else(gone)?;
             observe::try_release(host.as_mut(), &self.config.cluster, &self.member, &mut facts)?;
@@ -274,8 +272,8 @@ impl Worker {
         if let Some(files) = self.config.vault.material(&self.member.name) {
             let (cluster, member) = (&self.config.cluster, &self.member);
             let node = NodeContext { cluster, member, files, facts: &facts };
-            let what = Observation::Node(steps::preflight::seen(&node));
-            self.tell(RunEvent::Seen { what });
+            let observation = Observation::Node(steps::preflight::seen(&node));
+            self.tell(RunEvent::Seen { what: observation });
         }
         if let Some((count, ms)) = facts.flushes.filter(|(count, _)| *count >= ENOUGH) {
             let (node, average_us) = (self.member.name.clone(), ms * 1000 / count);
@@ -288,57 +286,57 @@ impl Worker {
         // The survey may have just run the same probes.
         let recent = |task: &Task| self.probes.as_ref()?.recent_answer(&task.holds);
         let recent: Vec<_> = tasks.iter().map(recent).collect();
-        let open = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
-        let scripts: Vec<_> = open.map(|(task, _)| &task.holds).collect();
+        let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
+        let scripts: Vec<_> = uncached.map(|(task, _)| &task.holds).collect();
         let fresh =
             if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
         let mut fresh = fresh.into_iter();
         let answers = recent.into_iter().map_while(|answer| answer.or_else(|| fresh.next()));
-        let mut hold = Vec::new();
+        let mut completed = Vec::new();
         let node = &self.member.name;
         for (task, answer) in tasks.iter().zip(answers) {
-            let holds = answer.status == 0 || !self.config.changes() && works(answer.status);
-            let (task, says) = (task.id.clone(), lines(&answer));
+            let passed = answer.status == 0 || !self.config.changes() && works(answer.status);
+            let (task, probe_output) = (task.id.clone(), lines(&answer));
             self.tell(RunEvent::Probed {
                 node: node.clone(),
                 task: task.clone(),
-                holds,
-                says: says.clone(),
+                holds: passed,
+                says: probe_output.clone(),
             });
-            let outcome = if holds {
-                hold.push(task.clone());
+            let outcome = if passed {
+                completed.push(task.clone());
                 TaskOutcome::Unchanged
             } else if self.config.changes() {
                 continue;
             } else {
-                TaskOutcome::Differs { says }
+                TaskOutcome::Differs { says: probe_output }
             };
             let took_ms = ms(answer.took);
             self.tell(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
-        Ok(Done::Probed(hold))
+        Ok(Done::Probed(completed))
     }
 
     fn apply(&mut self, task: &Task) -> Result<Done, HostError> {
-        if let Some(kept_out) = self.has_node()? {
-            return Ok(kept_out);
+        if let Some(conflict) = self.has_node()? {
+            return Ok(conflict);
         }
         let (node, id) = (self.member.name.clone(), task.id.clone());
         self.tell(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let reports = self.reports.clone();
-        let began = Instant::now();
-        let mut told = ProgressFilter::default();
-        // The change and the probe after it travel together.
+        let started_at = Instant::now();
+        let mut filter = ProgressFilter::default();
+        // Run the change and its probe in one round trip.
         let answers = self.upload(task).and_then(|()| {
             self.run(&[&task.change, &task.holds], &mut |index, _, line| {
                 let report = match steps::install::progress(line) {
                     _ if index > 0 => return,
-                    Some((percent, doing)) => {
-                        if !told.is_news(percent, &doing) {
+                    Some((percent, activity)) => {
+                        if !filter.is_news(percent, &activity) {
                             return;
                         }
                         let (node, task) = (node.clone(), id.clone());
-                        Message::Event(RunEvent::Progress { node, task, percent, doing })
+                        Message::Event(RunEvent::Progress { node, task, percent, doing: activity })
                     }
                     None => Message::Line(node.clone(), id.clone(), line.to_owned()),
                 };
@@ -346,19 +344,19 @@ impl Worker {
             })
         });
         let answers = answers.and_then(|mut answers| {
-            if let [change, holds] = answers.as_mut_slice()
+            if let [change, probe] = answers.as_mut_slice()
                 && change.status == 0
-                && holds.status != 0
+                && probe.status != 0
                 && task.id.name == start::STARTED
             {
                 let scripts = [&start::await_environment(), &task.holds];
-                *holds = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
+                *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
             }
             Ok(answers)
         });
         let outcome = match answers.as_deref() {
-            Ok([change, holds]) if change.status == 0 && holds.status == 0 => TaskOutcome::Changed,
-            Ok([change, holds]) => self.failure(task, change, holds),
+            Ok([change, probe]) if change.status == 0 && probe.status == 0 => TaskOutcome::Changed,
+            Ok([change, probe]) => self.failure(task, change, probe),
             Ok(_) => return Ok(lost("an answer is missing".to_owned())),
             Err(HostError::TimedOut { after }) => TaskOutcome::Failed {
                 error: format!("not finished after {} s", after.as_secs()),
@@ -370,81 +368,82 @@ impl Worker {
             Err(HostError::Cancelled) => TaskOutcome::Stopped,
             Err(error) => return Err(error.clone()),
         };
-        let took_ms = ms(began.elapsed());
+        let took_ms = ms(started_at.elapsed());
         self.tell(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
         Ok(Done::Applied(outcome))
     }
 
-    /// Explains why a task failed, as far as the catalog knows.
-    fn failure(&mut self, task: &Task, change: &Answer, holds: &Answer) -> TaskOutcome {
-        let mut said = lines(change);
+    /// Builds a failed task's outcome, and emits findings for any known errors in its output.
+    fn failure(&mut self, task: &Task, change: &Answer, probe: &Answer) -> TaskOutcome {
+        let mut output = lines(change);
         let error = if change.status == 0 {
-            said.extend(lines(holds));
+            output.extend(lines(probe));
             "the command succeeded, but the check still fails".to_owned()
         } else {
             format!("the command failed with status {}", change.status)
         };
         if let Some(finding) =
-            reconcile::explain_failure(&self.config.cluster.name, &self.member.name, &said)
+            reconcile::explain_failure(&self.config.cluster.name, &self.member.name, &output)
         {
             self.tell(RunEvent::Found { finding });
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
         if task.id.step == Step::Start {
-            // A stack trace can push the decisive line out of the last ones.
+            // A stack trace can push the fatal error out of the journal's tail.
             let journal = Script::new(format!(
                 "{}{}[ -z \"$id\" ] || why_ended \"$id\"\n",
                 inspect::FATAL,
                 verify::JOURNAL,
             ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
-                said.extend(answers.iter().flat_map(lines));
+                output.extend(answers.iter().flat_map(lines));
             }
         }
-        let texts: Vec<_> = said.iter().map(String::as_str).collect();
+        let texts: Vec<_> = output.iter().map(String::as_str).collect();
         for finding in findings::journal(&self.member.name, &texts) {
             self.tell(RunEvent::Found { finding });
         }
         if task.id.step == Step::Install {
             self.look_anew();
         }
-        let tail = said.split_off(said.len().saturating_sub(20));
+        let tail = output.split_off(output.len().saturating_sub(20));
         TaskOutcome::Failed { error, tail }
     }
 
     /// Checks what the user has done, and reports what has changed since the last check.
     fn check_by_hand(&mut self, step: Step, tasks: &[Task]) -> Result<Done, HostError> {
-        let beside = steps::diagnose::common_mistakes::probe(step);
-        let scripts: Vec<_> = tasks.iter().map(|task| &task.holds).chain(&beside).collect();
+        let mistake_probe = steps::diagnose::common_mistakes::probe(step);
+        let scripts: Vec<_> = tasks.iter().map(|task| &task.holds).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
         let node = self.member.name.clone();
-        let (mut all, mut said) = (true, Vec::new());
+        let (mut all_done, mut output) = (true, Vec::new());
         for (task, answer) in tasks.iter().zip(&answers) {
-            let (holds, says) = (works(answer.status), lines(answer));
-            all &= holds;
-            if self.seen.task(&task.id, holds, &says) {
-                let (node, task, says) = (node.clone(), task.id.clone(), says.clone());
-                self.tell(RunEvent::Probed { node, task, holds, says });
+            let (passed, probe_output) = (works(answer.status), lines(answer));
+            all_done &= passed;
+            if self.seen.task(&task.id, passed, &probe_output) {
+                let (node, task, probe_output) =
+                    (node.clone(), task.id.clone(), probe_output.clone());
+                self.tell(RunEvent::Probed { node, task, holds: passed, says: probe_output });
             }
-            said.extend(says);
+            output.extend(probe_output);
         }
-        let beside = answers.get(tasks.len()).map(lines).unwrap_or_default();
-        let wrong = steps::diagnose::common_mistakes::find(
+        let mistake_probe = answers.get(tasks.len()).map(lines).unwrap_or_default();
+        let mistakes = steps::diagnose::common_mistakes::find(
             &self.config.cluster,
             &self.member,
-            &said,
-            &beside,
+            &output,
+            &mistake_probe,
         );
-        let wrong = self.seen.findings(step, wrong);
-        self.tell(RunEvent::Watched { node, step, wrong });
-        Ok(Done::CheckedByHand(all))
+        let mistakes = self.seen.update_findings(step, mistakes);
+        self.tell(RunEvent::Watched { node, step, wrong: mistakes });
+        Ok(Done::CheckedByHand(all_done))
     }
 
     fn take_back(&mut self, task: &Task) -> Result<Done, HostError> {
-        let (node, id, began) = (self.member.name.clone(), task.id.clone(), Instant::now());
+        let (node, id, started_at) = (self.member.name.clone(), task.id.clone(), Instant::now());
         let Some(undo) = &task.undo else { return Ok(Done::Undone(TaskOutcome::Unchanged)) };
-        if let Some(kept_out) = self.has_node()? {
-            return Ok(kept_out);
+        if let Some(conflict) = self.has_node()? {
+            return Ok(conflict);
         }
         let reports = self.reports.clone();
         let answers = self.run(&[undo], &mut |_, _, line| {
@@ -457,28 +456,28 @@ impl Worker {
             let error = format!("undoing it failed with status {}", answer.status);
             TaskOutcome::Failed { error, tail: lines(answer) }
         };
-        let (told, took_ms) = (outcome.clone(), ms(began.elapsed()));
-        self.tell(RunEvent::TaskUndone { node, task: id, outcome: told, took_ms });
+        let (reported, took_ms) = (outcome.clone(), ms(started_at.elapsed()));
+        self.tell(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
         Ok(Done::Undone(outcome))
     }
 
-    fn prove(&mut self, proof: &Proof) -> Result<Done, HostError> {
+    fn prove(&mut self, check: &Proof) -> Result<Done, HostError> {
         if self.prover.is_none() {
             match Prover::new(&self.config, &self.member) {
-                Ok(prover) => self.prover = Some(prover),
+                Ok(verifier) => self.prover = Some(verifier),
                 Err(finding) => {
                     self.tell(RunEvent::Found { finding: *finding });
                     return Ok(Done::Failed);
                 }
             }
         }
-        let (Some(prover), Some(host)) = (&self.prover, &mut self.host) else {
+        let (Some(verifier), Some(host)) = (&self.prover, &mut self.host) else {
             return Err(gone());
         };
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
         let node = verify::Node { host, connect: &connect };
-        prover.prove(proof, version, node, &self.cancel, &mut |event| {
+        verifier.prove(check, version, node, &self.cancel, &mut |event| {
             let _ = self.reports.send(Message::Event(event));
         })
     }
@@ -495,13 +494,13 @@ impl Worker {
             .map(|(script, text)| Call { text: text.reveal(), root: true, limit: script.limit() })
             .collect();
         let answers = self.host.as_mut().ok_or_else(gone)?.run(&calls, sink);
-        // A shell that gave no answer is given up, and the lock with it.
+        // After an error the shell is discarded, which releases the lock.
         self.lock.held &= answers.is_ok();
         answers
     }
 }
 
-/// After about a minute, the node is given up: a machine that reboots is back by then.
+/// Exponential backoff. The delays add up to about a minute, enough for a reboot.
 fn wait_before(losses: u32) -> Duration {
     match losses {
         0 | 1 => Duration::ZERO,

@@ -17,15 +17,13 @@ use crate::{
     },
 };
 
-/// How long to wait for another run. A killed one has lost its lock by then.
+/// How long to wait for another run's lock. A killed run loses its lock within this time.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// Two runs that begin together may each lock some nodes. The later one gives way.
+/// Two runs that start together may each lock some nodes. The earlier one waits longer, and wins.
 const FIRST: Duration = Duration::from_secs(30);
-/// An interrupted run may have left apt running, which can take as long.
+/// An interrupted run may have left apt running, which can take this long.
 const ENDS: Duration = Duration::from_mins(10);
-/// How long to wait between two tries.
 const EVERY: Duration = Duration::from_millis(300);
-/// How long an idle shell may take to answer.
 const IDLE: Duration = Duration::from_secs(10);
 
 pub(super) struct State {
@@ -46,7 +44,7 @@ impl State {
         Self { own, wanted: config.changes() && config.go, held: false }
     }
 
-    /// The text that locks the node, if it should run with the survey.
+    /// The script that locks the node, if it should run with the survey.
     pub(super) fn taken_with_survey(&self) -> Option<Script> {
         (self.wanted && !self.held).then(|| self.own.take())
     }
@@ -68,8 +66,8 @@ impl Worker {
             let _ = host.keep_alive();
             return;
         }
-        let nothing = Call { text: b"", root: true, limit: IDLE };
-        if host.run(&[nothing], &mut |_, _, _| {}).is_err() {
+        let no_op = Call { text: b"", root: true, limit: IDLE };
+        if host.run(&[no_op], &mut |_, _, _| {}).is_err() {
             // The next job notices, and connects again.
             self.host = None;
         }
@@ -89,7 +87,7 @@ impl Worker {
         Ok(Done::Unlocked)
     }
 
-    /// Locks the node, unless this connection has done so. Returns why it could not.
+    /// Locks the node unless this connection holds the lock. Returns `Some` if locking failed.
     pub(super) fn has_node(&mut self) -> Result<Option<Done>, HostError> {
         if self.lock.held || !self.lock.wanted {
             return Ok(None);
@@ -98,33 +96,34 @@ impl Worker {
         self.waits_for_node(answers.first().ok_or_else(gone)?)
     }
 
-    /// Waits for the lock after a first answer, as long as that makes sense.
+    /// Retries the lock until the timeout, given the first attempt's output. Returns `Some` if
+    /// locking failed.
     pub(super) fn waits_for_node(&mut self, first: &Answer) -> Result<Option<Done>, HostError> {
-        let began = Instant::now();
-        let mut answer = first.clone();
-        let mut told = false;
-        while answer.status != 0 {
-            let Some(holder) = holder(&answer.stdout) else {
-                let said = answer.stderr.lines().last().unwrap_or("it says nothing").to_owned();
-                let finding = failures::no_lock(&self.member.name, &said);
+        let started_at = Instant::now();
+        let mut output = first.clone();
+        let mut announced = false;
+        while output.status != 0 {
+            let Some(holder) = holder(&output.stdout) else {
+                let reason = output.stderr.lines().last().unwrap_or("it says nothing").to_owned();
+                let finding = failures::no_lock(&self.member.name, &reason);
                 return Ok(Some(Done::KeptOut(Box::new(finding))));
             };
-            if began.elapsed() >= self.lock.patience(&holder) {
+            if started_at.elapsed() >= self.lock.patience(&holder) {
                 let since = jiff::Timestamp::now() - holder.since;
                 let since = since.strftime("%H:%M UTC").to_string();
                 let finding = failures::at_work(&self.member.name, &holder, &since);
                 return Ok(Some(Done::KeptOut(Box::new(finding))));
             }
-            if !std::mem::replace(&mut told, true) {
+            if !std::mem::replace(&mut announced, true) {
                 let NodeLock { user, host, .. } = &holder.by;
-                let doing = format!("waiting for the run that {user} began on {host}");
-                self.tell(RunEvent::Waiting { node: self.member.name.clone(), doing });
+                let activity = format!("waiting for the run that {user} began on {host}");
+                self.tell(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
             }
             if self.cancel.sleep(EVERY) {
                 return Err(HostError::Cancelled);
             }
             let take = self.lock.own.take();
-            answer = self.run(&[&take], &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
+            output = self.run(&[&take], &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
         }
         self.lock.held = true;
         Ok(None)

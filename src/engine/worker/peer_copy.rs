@@ -1,4 +1,4 @@
-//! The donor's side: what this node can give another one, and how it gets to this computer.
+//! The donor's side of a peer copy: finds and downloads files that another node is missing.
 
 use std::time::Instant;
 
@@ -19,8 +19,8 @@ use crate::{
 impl Worker {
     /// Surveys a failed node again, to compare it with the others.
     pub(super) fn look_anew(&mut self) {
-        let asks = steps::diagnose::compare_nodes::resolves();
-        let answers = self.run(&[&asks], &mut |_, _, _| {}).unwrap_or_default();
+        let dns_probe = steps::diagnose::compare_nodes::resolves();
+        let answers = self.run(&[&dns_probe], &mut |_, _, _| {}).unwrap_or_default();
         let resolved = answers
             .first()
             .and_then(|answer| steps::diagnose::compare_nodes::resolved(&answer.stdout));
@@ -28,20 +28,24 @@ impl Worker {
         let (cluster, etcd) = (&self.config.cluster, self.config.vault.etcd());
         if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {
             let node = self.member.name.clone();
-            // Nobody is left to tell, if that fails.
+            // The channel closes only during shutdown.
             let _ = self.reports.send(Message::Resurveyed(node, Box::new(facts), resolved));
         }
     }
 
-    /// Checks whether this node has it, complete and unchanged.
-    pub(super) fn ask(&mut self, to: MemberName, missing: Missing) -> Result<Done, HostError> {
+    /// Checks whether this node has an intact copy of the missing file or packages.
+    pub(super) fn ask(
+        &mut self,
+        recipient: MemberName,
+        missing: Missing,
+    ) -> Result<Done, HostError> {
         let answers = self.run(&[&peer_copy::ask(&missing)], &mut |_, _, _| {})?;
         let answer = answers.first().ok_or_else(gone)?;
-        let donation = peer_copy::read(&missing, &self.member.name, answer.stdout.trim_end());
-        let donation = donation.filter(|_| answer.status == 0).and_then(|(donation, content)| {
-            let peer_copy::Donation::File { content: file, .. } = &donation else {
-                let remedy = donation.remedy(&[]);
-                return Some((donation, remedy));
+        let copy = peer_copy::read(&missing, &self.member.name, answer.stdout.trim_end());
+        let copy = copy.filter(|_| answer.status == 0).and_then(|(copy, content)| {
+            let peer_copy::Donation::File { content: file, .. } = &copy else {
+                let remedy = copy.remedy(&[]);
+                return Some((copy, remedy));
             };
             let bytes = Secret::new(transfer::decoded(&content)?);
             if Digest::of(bytes.reveal()) != file.digest {
@@ -49,36 +53,38 @@ impl Worker {
             }
             let text: Vec<_> = bytes.reveal().split(|b| *b == b'\n').map(sanitize::line).collect();
             self.config.vault.donate(file, transfer::encoded(bytes.reveal()).into());
-            let remedy = donation.remedy(&text);
-            Some((donation, remedy))
+            let remedy = copy.remedy(&text);
+            Some((copy, remedy))
         });
-        Ok(Done::Offers { to, missing, donation: donation.map(Box::new) })
+        Ok(Done::Offers { to: recipient, missing, donation: copy.map(Box::new) })
     }
 
     /// Copies packages to this computer, if their checksums match the node's apt lists.
-    pub(super) fn fetch(&mut self, to: MemberName, debs: &[Deb]) -> Result<Done, HostError> {
-        let task = peer_copy::fetched(debs, &to);
+    pub(super) fn fetch(&mut self, recipient: MemberName, debs: &[Deb]) -> Result<Done, HostError> {
+        let task = peer_copy::fetched(debs, &recipient);
         let (node, id) = (self.member.name.clone(), task.id.clone());
         let (step, tasks) = (Step::Install, vec![task.plan()]);
         self.tell(RunEvent::Planned { node: node.clone(), step, tasks });
         self.tell(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
-        let all: usize = debs.iter().map(|deb| deb.content.bytes).sum();
-        let (reports, began, mut told) = (self.reports.clone(), Instant::now(), 0);
+        let total_bytes: usize = debs.iter().map(|deb| deb.content.bytes).sum();
+        let (reports, started_at, mut last_percent) = (self.reports.clone(), Instant::now(), 0);
         let text = task.change.text.as_bytes();
         let call = Call { text, root: true, limit: task.change.limit() };
         let host = self.host.as_mut().ok_or_else(gone)?;
-        let fetched = transfer::fetch(host.as_mut(), call, all + 3 * debs.len(), &mut |came| {
-            let percent = u8::try_from(came * 100 / all.max(1)).unwrap_or(100).min(100);
-            if percent > told {
-                told = percent;
-                let (node, task) = (node.clone(), id.clone());
-                let doing = format!("the packages for {to}");
-                let event = RunEvent::Progress { node, task, percent, doing };
-                let _ = reports.send(Message::Event(event));
-            }
-        });
+        let fetched =
+            transfer::fetch(host.as_mut(), call, total_bytes + 3 * debs.len(), &mut |received| {
+                let percent =
+                    u8::try_from(received * 100 / total_bytes.max(1)).unwrap_or(100).min(100);
+                if percent > last_percent {
+                    last_percent = percent;
+                    let (node, task) = (node.clone(), id.clone());
+                    let activity = format!("the packages for {recipient}");
+                    let event = RunEvent::Progress { node, task, percent, doing: activity };
+                    let _ = reports.send(Message::Event(event));
+                }
+            });
         let ended = |outcome| {
-            let (node, task, took_ms) = (node.clone(), id.clone(), ms(began.elapsed()));
+            let (node, task, took_ms) = (node.clone(), id.clone(), ms(started_at.elapsed()));
             RunEvent::TaskEnded { node, task, outcome, took_ms }
         };
         let (answer, files) = match fetched {
@@ -88,30 +94,30 @@ impl Worker {
                 return Err(error);
             }
         };
-        let same = files.len() == debs.len()
+        let checksums_match = files.len() == debs.len()
             && files.iter().zip(debs).all(|(file, deb)| Digest::of(file) == deb.content.digest);
-        if answer.status != 0 || !same {
+        if answer.status != 0 || !checksums_match {
             let error = match answer.status {
                 0 => "the packages do not match apt's checksums".to_owned(),
                 status => format!("apt failed there with status {status}"),
             };
             let tail = lines(&crate::ssh::Answer { stdout: String::new(), ..answer });
-            let said = tail.last().map(|line| format!(" ({line})")).unwrap_or_default();
-            let wrong = Some(format!("{error}{said}"));
+            let detail = tail.last().map(|line| format!(" ({line})")).unwrap_or_default();
+            let failure = Some(format!("{error}{detail}"));
             self.tell(ended(TaskOutcome::Failed { error, tail }));
-            return Ok(Done::Fetched { to, wrong });
+            return Ok(Done::Fetched { to: recipient, wrong: failure });
         }
         for (file, deb) in files.iter().zip(debs) {
             self.config.vault.donate(&deb.content, transfer::encoded(file).into());
         }
-        let left = self.run(&[&task.holds], &mut |_, _, _| {})?;
-        if let Some(left) = left.first().filter(|left| left.status != 0) {
+        let probe = self.run(&[&task.holds], &mut |_, _, _| {})?;
+        if let Some(probe) = probe.first().filter(|probe| probe.status != 0) {
             let (error, tail) =
-                ("the command succeeded, but the check still fails".to_owned(), lines(left));
+                ("the command succeeded, but the check still fails".to_owned(), lines(probe));
             self.tell(ended(TaskOutcome::Failed { error: error.clone(), tail }));
-            return Ok(Done::Fetched { to, wrong: Some(error) });
+            return Ok(Done::Fetched { to: recipient, wrong: Some(error) });
         }
         self.tell(ended(TaskOutcome::Changed));
-        Ok(Done::Fetched { to, wrong: None })
+        Ok(Done::Fetched { to: recipient, wrong: None })
     }
 }

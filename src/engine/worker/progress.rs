@@ -11,13 +11,13 @@ impl ProgressFilter {
     const MAX_EVENTS: usize = 1000;
 
     /// Records an update, and returns whether it is new and within the limit.
-    pub(super) fn is_news(&mut self, percent: u8, doing: &str) -> bool {
-        let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == doing);
+    pub(super) fn is_news(&mut self, percent: u8, activity: &str) -> bool {
+        let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == activity);
         if same || self.emitted == Self::MAX_EVENTS {
             return false;
         }
         self.emitted += 1;
-        self.last = Some((percent, doing.to_owned()));
+        self.last = Some((percent, activity.to_owned()));
         true
     }
 }

@@ -13,16 +13,16 @@ impl Worker {
         let Some(upload) = &task.change.upload else { return Ok(()) };
         let (from, bytes) = (upload.file.path.as_path(), upload.file.bytes as u64);
         let file = Upload { from, bytes, to: &upload.to, stop: &self.stopping };
-        let doing = format!("uploading {}", upload.file.name);
-        let mut told = ProgressFilter::default();
+        let activity = format!("uploading {}", upload.file.name);
+        let mut filter = ProgressFilter::default();
         let (node, reports) = (&self.member.name, &self.reports);
         let host = self.host.as_mut().ok_or_else(gone)?;
         host.upload(&file, &mut |sent| {
             let percent = u8::try_from(sent * 100 / bytes.max(1)).unwrap_or(100);
-            if told.is_news(percent, &doing) {
-                let (node, task, doing) = (node.clone(), task.id.clone(), doing.clone());
-                let event = RunEvent::Progress { node, task, percent, doing };
-                // As above.
+            if filter.is_news(percent, &activity) {
+                let (node, task, activity) = (node.clone(), task.id.clone(), activity.clone());
+                let event = RunEvent::Progress { node, task, percent, doing: activity };
+                // The channel closes only during shutdown.
                 let _ = reports.send(Message::Event(event));
             }
         })
