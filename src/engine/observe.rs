@@ -1,4 +1,4 @@
-//! Surveys nodes without changing anything: for a worker, and for a plan without a run.
+//! Read-only surveys of nodes, used by the workers and by commands that need no run.
 
 pub(super) mod examine;
 #[warn(clippy::disallowed_methods)] // pure
@@ -22,7 +22,7 @@ use super::{
 use crate::{
     cluster::{Cluster, Etcd, Member, MemberName},
     event::{Finding, Intent, Step},
-    ssh::{Answer, Call, Cancel, Host, HostError},
+    ssh::{Answer, Cancel, Host, HostError},
     steps,
     steps::{
         BadAnswer, Facts, Material, NodeContext, Script, Task, diagnose::common_mistakes,
@@ -30,10 +30,10 @@ use crate::{
     },
 };
 
-/// Surveys a node, and asks the etcd that runs there. `Ok(Err(…))` is an answer that is no survey.
+/// Surveys a node and queries its etcd. Returns `Ok(Err(_))` if the survey's output is malformed.
 ///
 /// # Errors
-/// If the node gave no answer.
+/// If the survey script could not be run.
 pub fn survey(
     host: &mut dyn Host,
     cluster: &Cluster,
@@ -47,7 +47,7 @@ pub fn survey(
     Ok(facts)
 }
 
-/// Surveys a node after it has run another text, which has its answer in the same round trip.
+/// Runs `first` and then the survey, in one round trip.
 pub(super) fn survey_after(
     first: Option<&Script>,
     host: &mut dyn Host,
@@ -56,18 +56,18 @@ pub(super) fn survey_after(
     etcd: &Arc<Etcd>,
 ) -> Result<(Option<Answer>, Result<Facts, BadAnswer>), HostError> {
     let script = steps::survey(cluster, member);
-    let mut arrived = 0;
+    let mut clock_received_ms = 0;
     let calls: Vec<_> = first.into_iter().chain([&script]).map(read_only).collect();
     let mut answers = host.run(&calls, &mut |_, _, line| {
         if line.starts_with("clock ") {
-            arrived = unix_ms();
+            clock_received_ms = unix_ms();
         }
     })?;
     let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
-    Ok((answers.pop(), Facts::read(&output, arrived).map(|facts| facts.wanting(etcd))))
+    Ok((answers.pop(), Facts::read(&output, clock_received_ms).map(|facts| facts.wanting(etcd))))
 }
 
-/// Asks a node that lacks its release whether it can get it.
+/// Checks whether a node can download the etcd release, if it needs to.
 pub(super) fn try_release(
     host: &mut dyn Host,
     cluster: &Cluster,
@@ -78,8 +78,8 @@ pub(super) fn try_release(
         return Ok(());
     };
     let answers = host.run(&[read_only(&script)], &mut |_, _, _| {})?;
-    let said = answers.first().filter(|answer| answer.status == 1).map(lines);
-    facts.release_fault = said.and_then(|mut lines| lines.pop());
+    let output = answers.first().filter(|answer| answer.status == 1).map(lines);
+    facts.release_fault = output.and_then(|mut lines| lines.pop());
     Ok(())
 }
 
@@ -88,35 +88,37 @@ fn enter(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-    connect: &dyn Connector,
+    connector: &dyn Connector,
 ) -> Result<(Connection, Facts), Box<Finding>> {
-    let no = |reason: &str| Box::new(no_survey(&member.name, reason));
-    let entry = connect.connect(member, &Cancel::default());
-    let mut entry = entry.map_err(|no_entry| Box::new(no_entry.finding))?;
-    match survey_after(None, entry.host.as_mut(), cluster, member, etcd).map(|(_, facts)| facts) {
-        Ok(Ok(facts)) => Ok((entry, facts)),
-        Ok(Err(error)) => Err(no(&format!("the survey {error}"))),
-        Err(error) => Err(no(&error.to_string())),
+    let survey_failed = |reason: &str| Box::new(no_survey(&member.name, reason));
+    let connection = connector.connect(member, &Cancel::default());
+    let mut connection = connection.map_err(|failure| Box::new(failure.finding))?;
+    match survey_after(None, connection.host.as_mut(), cluster, member, etcd)
+        .map(|(_, facts)| facts)
+    {
+        Ok(Ok(facts)) => Ok((connection, facts)),
+        Ok(Err(error)) => Err(survey_failed(&format!("the survey {error}"))),
+        Err(error) => Err(survey_failed(&error.to_string())),
     }
 }
 
-/// Surveys all nodes at once, and changes nothing.
+/// Surveys all nodes in parallel.
 ///
 /// # Errors
-/// What is wrong with each node that gave no answer.
+/// One finding for each node that could not be surveyed.
 pub fn survey_all(
     cluster: &Cluster,
-    materials: &BTreeMap<MemberName, Material>,
+    node_files: &BTreeMap<MemberName, Material>,
     vault: Option<&Vault>,
-    connect: &dyn Connector,
+    connector: &dyn Connector,
     known: Option<&KnownCluster>,
 ) -> Result<BTreeMap<MemberName, Facts>, Vec<Finding>> {
-    let look = |member: &Member| -> Result<Facts, Box<Finding>> {
-        let files = materials
+    let survey_node = |member: &Member| -> Result<Facts, Box<Finding>> {
+        let files = node_files
             .get(&member.name)
             .ok_or_else(|| no_survey(&member.name, "it has no certificate"))?;
-        let (mut entry, mut facts) = enter(cluster, member, &files.etcd, connect)?;
-        let host = entry.host.as_mut();
+        let (mut connection, mut facts) = enter(cluster, member, &files.etcd, connector)?;
+        let host = connection.host.as_mut();
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
             .run(host, &mut facts, &mut None)
             .and_then(|()| try_release(host, cluster, member, &mut facts))
@@ -125,16 +127,17 @@ pub fn survey_all(
     };
     let (mut facts, mut findings) = (BTreeMap::new(), Vec::new());
     let answers: Vec<_> = thread::scope(|scope| {
-        let asked: Vec<_> = cluster.members.iter().map(|m| (m, scope.spawn(|| look(m)))).collect();
-        asked.into_iter().map(|(m, thread)| (m, thread.join())).collect()
+        let threads: Vec<_> =
+            cluster.members.iter().map(|m| (m, scope.spawn(|| survey_node(m)))).collect();
+        threads.into_iter().map(|(m, thread)| (m, thread.join())).collect()
     });
     for (member, answer) in answers {
         match answer {
-            Ok(Ok(found)) => {
-                facts.insert(member.name.clone(), found);
+            Ok(Ok(node_facts)) => {
+                facts.insert(member.name.clone(), node_facts);
             }
             Ok(Err(finding)) => findings.push(*finding),
-            // A bug there is that node's failure.
+            // A panic fails only this node.
             Err(_) => findings.push(no_survey(&member.name, "internal error; please report it")),
         }
     }
@@ -144,43 +147,43 @@ pub fn survey_all(
     Ok(facts)
 }
 
-/// A step on a node, as it was looked at.
+/// The probe results of one step on a node.
 #[derive(Clone, Debug)]
 pub struct ObservedStep {
-    /// Which.
     pub step: Step,
-    /// Its tasks, whether each holds, and what its probe said.
+    /// Each task, whether it is done, and its probe's output.
     pub tasks: Vec<(Task, bool, Vec<String>)>,
-    /// What was read beside them.
+    /// The output of the probe for common mistakes.
     pub beside: Vec<String>,
 }
 
-/// The first step that does not hold on a node as a whole; `None`: all hold.
+/// Finds the first incomplete step on a node. Returns `None` if all steps are done.
 ///
 /// # Errors
-/// What is wrong with a node that gave no answer.
+/// If the node could not be surveyed or probed.
 pub fn first_open(
     cluster: &Cluster,
     member: &Member,
     files: &Material,
-    connect: &dyn Connector,
+    connector: &dyn Connector,
 ) -> Result<Option<ObservedStep>, Box<Finding>> {
-    let (mut entry, facts) = enter(cluster, member, &files.etcd, connect)?;
+    let (mut connection, facts) = enter(cluster, member, &files.etcd, connector)?;
     let node = NodeContext { cluster, member, files, facts: &facts };
-    let host = entry.host.as_mut();
+    let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
-        let (todo, look) = (tasks(step, &node), common_mistakes::probe(step));
-        let scripts: Vec<_> = todo.iter().map(|task| &task.holds).chain(&look).collect();
+        let (step_tasks, mistake_probe) = (tasks(step, &node), common_mistakes::probe(step));
+        let scripts: Vec<_> =
+            step_tasks.iter().map(|task| &task.holds).chain(&mistake_probe).collect();
         let calls: Vec<_> = scripts.into_iter().map(read_only).collect();
         let answers = host
             .run(&calls, &mut |_, _, _| {})
             .map_err(|error| Box::new(no_survey(&member.name, &error.to_string())))?;
-        if answers.iter().zip(&todo).any(|(answer, _)| answer.status != 0) {
-            let beside = answers.get(todo.len()).map(lines).unwrap_or_default();
+        if answers.iter().zip(&step_tasks).any(|(answer, _)| answer.status != 0) {
+            let mistake_output = answers.get(step_tasks.len()).map(lines).unwrap_or_default();
             let seen =
                 |(task, answer): (Task, &Answer)| (task, works(answer.status), lines(answer));
-            let tasks = todo.into_iter().zip(&answers).map(seen).collect();
-            return Ok(Some(ObservedStep { step, tasks, beside }));
+            let tasks = step_tasks.into_iter().zip(&answers).map(seen).collect();
+            return Ok(Some(ObservedStep { step, tasks, beside: mistake_output }));
         }
     }
     Ok(None)

@@ -46,7 +46,7 @@ pub(crate) struct Examination<'a> {
 pub(crate) struct Probes {
     at: Instant,
     facts: Facts,
-    /// By the probe's script.
+    /// Keyed by the probe's script.
     answers: BTreeMap<String, (TaskId, Answer)>,
 }
 
@@ -85,7 +85,7 @@ impl Examination<'_> {
             facts.inspection = Inspection::read(&output);
         }
         facts.running = discover::ask(host, self.member, facts, self.vault)?;
-        // No other member can reach it, so only its revision counts.
+        // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {
             facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
         }

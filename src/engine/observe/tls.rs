@@ -43,7 +43,7 @@ fn has(facts: &Facts, path: &str, digest: &Digest) -> bool {
     facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
 }
 
-/// `now_unix` is by the node's clock.
+/// Classifies the node's certificate and trusted CAs. `now_unix` must come from the node's clock.
 pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     if is_identical(files, facts) {
         return Tls {
@@ -57,16 +57,16 @@ pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     let on_node = |(setting, _): (&str, &str)| {
         facts.inspection.pem.get(setting).map_or_else(Vec::new, |pem| parse(pem))
     };
-    let (our_cas, our_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
+    let (local_cas, local_chain) = (parse(files.ca.as_bytes()), parse(files.cert.as_bytes()));
     let (cas, chain) = (on_node(PEER_CA), on_node(PEER_CERT));
-    let for_clients = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
-    let for_clients = parse(for_clients.as_bytes());
-    let clients = on_node(CLIENTS_CA);
-    let others = cas.iter().filter(|ca| !our_cas.contains(ca));
-    let others = others.chain(clients.iter().filter(|ca| !for_clients.contains(ca)));
+    let local_client_cas = files.client.as_ref().map_or(&files.ca, |client| &client.ca);
+    let local_client_cas = parse(local_client_cas.as_bytes());
+    let node_client_cas = on_node(CLIENTS_CA);
+    let others = cas.iter().filter(|ca| !local_cas.contains(ca));
+    let others = others.chain(node_client_cas.iter().filter(|ca| !local_client_cas.contains(ca)));
     let other_cas: BTreeSet<_> =
         others.filter_map(|ca| String::from_utf8(ca.to_pem().ok()?).ok()).collect();
-    let trust = if !cas.is_empty() && !is_signed(&our_chain, &cas) {
+    let trust = if !cas.is_empty() && !is_signed(&local_chain, &cas) {
         Trust::Old
     } else if other_cas.is_empty() {
         Trust::New
@@ -77,20 +77,20 @@ pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
     let certificate = match (has_text(facts, CERT, &files.cert), has(facts, KEY, &files.key.digest))
     {
-        _ if facts.is_foreign() && is_signed(&chain, &our_cas) => Certificate::Differs,
+        _ if facts.is_foreign() && is_signed(&chain, &local_cas) => Certificate::Differs,
         (true, true) => Certificate::Current,
         (true, false) => Certificate::Unusable,
         _ if !chain.first().is_some_and(is_valid) => Certificate::Unusable,
-        _ if is_signed(&chain, &our_cas) => Certificate::Differs,
+        _ if is_signed(&chain, &local_cas) => Certificate::Differs,
         _ => Certificate::OldCa,
     };
-    let theirs = &names(&chain) | &names(&on_node(SERVER_CERT));
+    let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
     Tls {
         trust,
         certificate,
         has_same_cas: has_same_cas(files, facts),
         other_cas,
-        other_names: &theirs - &names(&our_chain),
+        other_names: &node_names - &names(&local_chain),
     }
 }
 
