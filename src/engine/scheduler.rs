@@ -1,7 +1,7 @@
-//! What each node does next. Pure: a function of the run's configuration and progress.
+//! Decides each node's next action, as a pure function of the run's configuration and progress.
 //!
-//! It serves `up`, `check`, `members` and `reset` alike. A barrier is a job that is not handed out
-//! yet. After a lost connection, a node is surveyed again, and repeats its step.
+//! The same scheduler serves `up`, `check`, `members` and `reset`. Barriers work by withholding
+//! jobs. After a lost connection, a node is surveyed again and repeats its step.
 
 pub mod manual_step;
 pub(super) mod node_lock;
@@ -25,14 +25,14 @@ use crate::{
 pub enum NextAction {
     Job(Job),
     GoTo(Step),
-    /// Make the tasks of its step.
+    /// Build the tasks of the node's current step.
     PlanStep,
     /// Begin a step that the user does by hand.
     BeginByHand(Step),
     EndStep(StepOutcome),
 }
 
-/// What each idle node does next. Empty if all nodes wait or are done.
+/// Returns the next action for each idle node. Empty if all nodes are waiting or done.
 #[must_use]
 pub fn schedule(config: &RunConfig, run: &RunProgress) -> Vec<(MemberName, NextAction)> {
     let next = run
@@ -40,8 +40,8 @@ pub fn schedule(config: &RunConfig, run: &RunProgress) -> Vec<(MemberName, NextA
         .iter()
         .filter(|(_, progress)| !progress.busy && !progress.given_up)
         .filter_map(|(name, progress)| {
-            let own = next(config, run, name, progress);
-            let next = own.or_else(|| peer_copy::next(config, run, name, progress))?;
+            let own_action = next(config, run, name, progress);
+            let next = own_action.or_else(|| peer_copy::next(config, run, name, progress))?;
             Some((name.clone(), next))
         })
         .collect();
@@ -64,29 +64,30 @@ fn next(
         return None;
     }
     if let Some((_, undo)) = &progress.undo {
-        let back = || undo.front().map(|task| NextAction::Job(Job::Undo(Box::new(task.clone()))));
-        return survey().or_else(back);
+        let undo_next =
+            || undo.front().map(|task| NextAction::Job(Job::Undo(Box::new(task.clone()))));
+        return survey().or_else(undo_next);
     }
-    if let Some(donation) = &progress.donations.awaits {
-        return peer_copy::waits(run, donation);
+    if let Some(copy) = &progress.donations.awaits {
+        return peer_copy::waits(run, copy);
     }
     if progress.failed() {
         return manual_step::check_finished(config, name, progress);
     }
     if let Some(outcome) = progress.ended.get(&progress.step) {
-        let ahead =
+        let next_step =
             following(config, run, progress.step).filter(|_| *outcome != StepOutcome::Stopped);
-        let goes = ahead.and_then(|step| {
+        let advance = next_step.and_then(|step| {
             let enters = may_enter(config, run, name, step);
-            let looks = || {
+            let begin_manual = || {
                 manual_step::may_begin(config, run, progress, step)
                     .then_some(NextAction::BeginByHand(step))
             };
-            enters.then_some(NextAction::GoTo(step)).or_else(looks)
+            enters.then_some(NextAction::GoTo(step)).or_else(begin_manual)
         });
-        return goes.or_else(|| manual_step::check_finished(config, name, progress));
+        return advance.or_else(|| manual_step::check_finished(config, name, progress));
     }
-    // quorate continues what the user began, once it is allowed to.
+    // Take over a manual step once the user allows it.
     if progress.by_hand && may_enter(config, run, name, progress.step) {
         return Some(NextAction::GoTo(progress.step));
     }
@@ -106,8 +107,8 @@ fn next(
     }
 }
 
-/// Whether another member must do the next task first. It is not waited for if it is done by hand
-/// there, or will not be done.
+/// Whether another node must run the next task first. There is no wait if that node does the task
+/// manually, or will never run it.
 fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> bool {
     let Some(task) =
         progress.tasks.todo.front().filter(|_| run.applies_tasks(config) && !run.stopping)
@@ -118,14 +119,14 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
         return false;
     };
     let step = task.id.step;
-    let will_do_it = run.takes_part(first)
+    let will_run = run.takes_part(first)
         && run.run_until.get(first).is_some_and(|run_until| step <= *run_until)
         && !other.failed()
         && !other.by_hand
         && !other.ended.contains_key(&step);
     let same = |other: &Task| other.id == task.id;
-    let did_it = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(same);
-    will_do_it && !did_it
+    let has_run = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(same);
+    will_run && !has_run
 }
 
 fn work(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> NextAction {
@@ -153,7 +154,7 @@ fn verify(
     if !progress.proved {
         return Some(NextAction::Job(Job::Prove(Proof::Member)));
     }
-    // The last check begins when all members have been checked.
+    // The write check starts once all members have been verified.
     if !run.nodes.iter().all(|(name, s)| s.proved || s.failed() || run.is_outside(name)) {
         return None;
     }
@@ -169,7 +170,7 @@ fn verify(
         }
         WriteProof::Write => None,
         WriteProof::Read => {
-            // Not the member that wrote the value, nor its neighbor.
+            // If possible, read through neither the writer nor its neighbor.
             let members = &config.cluster.members;
             let reader = members.get(members.len().saturating_sub(2).max(1)).or(members.first())?;
             let read = Job::Prove(Proof::Read(config.nonce.clone()));
@@ -179,20 +180,20 @@ fn verify(
     }
 }
 
-/// Whether a node may begin that step now: the user has allowed it, and all nodes have reached
-/// the barrier before it.
+/// Whether a node may start `step`: the user has allowed it, and all nodes have reached its
+/// barrier.
 fn may_enter(config: &RunConfig, run: &RunProgress, name: &MemberName, step: Step) -> bool {
-    let aimed =
+    let allowed =
         run.round.is_some() || run.run_until.get(name).is_some_and(|run_until| step <= *run_until);
-    let before = run.steps(config).iter().take_while(|s| **s != step).last();
-    let barrier = match before {
+    let previous = run.steps(config).iter().take_while(|s| **s != step).last();
+    let barrier = match previous {
         None => true,
         Some(_) if !step.behind_barrier() && step != Step::Reset => true,
-        Some(before) if config.changes() => run.all_ended(*before),
-        Some(before) => run.all_past(*before),
+        Some(previous) if config.changes() => run.all_ended(*previous),
+        Some(previous) => run.all_past(*previous),
     };
     let stopped = run.stopping && config.changes();
-    aimed && barrier && run.cleared && !stopped
+    allowed && barrier && run.cleared && !stopped
 }
 
 fn following(config: &RunConfig, run: &RunProgress, step: Step) -> Option<Step> {

@@ -1,7 +1,7 @@
-//! Steps that the user does by hand. quorate checks them again and again, and changes nothing.
+//! Steps that the user does manually, while quorate only polls their probes.
 //!
-//! Pure. Once all tasks are done, the step ends as done by the user. These checks wait at no barrier.
-//! A step that has ended is still checked while its node is idle, but its outcome stays.
+//! Once all probes pass, the step is credited to the user. Polling ignores barriers. A finished
+//! step is still polled while its node is idle, but keeps its outcome.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -16,9 +16,8 @@ use crate::{
     steps::{NodeContext, by_hand, diagnose::common_mistakes},
 };
 
-/// The time between two checks.
 pub const EVERY: Duration = Duration::from_secs(2);
-/// How long most commands take.
+/// Long enough for most typed commands to finish.
 pub const SOON: Duration = Duration::from_millis(500);
 
 /// A step that the user does on a node, or still watches after it has ended.
@@ -27,11 +26,11 @@ pub struct ManualStep {
     pub step: Step,
     /// It is time for the next check.
     pub due: bool,
-    /// At an earlier check, it was not done.
+    /// An earlier check found the step incomplete.
     pub differed: bool,
 }
 
-/// Whether the user may begin that step on a node.
+/// Whether the user may start `step` manually on a node.
 #[must_use]
 pub fn may_begin(
     config: &RunConfig,
@@ -69,7 +68,7 @@ pub fn check_finished(
 }
 
 impl RunProgress {
-    /// The user begins that step on these nodes, or watches it.
+    /// Starts polling `step` on these nodes.
     pub fn watch_manual_step(&mut self, nodes: &[MemberName], step: Step) -> Vec<RunEvent> {
         if !step.has_hands() {
             return Vec::new();
@@ -80,25 +79,26 @@ impl RunProgress {
             if progress.step > step && !progress.ended.contains_key(&step) {
                 continue;
             }
-            // It was checked before, and was not done then.
-            let differed = progress.by_hand && progress.step == step && progress.tasks.planned;
-            progress.manual_step = Some(ManualStep { step, due: true, differed });
+            // If the step is already in progress, an earlier check found it incomplete.
+            let was_incomplete =
+                progress.by_hand && progress.step == step && progress.tasks.planned;
+            progress.manual_step = Some(ManualStep { step, due: true, differed: was_incomplete });
             events.extend(progress.keep_watching(node));
         }
         events
     }
 
-    /// The user does nothing by hand any more.
+    /// Stops polling on all nodes.
     pub fn end_manual_steps(&mut self) {
         for progress in self.nodes.values_mut() {
             if progress.manual_step.take().is_some() && !progress.by_hand {
-                // The user may have changed anything there.
+                // The user may have changed the node, so its facts are stale.
                 progress.facts = None;
             }
         }
     }
 
-    /// Makes all checks due. False if there are none.
+    /// Marks all checks as due. Returns `false` if no step is being polled.
     pub fn check_again(&mut self) -> bool {
         let mut any = false;
         for watch in self.nodes.values_mut().filter_map(|progress| progress.manual_step.as_mut()) {
@@ -116,7 +116,7 @@ impl RunProgress {
         step: Step,
     ) -> Vec<RunEvent> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
-        debug_assert!(config.changes(), "what a check looks at has ended");
+        debug_assert!(config.changes(), "read-only runs have no manual steps");
         let watch = progress.manual_step;
         progress.go_to(step);
         (progress.manual_step, progress.by_hand, progress.facts) = (watch, true, None);
@@ -125,8 +125,8 @@ impl RunProgress {
 }
 
 fn watching(node: &MemberName, step: Step) -> RunEvent {
-    let look = common_mistakes::probe(step).map(|script| script.text);
-    RunEvent::Watching { node: node.clone(), step, look }
+    let probe = common_mistakes::probe(step).map(|script| script.text);
+    RunEvent::Watching { node: node.clone(), step, look: probe }
 }
 
 impl NodeProgress {
@@ -135,7 +135,7 @@ impl NodeProgress {
         self.by_hand && self.step == step && self.manual_step.is_some()
     }
 
-    /// Whether the user has begun a step there that has not ended.
+    /// Whether the node has an unfinished manual step.
     #[must_use]
     pub fn has_open_manual_step(&self) -> bool {
         self.manual_step.is_some_and(|watch| !self.ended.contains_key(&watch.step))
@@ -158,18 +158,18 @@ impl NodeProgress {
         self.manual_step.filter(|_| self.finished_manual_step().is_some())
     }
 
-    /// A check has ended; `all` says whether all tasks are done.
-    pub(crate) fn note_check(&mut self, node: &MemberName, all: bool) -> Vec<RunEvent> {
+    /// Records the result of a check, and ends the step if all its tasks are done.
+    pub(crate) fn note_check(&mut self, node: &MemberName, all_done: bool) -> Vec<RunEvent> {
         let Some(watch) = &mut self.manual_step else { return Vec::new() };
         watch.due = false;
         if !self.by_hand {
             return Vec::new();
         }
-        if !all {
+        if !all_done {
             watch.differed = true;
             return Vec::new();
         }
-        let differed = watch.differed;
+        let was_incomplete = watch.differed;
         let ended = |task: TaskId| RunEvent::TaskEnded {
             node: node.clone(),
             task,
@@ -179,10 +179,10 @@ impl NodeProgress {
         let tasks: Vec<_> = self.tasks.todo.iter().map(|task| ended(task.id.clone())).collect();
         if self.step == Step::Verify {
             // quorate verifies the cluster itself, and then ends the step.
-            let first_time = differed && !std::mem::replace(&mut self.asked, true);
+            let first_time = was_incomplete && !std::mem::replace(&mut self.asked, true);
             return if first_time { tasks } else { Vec::new() };
         }
-        let (outcome, by) = if differed {
+        let (outcome, by) = if was_incomplete {
             (StepOutcome::Done, By::Person)
         } else {
             (StepOutcome::Unchanged, By::Quorate)
@@ -198,7 +198,7 @@ impl NodeProgress {
     }
 }
 
-/// The last results, so that only changes are reported.
+/// The last probe results, kept so that only changes are reported.
 #[derive(Debug, Default)]
 pub struct LastProbe {
     tasks: BTreeMap<TaskId, (bool, Vec<String>)>,
@@ -206,15 +206,15 @@ pub struct LastProbe {
 }
 
 impl LastProbe {
-    /// Notes the result of a task. True if it has changed.
-    pub fn task(&mut self, task: &TaskId, holds: bool, says: &[String]) -> bool {
-        let now = (holds, says.to_vec());
-        self.tasks.insert(task.clone(), now.clone()) != Some(now)
+    /// Records a task's probe result, and returns whether it has changed.
+    pub fn task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
+        let current = (passed, output.to_vec());
+        self.tasks.insert(task.clone(), current.clone()) != Some(current)
     }
 
-    /// Notes the mistakes in a step, and returns them if they have changed.
-    pub fn findings(&mut self, step: Step, wrong: Vec<Finding>) -> Option<Vec<Finding>> {
-        let now = Some((step, wrong.clone()));
-        (std::mem::replace(&mut self.findings, now.clone()) != now).then_some(wrong)
+    /// Records the mistakes found in a step, and returns them if they have changed.
+    pub fn update_findings(&mut self, step: Step, mistakes: Vec<Finding>) -> Option<Vec<Finding>> {
+        let current = Some((step, mistakes.clone()));
+        (std::mem::replace(&mut self.findings, current.clone()) != current).then_some(mistakes)
     }
 }

@@ -1,7 +1,7 @@
-//! Before the first change, a run locks all nodes.
+//! Schedules the locking of all nodes before a run's first change.
 //!
-//! Pure. A run that may change nodes from the start locks them with its survey. One that waits for
-//! the user to say go locks them before its first change.
+//! A run that is approved in advance takes the locks with its survey. A run that waits for approval
+//! takes them just before its first change.
 
 use std::collections::BTreeSet;
 
@@ -46,10 +46,10 @@ pub(crate) fn before_changes(
         });
         nodes.map(|(name, _)| (name.clone(), NextAction::Job(job.clone()))).collect()
     };
-    let given_up = run.stopping && !run.cleared;
-    if run.is_kept_out() || given_up {
+    let refused = run.stopping && !run.cleared;
+    if run.is_kept_out() || refused {
         next.retain(|(_, next)| !changes(next));
-        // The screen may stay open for hours. Without one, the connections end now.
+        // The TUI may stay open for hours. Other runs release their locks by disconnecting.
         if config.stays {
             next.extend(jobs(&next, &Job::Unlock, true));
         }
@@ -72,16 +72,16 @@ fn changes(next: &NextAction) -> bool {
 
 impl RunProgress {
     fn has_all_nodes(&self) -> bool {
-        let has = |(name, progress): (&MemberName, &NodeProgress)| {
+        let is_covered = |(name, progress): (&MemberName, &NodeProgress)| {
             progress.given_up || self.locks.held.contains(name)
         };
-        self.nodes.iter().all(has)
+        self.nodes.iter().all(is_covered)
     }
 
     /// Whether another run has locked a node. A retry of that node tries the lock again.
     pub(crate) fn is_kept_out(&self) -> bool {
-        let at = self.locks.kept_out.as_ref().and_then(|name| self.nodes.get(name));
-        at.is_some_and(NodeProgress::failed)
+        let progress = self.locks.kept_out.as_ref().and_then(|name| self.nodes.get(name));
+        progress.is_some_and(NodeProgress::failed)
     }
 
     /// Whether another run came first, and nothing was changed.
@@ -90,9 +90,9 @@ impl RunProgress {
         self.is_kept_out() && !self.locks.ever_whole
     }
 
-    /// Notes which nodes are locked.
-    pub(crate) fn note_lock(&mut self, config: &RunConfig, node: &MemberName, done: &Done) {
-        match done {
+    /// Updates the set of held locks from a job's result.
+    pub(crate) fn note_lock(&mut self, config: &RunConfig, node: &MemberName, result: &Done) {
+        match result {
             Done::Surveyed(_) if !(config.changes() && config.go) => {}
             Done::Surveyed(_) | Done::Locked => {
                 self.locks.held.insert(node.clone());
@@ -103,7 +103,7 @@ impl RunProgress {
         }
     }
 
-    /// Another run has locked that node. This is reported only once.
+    /// Fails a node that another run has locked. Only the first conflict produces a finding.
     pub(crate) fn kept_out(&mut self, node: &MemberName, finding: Finding) -> Vec<RunEvent> {
         let first = !self.is_kept_out();
         let ended = self.end(node, StepOutcome::Failed);

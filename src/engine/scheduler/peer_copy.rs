@@ -1,6 +1,6 @@
-//! What a failed node is missing, and which other node can donate it.
+//! Finds a donor: a peer with the packages or files that a failed node is missing.
 //!
-//! Pure. Only idle nodes are asked, and the user decides whether to accept a donation.
+//! Only idle nodes are checked, and the user decides whether to accept the copy.
 
 use std::collections::BTreeSet;
 
@@ -18,87 +18,87 @@ use crate::{
     },
 };
 
-/// Something that a node is missing, and the nodes that were asked for it.
+/// The state of the search for one missing item.
 #[derive(Clone, Debug)]
 pub struct DonorSearch {
-    /// What.
     pub missing: Missing,
-    /// The node's release and architecture: packages of another one do not fit.
-    kind: (String, String),
-    /// Sisters that were asked.
+    /// The node's OS release and architecture, which a donor's packages must match.
+    platform: (String, String),
+    /// Peers that have already been checked.
     asked: BTreeSet<MemberName>,
-    /// What one of them can donate.
+    /// The copy on offer, once a donor is found.
     offered: Option<(Donation, Remedy)>,
 }
 
 impl RunProgress {
-    /// Begins the search for what a failed node is missing.
+    /// Starts looking for a donor for a failed node.
     pub fn needs(&mut self, node: &MemberName, facts: &Facts, missing: Missing) {
         let Some(progress) = self.nodes.get_mut(node) else { return };
         progress.donations.searches.retain(|search| search.missing != missing);
-        let kind = kind(facts);
+        let platform = platform(facts);
         progress.donations.searches.push(DonorSearch {
             missing,
-            kind,
+            platform,
             asked: BTreeSet::new(),
             offered: None,
         });
     }
 
-    /// A node answered whether it can donate something.
+    /// Offers the copy to the user, if the peer has one.
     pub(crate) fn offer_donation(
         &mut self,
-        to: &MemberName,
+        recipient: &MemberName,
         missing: &Missing,
-        donation: Option<(Donation, Remedy)>,
+        copy: Option<(Donation, Remedy)>,
     ) -> Vec<RunEvent> {
-        let search = self.nodes.get_mut(to).and_then(|progress| progress.search(missing));
-        let (Some(search), Some((donation, remedy))) = (search, donation) else {
+        let search = self.nodes.get_mut(recipient).and_then(|progress| progress.search(missing));
+        let (Some(search), Some((copy, remedy))) = (search, copy) else {
             return Vec::new();
         };
-        search.offered = Some((donation, remedy.clone()));
-        vec![RunEvent::Offered { node: to.clone(), remedy }]
+        search.offered = Some((copy, remedy.clone()));
+        vec![RunEvent::Offered { node: recipient.clone(), remedy }]
     }
 
-    /// The user accepted an offer: the failed node is tried again with it. False if the offer is
-    /// gone.
+    /// Retries a failed node with the copy that the user accepted. Returns `false` if the offer is
+    /// no longer valid.
     pub fn accept_donation(&mut self, node: &MemberName, remedy: &Remedy) -> bool {
         let Some(progress) = self.nodes.get(node) else { return false };
         let offers =
             progress.donations.searches.iter().filter_map(|search| search.offered.as_ref());
-        let donation = offers
-            .filter(|(_, known)| known == remedy)
-            .map(|(donation, _)| donation.clone())
-            .next();
-        let Some(donation) = donation.filter(|_| self.retry(node)) else { return false };
+        let copy = offers.filter(|(_, known)| known == remedy).map(|(copy, _)| copy.clone()).next();
+        let Some(copy) = copy.filter(|_| self.retry(node)) else { return false };
         if let Some(progress) = self.nodes.get_mut(node) {
             progress.donations.awaits =
-                matches!(donation, Donation::Packages { .. }).then(|| donation.clone());
-            // Earlier donations stay; there is at most one of each kind.
-            let kind = std::mem::discriminant(&donation);
+                matches!(copy, Donation::Packages { .. }).then(|| copy.clone());
+            // Keep earlier copies, but at most one of each kind.
+            let kind = std::mem::discriminant(&copy);
             progress.donations.accepted.retain(|old| std::mem::discriminant(old) != kind);
-            progress.donations.accepted.push(donation);
+            progress.donations.accepted.push(copy);
         }
         true
     }
 
-    /// The packages have been copied to this computer, or the copy failed.
-    pub(crate) fn fetched(&mut self, to: &MemberName, wrong: Option<String>) -> Vec<RunEvent> {
-        let Some(progress) = self.nodes.get_mut(to) else { return Vec::new() };
-        let Some(donation) = progress.donations.awaits.take() else { return Vec::new() };
-        let Some(wrong) = wrong else { return Vec::new() };
-        progress.donations.accepted.retain(|old| *old != donation);
-        let finding = failures::not_donated(to, donation.from(), &wrong);
+    /// Records the end of a package download. An error fails the node that was waiting for it.
+    pub(crate) fn fetched(
+        &mut self,
+        recipient: &MemberName,
+        error: Option<String>,
+    ) -> Vec<RunEvent> {
+        let Some(progress) = self.nodes.get_mut(recipient) else { return Vec::new() };
+        let Some(copy) = progress.donations.awaits.take() else { return Vec::new() };
+        let Some(error) = error else { return Vec::new() };
+        progress.donations.accepted.retain(|old| *old != copy);
+        let finding = failures::not_donated(recipient, copy.from(), &error);
         let mut events = vec![RunEvent::Found { finding }];
-        events.extend(progress.end(to, StepOutcome::Failed));
+        events.extend(progress.end(recipient, StepOutcome::Failed));
         events
     }
 
     /// Marks a possible donor as asked.
     pub(crate) fn asks(&mut self, donor: &MemberName, job: &Job) {
-        if let Job::Ask { to, missing } = job
+        if let Job::Ask { to: recipient, missing } = job
             && let Some(search) =
-                self.nodes.get_mut(to).and_then(|progress| progress.search(missing))
+                self.nodes.get_mut(recipient).and_then(|progress| progress.search(missing))
         {
             search.asked.insert(donor.clone());
         }
@@ -111,20 +111,20 @@ impl NodeProgress {
     }
 }
 
-fn kind(facts: &Facts) -> (String, String) {
+fn platform(facts: &Facts) -> (String, String) {
     (facts.system(), facts.arch.clone())
 }
 
-/// A node that waits for packages fails if its donor is given up.
-pub(crate) fn waits(run: &RunProgress, donation: &Donation) -> Option<NextAction> {
-    let gone = run.nodes.get(donation.from()).is_none_or(|donor| donor.given_up);
+/// Ends the step of a node that waits for packages, if the run stops or the donor is unreachable.
+pub(crate) fn waits(run: &RunProgress, copy: &Donation) -> Option<NextAction> {
+    let donor_lost = run.nodes.get(copy.from()).is_none_or(|donor| donor.given_up);
     if run.stopping {
         return Some(NextAction::EndStep(StepOutcome::Stopped));
     }
-    gone.then_some(NextAction::EndStep(StepOutcome::Failed))
+    donor_lost.then_some(NextAction::EndStep(StepOutcome::Failed))
 }
 
-/// What an idle node can do for another one.
+/// The next job that an idle node can run as a donor.
 pub(crate) fn next(
     config: &RunConfig,
     run: &RunProgress,
@@ -141,38 +141,45 @@ pub(crate) fn next(
 
 fn job(run: &RunProgress, name: &MemberName) -> Option<Job> {
     let others = || run.nodes.iter().filter(|(other, _)| *other != name);
-    for (to, other) in others() {
+    for (recipient, other) in others() {
         if let Some(Donation::Packages { from, debs }) = &other.donations.awaits
             && from == name
         {
-            return Some(Job::Fetch { to: to.clone(), debs: debs.clone() });
+            return Some(Job::Fetch { to: recipient.clone(), debs: debs.clone() });
         }
     }
-    let (to, search) = others().filter(|(_, other)| other.failed()).find_map(|(to, other)| {
-        let search =
-            other.donations.searches.iter().find(|search| first(run, search, to) == Some(name))?;
-        Some((to, search))
-    })?;
-    Some(Job::Ask { to: to.clone(), missing: search.missing.clone() })
+    let (recipient, search) =
+        others().filter(|(_, other)| other.failed()).find_map(|(recipient, other)| {
+            let search = other
+                .donations
+                .searches
+                .iter()
+                .find(|search| first(run, search, recipient) == Some(name))?;
+            Some((recipient, search))
+        })?;
+    Some(Job::Ask { to: recipient.clone(), missing: search.missing.clone() })
 }
 
-/// The next node to ask: one at a time, the first that is idle and could have it.
+/// The first idle peer that could have the missing item. Peers are checked one at a time.
 fn first<'d>(
     run: &'d RunProgress,
     search: &DonorSearch,
-    to: &MemberName,
+    recipient: &MemberName,
 ) -> Option<&'d MemberName> {
     let busy = |name| run.nodes.get(name).is_some_and(|progress| progress.busy);
     if search.offered.is_some() || search.asked.iter().any(busy) {
         return None;
     }
-    let may_have_it = |progress: &NodeProgress| match (&search.missing, &progress.facts) {
-        (Missing::Packages, Some(facts)) => facts.installed.is_some() && search.kind == kind(facts),
+    let is_candidate = |progress: &NodeProgress| match (&search.missing, &progress.facts) {
+        (Missing::Packages, Some(facts)) => {
+            facts.installed.is_some() && search.platform == platform(facts)
+        }
         (Missing::File { .. }, facts) => facts.is_some(),
         (_, None) => false,
     };
-    let others = run.nodes.iter().filter(|(name, _)| *name != to && !search.asked.contains(*name));
-    let mut fit = others
-        .filter(|(_, progress)| !progress.busy && !progress.failed() && may_have_it(progress));
-    fit.next().map(|(name, _)| name)
+    let others =
+        run.nodes.iter().filter(|(name, _)| *name != recipient && !search.asked.contains(*name));
+    let mut candidates = others
+        .filter(|(_, progress)| !progress.busy && !progress.failed() && is_candidate(progress));
+    candidates.next().map(|(name, _)| name)
 }

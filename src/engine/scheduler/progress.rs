@@ -1,6 +1,6 @@
-//! How far each node is, and how each report changes that.
+//! The scheduler's state: each node's progress through the run.
 //!
-//! Pure. It returns the events that a report leads to.
+//! Methods that update the state return the resulting events instead of emitting them.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -24,12 +24,12 @@ use crate::{
     },
 };
 
-/// All nodes, and what concerns all of them.
+/// The progress of every node, and the run-wide state.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct RunProgress {
     pub nodes: BTreeMap<MemberName, NodeProgress>,
-    /// All nodes were surveyed, and nothing stops the run.
+    /// All nodes were surveyed, and no finding blocks the run.
     pub cleared: bool,
     /// The last step that each node may run.
     pub run_until: BTreeMap<MemberName, Step>,
@@ -53,7 +53,7 @@ pub struct RunProgress {
     pub locks: Locks,
 }
 
-/// The last check: one member writes a value, another one reads it.
+/// The state of the final check, in which one member writes a value and another reads it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum WriteProof {
     #[default]
@@ -64,58 +64,55 @@ pub enum WriteProof {
     Over,
 }
 
-/// One node.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct NodeProgress {
-    /// It cannot be reached, and is not tried again.
+    /// The node is unreachable, and reconnecting has stopped.
     pub given_up: bool,
-    /// Its worker has a job.
+    /// The node's worker is running a job.
     pub busy: bool,
     /// The last survey, unless something may have changed since then.
     pub facts: Option<Facts>,
-    /// The current step.
     pub step: Step,
     pub tasks: StepTasks,
     /// The current step is done by hand, so quorate only checks it.
     pub by_hand: bool,
     /// The step that the user does here, or is still watching.
     pub manual_step: Option<ManualStep>,
-    /// The user has verified the cluster by hand. quorate does it, too.
+    /// The user has verified the cluster manually. quorate still runs its own checks.
     pub asked: bool,
-    /// What is being undone: the first of the steps, and the tasks in this order.
+    /// The earliest step being undone, and the queue of tasks to undo.
     pub undo: Option<(Step, VecDeque<Task>)>,
     pub donations: Donations,
     /// The member itself has been verified.
     pub proved: bool,
-    /// The steps that have ended, and how.
     pub ended: BTreeMap<Step, StepOutcome>,
-    /// How long its worker has worked on this step, in milliseconds.
+    /// Time that the worker has spent on the current step.
     pub busy_ms: u64,
 }
 
-/// How far a node is within its step.
+/// A node's progress within its current step.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct StepTasks {
     /// The start of the step was reported.
     pub announced: bool,
-    /// The tasks were made from the latest facts.
+    /// The tasks were built from the latest facts.
     pub planned: bool,
-    /// They were checked.
+    /// The tasks' probes have run.
     pub probed: bool,
-    /// Those that are left to do.
+    /// The remaining tasks, in execution order.
     pub todo: VecDeque<Task>,
     /// A task has changed something.
     pub changed: bool,
 }
 
-/// What other nodes can do for a node.
+/// Files and packages that a failed node can copy from its peers.
 #[derive(Clone, Debug, Default)]
 pub struct Donations {
     pub searches: Vec<DonorSearch>,
     pub accepted: Vec<Donation>,
-    /// Its packages are being copied.
+    /// An accepted copy whose packages are still being downloaded from the donor.
     pub awaits: Option<Donation>,
 }
 
@@ -145,7 +142,7 @@ impl NodeProgress {
 }
 
 impl RunProgress {
-    /// All nodes before their first step.
+    /// Starts every node at the run's first step.
     #[must_use]
     pub fn new(config: &RunConfig) -> Self {
         let first = config.steps().first().copied().unwrap_or(Step::Preflight);
@@ -160,19 +157,19 @@ impl RunProgress {
         run
     }
 
-    /// All nodes may run all steps.
+    /// Allows all nodes to run all steps.
     pub fn let_all_run(&mut self, config: &RunConfig) {
         let last = config.steps().last().copied().unwrap_or(Step::Verify);
         self.run_until = self.nodes.keys().map(|name| (name.clone(), last)).collect();
     }
 
-    /// Whether all nodes have finished that step, and none has failed.
+    /// Whether all participating nodes have finished `step` without failing.
     #[must_use]
     pub fn all_ended(&self, step: Step) -> bool {
         self.taking_part().all(|s| s.ended.contains_key(&step) && !s.failed())
     }
 
-    /// Whether each node has finished that step, or has failed.
+    /// Whether each participating node has finished `step` or failed.
     #[must_use]
     pub fn all_past(&self, step: Step) -> bool {
         self.taking_part().all(|s| s.ended.contains_key(&step) || s.failed())
@@ -205,22 +202,22 @@ impl RunProgress {
         self.existing = existing;
     }
 
-    /// Surveys all nodes again if no quorum answers, but enough members run for one: they will soon have a
-    /// leader. False if not.
+    /// Surveys all nodes again if an election seems to be in progress: enough members run for a
+    /// quorum, but none responds. Returns whether a survey was scheduled.
     pub fn survey_electing_members(&mut self, config: &RunConfig) -> bool {
-        let is_without = |existing: &Arc<Existing>| existing.members.is_none();
-        let runs = |f: &Facts| f.etcd_runs();
-        let nodes = self.nodes.iter().filter(|(_, p)| p.facts.as_ref().is_some_and(runs));
+        let lacks_quorum = |existing: &Arc<Existing>| existing.members.is_none();
+        let is_running = |f: &Facts| f.etcd_runs();
+        let nodes = self.nodes.iter().filter(|(_, p)| p.facts.as_ref().is_some_and(is_running));
         let voters = nodes.filter(|(name, _)| !self.has_moved(config, name)).count();
-        let awaits =
-            self.existing.as_ref().is_some_and(is_without) && voters >= config.cluster.quorum();
-        if awaits {
+        let is_electing =
+            self.existing.as_ref().is_some_and(lacks_quorum) && voters >= config.cluster.quorum();
+        if is_electing {
             self.observe();
         }
-        awaits
+        is_electing
     }
 
-    /// Whether others know a member at another address than the file says.
+    /// Whether a member's address in the cluster differs from the one in the cluster file.
     #[must_use]
     pub fn has_moved(&self, config: &RunConfig, node: &MemberName) -> bool {
         let facts = self.nodes.get(node).and_then(|progress| progress.facts.as_ref());
@@ -228,7 +225,8 @@ impl RunProgress {
         facts.zip(member).is_some_and(|(facts, member)| old_address(member, facts).is_some())
     }
 
-    /// Surveys members again that are just starting. False if there are none.
+    /// Schedules another survey of members that are still starting. Returns `false` if there are
+    /// none.
     pub fn survey_starting_members(&mut self, config: &RunConfig) -> bool {
         let Some(existing) = self.existing.clone().filter(|existing| existing.members.is_some())
         else {
@@ -237,22 +235,24 @@ impl RunProgress {
         let names = self.nodes.keys();
         let moved: BTreeSet<_> =
             names.filter(|name| self.has_moved(config, name)).cloned().collect();
-        // One whose address is gone answers nobody until it is restarted.
+        // A member whose address has changed cannot respond until it is restarted.
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
-            let starts = |f: &mut Facts| {
+            let is_starting = |f: &mut Facts| {
                 f.etcd_runs() && f.running.is_none() && f.inspection.failures.is_empty()
             };
-            if existing.role(name).entry().is_some() && progress.facts.take_if(starts).is_some() {
+            if existing.role(name).entry().is_some()
+                && progress.facts.take_if(is_starting).is_some()
+            {
                 self.observing = true;
             }
         }
         self.observing
     }
 
-    /// Whether there is a cluster without that node.
+    /// Whether a cluster exists, and `node` is not one of its members.
     #[must_use]
     pub fn is_outside(&self, node: &MemberName) -> bool {
-        // Without a quorum, nobody knows who is in it: a setup that broke off continues.
+        // Without a quorum the membership is unknown, so an interrupted setup continues.
         let known = self.existing.as_ref().filter(|existing| existing.members.is_some());
         let role = known.map(|existing| existing.role(node));
         matches!(role, Some(Role::Outside | Role::Removed(_)))
@@ -263,14 +263,14 @@ impl RunProgress {
         &mut self,
         config: &RunConfig,
         node: &MemberName,
-        done: Done,
+        result: Done,
         took_ms: u64,
     ) -> Vec<RunEvent> {
-        self.note_lock(config, node, &done);
+        self.note_lock(config, node, &result);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
         progress.busy_ms += took_ms;
-        match done {
+        match result {
             Done::Refused => {
                 progress.given_up = true;
                 progress.end(node, StepOutcome::Failed)
@@ -291,19 +291,19 @@ impl RunProgress {
                 (progress.tasks.planned, progress.tasks.probed) = (false, false);
                 Vec::new()
             }
-            Done::Probed(holds) => {
+            Done::Probed(completed) => {
                 progress.tasks.probed = true;
-                progress.tasks.todo.retain(|task| !holds.contains(&task.id));
+                progress.tasks.todo.retain(|task| !completed.contains(&task.id));
                 Vec::new()
             }
             Done::Locked | Done::Unlocked => Vec::new(),
             Done::KeptOut(finding) => self.kept_out(node, *finding),
-            Done::CheckedByHand(all) => progress.note_check(node, all),
+            Done::CheckedByHand(all_done) => progress.note_check(node, all_done),
             Done::Undone(outcome) => self.undone(config, node, &outcome),
-            Done::Offers { to, missing, donation } => {
-                self.offer_donation(&to, &missing, donation.map(|donation| *donation))
+            Done::Offers { to, missing, donation: copy } => {
+                self.offer_donation(&to, &missing, copy.map(|copy| *copy))
             }
-            Done::Fetched { to, wrong } => self.fetched(&to, wrong),
+            Done::Fetched { to, wrong: error } => self.fetched(&to, error),
             Done::Applied(outcome) => progress.applied(node, &outcome),
             Done::Proved => {
                 progress.proved = true;
@@ -330,7 +330,7 @@ impl RunProgress {
         }
     }
 
-    /// Makes the tasks of a node's step from its facts.
+    /// Builds the tasks of a node's current step from its facts.
     pub fn plan_step(&mut self, config: &RunConfig, node: &MemberName) -> Vec<RunEvent> {
         let member = config.cluster.member(node);
         let (Some(progress), Some(member)) = (self.nodes.get_mut(node), member) else {
@@ -341,7 +341,7 @@ impl RunProgress {
         };
         facts.stage = self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
         let first = !progress.tasks.announced;
-        let make = if progress.by_hand { by_hand } else { tasks };
+        let build_tasks = if progress.by_hand { by_hand } else { tasks };
         let context = NodeContext { cluster: &config.cluster, member, files, facts };
         let tasks = make(progress.step, &context);
         let plans = tasks.iter().map(Task::plan).collect();
@@ -356,14 +356,14 @@ impl RunProgress {
         self.nodes.get_mut(node).map(|progress| progress.end(node, outcome)).unwrap_or_default()
     }
 
-    /// Lets a failed node try again. All members are then verified again, because Verify is about the
-    /// whole cluster. False if the node has not failed.
+    /// Retries a failed node. All members are then verified again, because verification covers the
+    /// whole cluster. Returns `false` if the node cannot be retried.
     pub fn retry(&mut self, node: &MemberName) -> bool {
-        // A check that is running does no harm.
+        // A busy node can be retried too, because a running check is harmless.
         let absent = self.absent.contains(node);
-        let free =
+        let can_retry =
             |progress: &&mut NodeProgress| progress.failed() && progress.undo.is_none() && !absent;
-        let Some(progress) = self.nodes.get_mut(node).filter(free) else { return false };
+        let Some(progress) = self.nodes.get_mut(node).filter(can_retry) else { return false };
         progress.forget_failure();
         for progress in self.nodes.values_mut() {
             if progress.ended.remove(&Step::Verify).is_some() || progress.step == Step::Verify {
@@ -431,16 +431,16 @@ impl NodeProgress {
     fn forget_failure(&mut self) {
         self.ended.retain(|_, outcome| *outcome != StepOutcome::Failed);
         self.facts = None;
-        // Donated files are on the node now. Packages are used only if the user accepts them again.
+        // Copied files stay on the node. Packages are used only if the user accepts them again.
         (self.donations.searches, self.donations.awaits) = (Vec::new(), None);
-        self.donations.accepted.retain(|donation| matches!(donation, Donation::File { .. }));
+        self.donations.accepted.retain(|copy| matches!(copy, Donation::File { .. }));
         self.given_up = false;
     }
 
     pub fn go_to(&mut self, step: Step) {
         self.step = step;
         self.tasks = StepTasks::default();
-        // The user may have changed anything there.
+        // After a manual step, the facts may be stale.
         self.facts = self.facts.take().filter(|_| !self.by_hand && self.manual_step.is_none());
         (self.by_hand, self.manual_step) = (false, self.kept_manual_step());
     }

@@ -1,11 +1,11 @@
-//! A round of a change to an existing cluster, as steps on some of its nodes. Pure.
+//! Schedules one round of a change to an existing cluster.
 
 use std::collections::BTreeMap;
 
 use super::progress::RunProgress;
 use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
 
-/// Some nodes go through these steps together, while the others wait.
+/// Steps that a subset of the nodes runs together, while the others wait.
 #[derive(Clone, Debug, Default)]
 pub struct Round {
     pub nodes: BTreeMap<MemberName, Stage>,

@@ -1,6 +1,6 @@
-//! Undoes a step on a node: runs the undo texts of its tasks, the last one first.
+//! Undoes a step on a node by scheduling its tasks' undo scripts in reverse order.
 //!
-//! Pure. Later steps are undone first. The node then waits until the user lets it continue.
+//! Later steps are undone first. The node then waits until the user lets it continue.
 
 use std::collections::VecDeque;
 
@@ -13,8 +13,8 @@ use crate::{
 };
 
 impl RunProgress {
-    /// Undoes that step and all later ones on a node. False if there is nothing to undo, or it is not
-    /// possible.
+    /// Queues the undo of `step` and all later steps on a node. Returns `false` if there is nothing
+    /// to undo, or undoing is not allowed now.
     pub fn take_back(&mut self, config: &RunConfig, node: &MemberName, step: Step) -> bool {
         let (Some(member), Some(files)) =
             (config.cluster.member(node), config.vault.material(node))
@@ -23,11 +23,11 @@ impl RunProgress {
         };
         let steps = config.steps().iter().rev();
         let Some(progress) = self.nodes.get_mut(node) else { return false };
-        let busy = self.stopping || !self.cleared || progress.given_up;
-        if !config.changes() || self.reconciles || busy {
+        let blocked = self.stopping || !self.cleared || progress.given_up;
+        if !config.changes() || self.reconciles || blocked {
             return false;
         }
-        // No undo text depends on the facts.
+        // No undo script depends on the facts.
         let assumed = Facts::assumed(Release::Bookworm).wanting(&files.etcd);
         let facts = progress.facts.as_ref().unwrap_or(&assumed);
         let context = NodeContext { cluster: &config.cluster, member, files, facts };
@@ -36,14 +36,15 @@ impl RunProgress {
             .flat_map(|s| tasks(*s, &context).into_iter().rev())
             .filter(|task| task.undo.is_some())
             .collect();
-        let any = !undo.is_empty();
-        if any {
+        let has_undo = !undo.is_empty();
+        if has_undo {
             (progress.undo, progress.manual_step) = (Some((step, undo)), None);
         }
-        any
+        has_undo
     }
 
-    /// A task was undone, or could not be. After the last one, the node is back at the step before.
+    /// Records an undo script's outcome. After the last script, the node returns to the previous
+    /// step.
     pub(crate) fn undone(
         &mut self,
         config: &RunConfig,
@@ -61,13 +62,13 @@ impl RunProgress {
         if !undo.is_empty() {
             return Vec::new();
         }
-        let before = config.steps().iter().take_while(|s| **s != step).last().copied();
+        let previous = config.steps().iter().take_while(|s| **s != step).last().copied();
         progress.ended.retain(|ended, _| *ended < step);
         (progress.undo, progress.facts, progress.proved) = (None, None, false);
         progress.tasks.todo.clear();
-        progress.go_to(before.unwrap_or(step));
-        if let Some(before) = before {
-            self.run_until.insert(node.clone(), before);
+        progress.go_to(previous.unwrap_or(step));
+        if let Some(previous) = previous {
+            self.run_until.insert(node.clone(), previous);
         }
         self.write_proof = WriteProof::Before;
         vec![RunEvent::StepUndone { node: node.clone(), step }]
