@@ -1,4 +1,4 @@
-//! The one place that holds the bytes of certificates, keys and what is lent while a run lasts.
+//! Holds certificates, keys and files copied from peers in memory during a run.
 
 pub(super) mod archives;
 pub(super) mod old_ca;
@@ -20,33 +20,27 @@ use crate::{
 /// A cluster's TLS files, read once.
 pub struct Vault {
     etcd: Arc<Etcd>,
-    materials: BTreeMap<MemberName, Material>,
+    node_files: BTreeMap<MemberName, Material>,
     keys: BTreeMap<PathBuf, Secret>,
-    /// What other nodes lend, as base64: by its SHA-256.
+    /// Files copied from peers, base64-encoded and keyed by SHA-256.
     donated: Mutex<BTreeMap<String, Secret>>,
-    /// What running members trust until they have the CA from here.
     pub(super) old_ca: OldCa,
 }
 
-/// Why a TLS file cannot be used. Reads on from "failed to read the certificates: ".
+/// An unusable file. The message follows the prefix "failed to read the certificates: ".
 #[derive(Debug, thiserror::Error)]
 pub enum VaultError {
-    /// It cannot be opened.
     #[error("{what} {}: {error}", path.display())]
     Unreadable {
         /// `tls.ca`, `tls.cert` or `tls.key`.
         what: &'static str,
-        /// Where it should be.
         path: PathBuf,
-        /// What the system says.
         error: io::Error,
     },
-    /// It is something else.
     #[error("{what} {} is not a PEM file: it has no line -----BEGIN …-----", path.display())]
     NoPem {
         /// `tls.ca`, `tls.cert` or `tls.key`.
         what: &'static str,
-        /// Where it is.
         path: PathBuf,
     },
     /// The release in the folder of `etcd.source` cannot be used.
@@ -58,12 +52,12 @@ impl Vault {
     /// Reads the CA, and each member's certificate and key.
     ///
     /// # Errors
-    /// The first file that cannot be used.
+    /// If a file is unreadable or invalid.
     pub fn open(cluster: &Cluster, etcd: &Arc<Etcd>) -> Result<Self, VaultError> {
         let ca = text("tls.ca", &cluster.tls.ca)?;
         let mut vault = Self {
             etcd: Arc::clone(etcd),
-            materials: BTreeMap::new(),
+            node_files: BTreeMap::new(),
             keys: BTreeMap::new(),
             donated: Mutex::default(),
             old_ca: OldCa::default(),
@@ -78,7 +72,7 @@ impl Vault {
             let cert = text("tls.cert", &cluster.tls.cert_of(&member.name))?;
             let path = cluster.tls.key_of(&member.name);
             let key_file = vault.key("tls.key", path, "kubernetes-key.pem")?;
-            let material = Material {
+            let node_files = Material {
                 ca: ca.clone(),
                 cert,
                 key: key_file,
@@ -86,18 +80,18 @@ impl Vault {
                 archives: Arc::clone(&archives),
                 client: client.clone(),
             };
-            vault.materials.insert(member.name.clone(), material);
+            vault.node_files.insert(member.name.clone(), node_files);
         }
         Ok(vault)
     }
 
-    /// What the cluster file says about etcd.
+    /// The cluster file's etcd settings.
     #[must_use]
     pub fn etcd(&self) -> &Arc<Etcd> {
         &self.etcd
     }
 
-    /// The files for clients, where they have a CA of their own. A node connects as the operator.
+    /// Reads the client files, if clients have a separate CA. Nodes use the operator's certificate.
     fn clients(
         &mut self,
         cluster: &Cluster,
@@ -112,14 +106,14 @@ impl Vault {
         }))
     }
 
-    /// Reads a key, which has that name on the nodes.
+    /// Reads and stores a private key. `name` is its file name on the nodes.
     fn key(
         &mut self,
-        what: &'static str,
+        label: &'static str,
         path: PathBuf,
         name: &str,
     ) -> Result<LocalFile, VaultError> {
-        let key = Secret::new(normalize(&pem(what, &path)?));
+        let key = Secret::new(normalize(&pem(label, &path)?));
         let file = LocalFile {
             path: path.clone(),
             name: name.to_owned(),
@@ -130,44 +124,45 @@ impl Vault {
         Ok(file)
     }
 
-    /// What is copied to each node.
+    /// The files to install on each node.
     #[must_use]
     pub fn materials(&self) -> &BTreeMap<MemberName, Material> {
-        &self.materials
+        &self.node_files
     }
 
-    /// What is copied to that member's node.
+    /// The files to install on a member's node.
     #[must_use]
     pub fn material(&self, member: &MemberName) -> Option<&Material> {
-        self.materials.get(member)
+        self.node_files.get(member)
     }
 
-    /// What the member proves to others who it is with: its files, and the key itself.
+    /// A member's certificates and private key.
     #[must_use]
     pub fn tls(&self, member: &MemberName) -> Option<(&Material, &Secret)> {
-        let files = self.materials.get(member)?;
+        let files = self.node_files.get(member)?;
         Some((files, self.keys.get(&files.key.path)?))
     }
 
-    /// The client that its node is to etcd, where clients have a CA of their own.
+    /// The client certificate and key for a member's node, if clients have a separate CA.
     #[must_use]
     pub fn client(&self, member: &MemberName) -> Option<(&ClientMaterial, &Secret)> {
-        let client = self.materials.get(member)?.client.as_ref()?;
+        let client = self.node_files.get(member)?.client.as_ref()?;
         Some((client, self.keys.get(&client.key.path)?))
     }
 
-    /// Takes in what another node lends, as base64 in lines. A proxy's password may be in it.
+    /// Stores a peer's file as line-wrapped base64. It is a secret because it may contain a proxy
+    /// password.
     pub fn donate(&self, file: &LocalFile, content: Secret) {
-        let mut donated = self.donated.lock().unwrap_or_else(PoisonError::into_inner);
-        donated.insert(file.digest.to_string(), content);
+        let mut peer_files = self.donated.lock().unwrap_or_else(PoisonError::into_inner);
+        peer_files.insert(file.digest.to_string(), content);
     }
 
-    /// The text as it is sent: with the content of its file.
+    /// Returns the script to send, with its placeholder replaced by the file's content.
     #[must_use]
     pub fn fill(&self, script: &Script) -> Secret {
-        let donated = self.donated.lock().unwrap_or_else(PoisonError::into_inner);
+        let peer_files = self.donated.lock().unwrap_or_else(PoisonError::into_inner);
         let content = script.needs.as_ref().and_then(|file| {
-            self.keys.get(&file.path).or_else(|| donated.get(file.digest.as_str()))
+            self.keys.get(&file.path).or_else(|| peer_files.get(file.digest.as_str()))
         });
         match (script.around_file(), content) {
             (Some((before, after)), Some(content)) => {
@@ -183,19 +178,19 @@ impl Vault {
     }
 }
 
-fn text(what: &'static str, path: &Path) -> Result<String, VaultError> {
-    let bytes = normalize(&pem(what, path)?);
-    String::from_utf8(bytes).map_err(|_| VaultError::NoPem { what, path: path.to_owned() })
+fn text(label: &'static str, path: &Path) -> Result<String, VaultError> {
+    let bytes = normalize(&pem(label, path)?);
+    String::from_utf8(bytes).map_err(|_| VaultError::NoPem { what: label, path: path.to_owned() })
 }
 
-fn pem(what: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
+fn pem(label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
     let bytes = files::read(path).map_err(|error| {
         let path = path.to_owned();
-        VaultError::Unreadable { what, path, error }
+        VaultError::Unreadable { what: label, path, error }
     })?;
     if bytes.windows(11).any(|window| window == b"-----BEGIN ") {
         Ok(bytes)
     } else {
-        Err(VaultError::NoPem { what, path: path.to_owned() })
+        Err(VaultError::NoPem { what: label, path: path.to_owned() })
     }
 }

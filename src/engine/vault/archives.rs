@@ -11,41 +11,28 @@ use crate::{
     steps::{LocalFile, install::tarball},
 };
 
-/// Why an archive cannot be used. Reads on from "failed to read the release: ".
+/// An unusable archive. The message follows the prefix "failed to read the release: ".
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
-    /// It cannot be read.
     #[error("{}: {error}", path.display())]
-    Unreadable {
-        /// Where it is.
-        path: PathBuf,
-        /// What the system says.
-        error: io::Error,
-    },
-    /// It is not what `SHA256SUMS` beside it says.
+    Unreadable { path: PathBuf, error: io::Error },
+    /// The checksum does not match the folder's `SHA256SUMS`.
     #[error(
-        "{} is damaged: its SHA-256 is {is}, but SHA256SUMS beside it says {wanted}. Download it \
-         again",
+        "{} is damaged: its SHA-256 is {actual}, but SHA256SUMS beside it says {expected}. \
+         Download it again",
         path.display()
     )]
-    Damaged {
-        /// Where it is.
-        path: PathBuf,
-        /// What it is.
-        is: Digest,
-        /// What it should be.
-        wanted: String,
-    },
+    Damaged { path: PathBuf, actual: Digest, expected: String },
 }
 
-/// The archives of that version, by architecture. One that is missing is a matter of the nodes that
-/// need it.
+/// Finds the archives of `version`, keyed by architecture. A missing archive is an error only
+/// later, on the nodes that need it.
 pub(crate) fn read(
     folder: &Path,
     version: EtcdVersion,
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
     let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap_or_default();
-    let mut found = BTreeMap::new();
+    let mut archives = BTreeMap::new();
     for (arch, _) in tarball::ARCHITECTURES {
         let name = tarball::archive(version, arch);
         let path = folder.join(&name);
@@ -55,12 +42,16 @@ pub(crate) fn read(
             Err(error) => return Err(ArchiveError::Unreadable { path, error }),
         };
         let (bytes, digest) = (content.len(), Digest::of(&content));
-        if let Some(wanted) = tarball::checksum(&sums, &name)
-            && wanted != digest.as_str()
+        if let Some(expected) = tarball::checksum(&sums, &name)
+            && expected != digest.as_str()
         {
-            return Err(ArchiveError::Damaged { path, is: digest, wanted: wanted.to_owned() });
+            return Err(ArchiveError::Damaged {
+                path,
+                actual: digest,
+                expected: expected.to_owned(),
+            });
         }
-        found.insert(arch.to_owned(), LocalFile { path, name, bytes, digest });
+        archives.insert(arch.to_owned(), LocalFile { path, name, bytes, digest });
     }
-    Ok(found)
+    Ok(archives)
 }

@@ -1,22 +1,22 @@
-//! The CA that running members trust, while they get another one.
+//! The previous CA, which running members still trust during a CA rotation.
 
 use std::{borrow::Cow, sync::OnceLock};
 
 use openssl::x509::X509;
 
-/// As PEM, once a member has shown it.
+/// The old CA as PEM, set once it is found on a member.
 #[derive(Debug, Default)]
 pub(crate) struct OldCa(OnceLock<String>);
 
 impl OldCa {
-    /// A running member trusts these certificates; the ones in `new` are on this computer.
+    /// Stores the certificates that are in a member's `trusted` bundle, but not in `new`.
     pub(crate) fn learn(&self, trusted: &[u8], new: &str) {
-        let all = |pem: &[u8]| X509::stack_from_pem(pem).unwrap_or_default();
-        let new = all(new.as_bytes());
-        let old = all(trusted).into_iter().filter(|ca| !new.contains(ca));
+        let parse = |pem: &[u8]| X509::stack_from_pem(pem).unwrap_or_default();
+        let new = parse(new.as_bytes());
+        let old = parse(trusted).into_iter().filter(|ca| !new.contains(ca));
         let old: Vec<u8> = old.filter_map(|ca| ca.to_pem().ok()).flatten().collect();
         if let Some(old) = String::from_utf8(old).ok().filter(|old| !old.is_empty()) {
-            // All members trust the same one: otherwise, they would not be a cluster.
+            // The first value is enough, because all members of a cluster trust the same CA.
             let _ = self.0.set(old);
         }
     }
@@ -26,7 +26,7 @@ impl OldCa {
         self.0.get().is_some()
     }
 
-    /// Both: `new`, and the old one, if there is one.
+    /// Returns a PEM bundle of `new` and the old CA, if there is one.
     #[must_use]
     pub(crate) fn beside<'a>(&self, new: &'a str) -> Cow<'a, str> {
         self.0.get().map_or(Cow::Borrowed(new), |old| Cow::Owned(format!("{new}{old}")))
