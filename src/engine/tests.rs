@@ -1,4 +1,4 @@
-//! The engine's own logic, on hosts that only pretend: who may do what, and when.
+//! Tests of scheduling and coordination, against fake hosts.
 
 #[cfg(test)]
 pub(super) mod fake_host;
@@ -39,10 +39,11 @@ fn promise_1_the_text_is_the_command() {
     let placeholder = format!("{}\n", key.placeholder());
     let sent: BTreeSet<_> = shown.iter().map(|t| t.replace(&placeholder, &secret)).collect();
     assert!(sent != shown, "a key was copied");
-    for (node, text) in world.ran.lock().unwrap().iter() {
-        let ours = ["survey ends", "running for", "flock"];
-        let looks = ours.iter().any(|w| text.contains(w)) || text == super::verify::JOURNAL;
-        assert!(looks || sent.contains(text), "{node} ran what nobody was shown: {text}");
+    for (node, script) in world.ran.lock().unwrap().iter() {
+        let internal_markers = ["survey ends", "running for", "flock"];
+        let is_internal =
+            internal_markers.iter().any(|w| script.contains(w)) || script == super::verify::JOURNAL;
+        assert!(is_internal || sent.contains(script), "{node} ran what nobody was shown: {script}");
     }
 }
 
@@ -51,9 +52,9 @@ fn promise_3_nothing_is_changed_before_go() {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { go: false, ..config(dir.path()) };
     let world = Arc::new(World::of(&config));
-    let (state, ended) = run(config, &world, well(), |event, orders| {
+    let (state, ended) = run(config, &world, well(), |event, commands| {
         if *event == RunEvent::Ready {
-            orders.send(Order::Stop { at_once: false }).unwrap();
+            commands.send(Order::Stop { at_once: false }).unwrap();
         }
     });
     assert!(state.ready && !state.went);
@@ -61,17 +62,17 @@ fn promise_3_nothing_is_changed_before_go() {
 }
 
 #[test]
-fn every_task_is_changed_once_and_proved_after() {
+fn each_task_is_applied_once_and_then_probed() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
     let (state, ended) = run(config, &world, well(), |_, _| {});
-    // Nobody listens behind a pretended host: the members cannot be proved.
+    // Fake hosts run no etcd, so verification fails.
     assert_eq!(ended, Ended::Incomplete);
     for node in &state.nodes {
-        let four = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
+        let setup_steps = [Step::Certificates, Step::Install, Step::Configure, Step::Start];
         let done = outcomes(node).iter().filter(|(_, o)| *o == StepOutcome::Done).count();
-        assert_eq!(done, four.len(), "{:?}", outcomes(node));
+        assert_eq!(done, setup_steps.len(), "{:?}", outcomes(node));
         let changed = |t: &&crate::event::state::TaskState| {
             matches!(t.outcome, Some((TaskOutcome::Changed, _)))
         };
@@ -84,10 +85,10 @@ fn a_failed_node_stops_the_others_at_the_barrier_only() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
-    let behaviour: Behaviour = Arc::new(|node, text| {
-        (node.as_str() == "icc-etcd-4" && text.contains("apt-get install")).then_some(Ok(100))
+    let behavior: Behavior = Arc::new(|node, script| {
+        (node.as_str() == "icc-etcd-4" && script.contains("apt-get install")).then_some(Ok(100))
     });
-    let (state, ended) = run(config, &world, behaviour, |_, _| {});
+    let (state, ended) = run(config, &world, behavior, |_, _| {});
     assert_eq!(ended, Ended::Incomplete);
     for node in &state.nodes {
         let failed = node.plan.name.as_str() == "icc-etcd-4";
@@ -95,12 +96,13 @@ fn a_failed_node_stops_the_others_at_the_barrier_only() {
         let outcome = if failed { StepOutcome::Failed } else { StepOutcome::Done };
         assert_eq!(outcomes(node).last(), Some(&(last, outcome)), "{}", node.plan.name);
     }
-    let started = world.changed().into_iter().any(|(_, text)| text.contains("restart --no-block"));
+    let started =
+        world.changed().into_iter().any(|(_, script)| script.contains("restart --no-block"));
     assert!(!started, "no member starts before all are ready to");
 }
 
 #[test]
-fn a_lost_connection_is_connect_survey_and_the_same_step_again() {
+fn a_node_reconnects_and_repeats_its_step() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
@@ -115,36 +117,36 @@ fn a_node_stopped_in_mid_job_ends_as_stopped() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
-    let behaviour: Behaviour = Arc::new(|node, text| {
-        (node.as_str() == "icc-etcd-5" && text.contains("/etc/etcd"))
+    let behavior: Behavior = Arc::new(|node, script| {
+        (node.as_str() == "icc-etcd-5" && script.contains("/etc/etcd"))
             .then_some(Err(HostError::Cancelled))
     });
-    let (state, ended) = run(config, &world, behaviour, |_, _| {});
+    let (state, ended) = run(config, &world, behavior, |_, _| {});
     let node = state.node(&"icc-etcd-5".parse().unwrap()).unwrap();
     assert_eq!(outcomes(node).last().map(|(_, o)| *o), Some(StepOutcome::Stopped));
     assert_eq!(ended, Ended::Stopped);
 }
 
 #[test]
-fn a_bug_on_one_node_is_that_nodes_failure() {
+fn a_panic_fails_only_its_node() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
-    let behaviour: Behaviour = Arc::new(|node, text| {
+    let behavior: Behavior = Arc::new(|node, script| {
         assert!(
-            node.as_str() != "icc-etcd-3" || !text.contains("chmod 0640"),
+            node.as_str() != "icc-etcd-3" || !script.contains("chmod 0640"),
             "a bug, for the test"
         );
         None
     });
     let config = RunConfig { intent: Intent::Up, ..config };
     let mut lost = 0;
-    let (state, _) = run(config, &world, behaviour, |event, orders| {
+    let (state, _) = run(config, &world, behavior, |event, commands| {
         if let RunEvent::Lost { reason, .. } = event {
             assert!(reason.contains("internal error"), "{reason}");
             lost += 1;
-            // Waiting for it to be given up takes a minute; the person has seen enough.
-            orders.send(Order::Stop { at_once: true }).unwrap();
+            // Stop early, because exhausting the retries takes a minute.
+            commands.send(Order::Stop { at_once: true }).unwrap();
         }
     });
     assert!(lost > 0);
@@ -157,20 +159,20 @@ fn a_stop_begins_no_new_change() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
-    // apt goes on until the order to stop has arrived, however slow this thread is.
-    let heard = Arc::new((Mutex::new(false), Condvar::new()));
-    let gate = Arc::clone(&heard);
-    let behaviour: Behaviour = Arc::new(move |_, text| {
-        if text.contains("apt-get") && text.contains("install") {
-            let stopped = heard.0.lock().unwrap();
-            let end = Duration::from_mins(1);
-            drop(heard.1.wait_timeout_while(stopped, end, |stopped| !*stopped).unwrap());
+    // Block apt until the stop command has arrived, however slow this thread is.
+    let stop_signal = Arc::new((Mutex::new(false), Condvar::new()));
+    let gate = Arc::clone(&stop_signal);
+    let behavior: Behavior = Arc::new(move |_, script| {
+        if script.contains("apt-get") && script.contains("install") {
+            let stopped = stop_signal.0.lock().unwrap();
+            let timeout = Duration::from_mins(1);
+            drop(stop_signal.1.wait_timeout_while(stopped, timeout, |stopped| !*stopped).unwrap());
         }
         None
     });
-    let (state, ended) = run(config, &world, behaviour, |event, orders| match event {
+    let (state, ended) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::TaskStarted { task, .. } if task.name == "packages" => {
-            let _ = orders.send(Order::Stop { at_once: false });
+            let _ = commands.send(Order::Stop { at_once: false });
         }
         RunEvent::StopAsked { .. } => {
             *gate.0.lock().unwrap() = true;
@@ -183,20 +185,20 @@ fn a_stop_begins_no_new_change() {
 }
 
 #[test]
-fn guided_goes_as_far_as_it_was_aimed() {
+fn run_until_stops_at_the_given_step() {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { go: false, ..config(dir.path()) };
     let names: Vec<_> = config.cluster.members.iter().map(|m| m.name.clone()).collect();
     let world = Arc::new(World::of(&config));
     let mut ended_certificates = 0;
-    let (state, _) = run(config, &world, well(), |event, orders| match event {
+    let (state, _) = run(config, &world, well(), |event, commands| match event {
         RunEvent::Ready => {
             let one = names.iter().take(1).cloned().collect();
-            orders.send(Order::RunUntil { nodes: one, step: Step::Certificates }).unwrap();
+            commands.send(Order::RunUntil { nodes: one, step: Step::Certificates }).unwrap();
         }
         RunEvent::StepEnded { step: Step::Certificates, .. } => {
             ended_certificates += 1;
-            orders.send(Order::Stop { at_once: false }).unwrap();
+            commands.send(Order::Stop { at_once: false }).unwrap();
         }
         _ => {}
     });
@@ -205,9 +207,8 @@ fn guided_goes_as_far_as_it_was_aimed() {
     assert_eq!(entered.count(), 1);
 }
 
-/// What was reviewed and what is run have the same number.
 #[test]
-fn the_number_of_the_plan_is_that_of_its_review() {
+fn a_run_has_the_same_plan_number_as_its_review() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let world = Arc::new(World::of(&config));
@@ -219,8 +220,8 @@ fn the_number_of_the_plan_is_that_of_its_review() {
         None,
     )
     .unwrap();
-    let (cluster, materials) = (Arc::clone(&config.cluster), config.vault.materials().clone());
-    let reviewed = PlanText::new(&cluster, &materials, &facts, Basis::Asked).number();
+    let (cluster, node_files) = (Arc::clone(&config.cluster), config.vault.materials().clone());
+    let reviewed = PlanText::new(&cluster, &node_files, &facts, Basis::Asked).number();
     let (state, _) = run(config, &world, well(), |_, _| ());
     assert_eq!(state.plan, Some(reviewed));
 }
@@ -251,50 +252,50 @@ fn promise_8_a_log_replays_to_the_state_it_recorded() {
 }
 
 #[test]
-fn a_run_that_stays_is_judged_goes_on_when_told_and_ends_when_left() {
+fn an_open_run_accepts_a_retry_after_its_verdict() {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { stays: true, ..config(dir.path()) };
     let world = Arc::new(World::of(&config));
     let broken = Arc::new(Mutex::new(true));
-    let behaviour = apt_fails_while(&broken);
+    let behavior = apt_fails_while(&broken);
     let node: MemberName = "icc-etcd-4".parse().unwrap();
-    let (mut judged, mut retried) = (Vec::new(), 0);
-    let (state, ended) = run(config, &world, behaviour, |event, orders| match event {
+    let (mut verdicts, mut retried) = (Vec::new(), 0);
+    let (state, ended) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::Judged { ended } => {
-            judged.push(*ended);
+            verdicts.push(*ended);
             let mut broken = broken.lock().unwrap();
-            let order = if *broken { Order::Retry(node.clone()) } else { Order::Leave };
+            let command = if *broken { Order::Retry(node.clone()) } else { Order::Leave };
             *broken = false;
-            orders.send(order).unwrap();
+            commands.send(command).unwrap();
         }
         RunEvent::Retried { .. } => retried += 1,
         _ => {}
     });
-    assert_eq!((judged.len(), retried, ended), (2, 1, Ended::Incomplete));
-    // Everybody got as far as the proofs; that nobody answers those here is another matter.
+    assert_eq!((verdicts.len(), retried, ended), (2, 1, Ended::Incomplete));
+    // Every node reached the verify step, which always fails on fake hosts.
     assert!(state.nodes.iter().all(|n| n.outcome(Step::Start) == Some(StepOutcome::Done)));
 }
 
 #[test]
-fn only_a_cluster_that_stands_loses_a_member_on_purpose() {
+fn a_drill_is_refused_on_an_unhealthy_cluster() {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { stays: true, ..config(dir.path()) };
     let world = Arc::new(World::of(&config));
     let node: MemberName = "icc-etcd-1".parse().unwrap();
     let mut refused = 0;
-    let (state, _) = run(config, &world, well(), |event, orders| match event {
-        // Nobody answers behind a pretended host, so it does not stand.
+    let (state, _) = run(config, &world, well(), |event, commands| match event {
+        // Fake hosts run no etcd, so the cluster is unhealthy.
         RunEvent::Judged { .. } => {
             let step = DrillStep::Stop { node: node.clone(), typed: None };
-            orders.send(Order::Drill(step)).unwrap();
+            commands.send(Order::Drill(step)).unwrap();
         }
         RunEvent::Drill { what: crate::event::drill::Drilled::Refused { .. } } => {
             refused += 1;
-            orders.send(Order::Leave).unwrap();
+            commands.send(Order::Leave).unwrap();
         }
         _ => {}
     });
     assert_eq!((refused, state.drill), (1, None));
-    let cut = |text: &String| text.contains("quorate-drill");
-    assert!(!world.ran.lock().unwrap().iter().any(|(_, text)| cut(text)));
+    let is_drill = |script: &String| script.contains("quorate-drill");
+    assert!(!world.ran.lock().unwrap().iter().any(|(_, script)| is_drill(script)));
 }

@@ -1,4 +1,4 @@
-//! Hosts that only pretend, and a run on them: for tests of the engine's own logic.
+//! Fake hosts, and helpers for running the engine against them.
 
 use std::{
     collections::BTreeMap,
@@ -18,14 +18,14 @@ use crate::{
 const SURVEY: &str = "survey 1\nclock NOW.000\nos debian 12 bookworm\nlists there\n\
                       offer etcd-server 3.4.23-4\nunit ActiveState=inactive\nsurvey ends\n";
 
-/// What a pretended node does with a text that is not the survey; `None` answers well.
-pub(crate) type Behaviour =
+/// Overrides the exit status of any script but the survey. `None` keeps the default behavior.
+pub(crate) type Behavior =
     Arc<dyn Fn(&MemberName, &str) -> Option<Result<i32, HostError>> + Send + Sync>;
 
-/// Remembers what ran where. A probe holds once its change has run.
+/// Records the scripts it runs. A probe passes once its task's change has run.
 pub(crate) struct Pretended {
     node: MemberName,
-    behaviour: Behaviour,
+    behavior: Behavior,
     world: Arc<World>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Knows which text is the change of which probe.
+    /// Maps each task's probe to its change script.
     pub(crate) fn of(config: &RunConfig) -> Self {
         let assumed = Facts::assumed(crate::cluster::Release::Bookworm);
         let mut changes = BTreeMap::new();
@@ -56,9 +56,9 @@ impl World {
     }
 
     pub(crate) fn changed(&self) -> Vec<(MemberName, String)> {
-        let is_change = |text: &String| self.changes.values().any(|change| change == text);
+        let is_change = |script: &String| self.changes.values().any(|change| change == script);
         let ran = self.ran.lock().unwrap();
-        ran.iter().filter(|(_, text)| is_change(text)).cloned().collect()
+        ran.iter().filter(|(_, script)| is_change(script)).cloned().collect()
     }
 }
 
@@ -70,22 +70,22 @@ impl Host for Pretended {
     ) -> Result<Vec<Answer>, HostError> {
         let mut answers = Vec::new();
         for (index, call) in calls.iter().enumerate() {
-            let text = String::from_utf8(call.text.to_vec()).unwrap();
+            let script = String::from_utf8(call.text.to_vec()).unwrap();
             let mut stdout = String::new();
-            let status = if text.contains("survey ends") {
+            let status = if script.contains("survey ends") {
                 stdout = SURVEY.replace("NOW", &now().to_string());
                 stdout.lines().for_each(|line| sink(index, Stream::Out, line));
                 0
-            } else if let Some(answer) = (self.behaviour)(&self.node, &text) {
+            } else if let Some(answer) = (self.behavior)(&self.node, &script) {
                 answer?
-            } else if let Some(change) = self.world.changes.get(&text) {
+            } else if let Some(change) = self.world.changes.get(&script) {
                 let ran = self.world.ran.lock().unwrap();
                 i32::from(!ran.contains(&(self.node.clone(), change.clone())))
             } else {
                 0
             };
             if status == 0 {
-                self.world.ran.lock().unwrap().push((self.node.clone(), text));
+                self.world.ran.lock().unwrap().push((self.node.clone(), script));
             }
             let (stderr, took) = (String::new(), Duration::ZERO);
             answers.push(Answer { status, stdout, stderr, took });
@@ -98,13 +98,13 @@ impl Host for Pretended {
     }
 }
 
-pub(crate) struct Pretend(pub(crate) Behaviour, pub(crate) Arc<World>);
+pub(crate) struct Pretend(pub(crate) Behavior, pub(crate) Arc<World>);
 
 impl Connector for Pretend {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         *self.1.logins.lock().unwrap().entry(member.name.clone()).or_default() += 1;
         let node = member.name.clone();
-        let host = Pretended { node, behaviour: Arc::clone(&self.0), world: Arc::clone(&self.1) };
+        let host = Pretended { node, behavior: Arc::clone(&self.0), world: Arc::clone(&self.1) };
         let (user, root) = ("root".to_owned(), "root".to_owned());
         Ok(Connection { host: Box::new(host), user, with: With::Nothing, root })
     }
@@ -115,7 +115,7 @@ pub(crate) fn now() -> i64 {
     i64::try_from(since.unwrap().as_secs()).unwrap()
 }
 
-/// A run for the lab's five, with certificates of their own.
+/// Configures `up` for the five-member test cluster, with new certificates in `dir`.
 pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     let mut cluster = lab();
     for (path, name) in [
@@ -145,14 +145,14 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     }
 }
 
-/// Runs it; `react` sees each event and may order something.
+/// Runs the engine to the end. `react` receives each event, and may send commands.
 pub(crate) fn run(
     config: RunConfig,
     world: &Arc<World>,
-    behaviour: Behaviour,
+    behavior: Behavior,
     mut react: impl FnMut(&RunEvent, &Sender<Order>),
 ) -> (RunState, Ended) {
-    let run = start(config, Arc::new(Pretend(behaviour, Arc::clone(world)))).unwrap();
+    let run = start(config, Arc::new(Pretend(behavior, Arc::clone(world)))).unwrap();
     let mut state = RunState::default();
     for Stamped { ms, event } in &run.events {
         state.apply(ms, &event);
@@ -162,29 +162,29 @@ pub(crate) fn run(
             return (state, ended);
         }
     }
-    panic!("the run broke off");
+    panic!("the run ended without a final event");
 }
 
-pub(crate) fn well() -> Behaviour {
+pub(crate) fn well() -> Behavior {
     Arc::new(|_, _| None)
 }
 
 /// icc-etcd-2 loses its connection while it installs etcd, once.
-pub(crate) fn cut_off_once() -> Behaviour {
-    let cut = Mutex::new(false);
-    Arc::new(move |node, text| {
-        let here = node.as_str() == "icc-etcd-2" && text.contains("apt-get install");
-        let first = here && !std::mem::replace(&mut *cut.lock().unwrap(), true);
+pub(crate) fn cut_off_once() -> Behavior {
+    let disconnected = Mutex::new(false);
+    Arc::new(move |node, script| {
+        let is_target = node.as_str() == "icc-etcd-2" && script.contains("apt-get install");
+        let first = is_target && !std::mem::replace(&mut *disconnected.lock().unwrap(), true);
         first.then(|| Err(HostError::Lost { reason: "reset by peer".to_owned() }))
     })
 }
 
-/// apt fails on icc-etcd-4 as long as that is true.
-pub(crate) fn apt_fails_while(broken: &Arc<Mutex<bool>>) -> Behaviour {
+/// Makes apt fail on icc-etcd-4 while `broken` is true.
+pub(crate) fn apt_fails_while(broken: &Arc<Mutex<bool>>) -> Behavior {
     let broken = Arc::clone(broken);
-    Arc::new(move |node, text| {
-        let here = node.as_str() == "icc-etcd-4" && text.contains("apt-get install");
-        (here && *broken.lock().unwrap()).then_some(Ok(100))
+    Arc::new(move |node, script| {
+        let is_target = node.as_str() == "icc-etcd-4" && script.contains("apt-get install");
+        (is_target && *broken.lock().unwrap()).then_some(Ok(100))
     })
 }
 

@@ -1,4 +1,4 @@
-//! A node fails, another one has what it is missing, and the user accepts it.
+//! Tests of copying packages from a peer to a failed node.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -15,13 +15,13 @@ use crate::{
 
 const DEB: &[u8] = b"!<arch>\nof that very node\0\xff";
 
-/// The donor's answer.
+/// The package listing that a donor prints.
 fn lines() -> String {
     let line = |p| format!("deb {p} 3.4.23 amd64 {} {}\n", DEB.len(), Digest::of(DEB));
     format!("{}{}whole", line("etcd-server"), line("etcd-client"))
 }
 
-/// A node that has packages; the one that fails prints apt's error.
+/// A fake host with etcd's packages, except on icc-etcd-4, where apt fails.
 struct Donor {
     node: MemberName,
     inner: Box<dyn Host>,
@@ -38,8 +38,12 @@ impl Host for Donor {
         let text = String::from_utf8_lossy(calls[0].text).into_owned();
         if text.contains("survey ends") && self.node.as_str() != "icc-etcd-4" {
             let mut answers = self.inner.run(calls, sink)?;
-            let has = |p| format!("package {p} installed 3.4.23\n");
-            let packages = format!("{}{}survey ends", has("etcd-server"), has("etcd-client"));
+            let package_line = |p| format!("package {p} installed 3.4.23\n");
+            let packages = format!(
+                "{}{}survey ends",
+                package_line("etcd-server"),
+                package_line("etcd-client")
+            );
             answers[0].stdout = answers[0].stdout.replace("survey ends", &packages);
             return Ok(answers);
         }
@@ -52,22 +56,24 @@ impl Host for Donor {
         } else if text.contains("apt-cache show") {
             lines()
         } else if text.contains("give() {") {
-            let other = self.bad.load(Ordering::SeqCst);
-            let bytes = if other { b"something else" } else { DEB };
+            let corrupt = self.bad.load(Ordering::SeqCst);
+            let bytes = if corrupt { b"something else" } else { DEB };
             format!("{0}.\n{0}.\n", transfer::encoded(bytes))
         } else {
             let mut answers = self.inner.run(calls, sink)?;
             for (call, answer) in calls.iter().zip(&mut answers) {
-                let asks = call.text.starts_with(b"state=$(dpkg-query -W -f '${Package}");
-                answer.status *= i32::from(!(asks && self.installed));
+                let is_package_probe =
+                    call.text.starts_with(b"state=$(dpkg-query -W -f '${Package}");
+                answer.status *= i32::from(!(is_package_probe && self.installed));
             }
             return Ok(answers);
         };
         stdout.lines().for_each(|line| sink(0, Stream::Out, line));
         let status = i32::from(stdout.starts_with("E:")) * 100;
-        let of = |stdout| Answer { status, stdout, stderr: String::new(), took: Duration::ZERO };
-        let mut answers = vec![of(stdout)];
-        answers.extend(calls.iter().skip(1).map(|_| of(String::new())));
+        let output =
+            |stdout| Answer { status, stdout, stderr: String::new(), took: Duration::ZERO };
+        let mut answers = vec![output(stdout)];
+        answers.extend(calls.iter().skip(1).map(|_| output(String::new())));
         Ok(answers)
     }
 
@@ -84,41 +90,41 @@ struct Donors(Pretend, Arc<AtomicBool>);
 
 impl Connector for Donors {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
-        let entry = self.0.connect(member, cancel)?;
-        let (node, bad) = (member.name.clone(), Arc::clone(&self.1));
-        let host = Box::new(Donor { node, inner: entry.host, bad, installed: false });
-        Ok(Connection { host, ..entry })
+        let connection = self.0.connect(member, cancel)?;
+        let (node, corrupt) = (member.name.clone(), Arc::clone(&self.1));
+        let host = Box::new(Donor { node, inner: connection.host, bad: corrupt, installed: false });
+        Ok(Connection { host, ..connection })
     }
 }
 
 /// Accepts the remedy that is offered, and returns all events.
-fn taken(bad: bool) -> (Vec<RunEvent>, Arc<World>) {
+fn taken(corrupt: bool) -> (Vec<RunEvent>, Arc<World>) {
     let dir = tempfile::tempdir().unwrap();
     let config = RunConfig { stays: true, ..config(dir.path()) };
     let mut world = World::of(&config);
     let member = &config.cluster.members[0].name;
-    let (donation, _) = peer_copy::read(&Missing::Packages, member, &lines()).unwrap();
-    let Donation::Packages { debs, .. } = donation else { panic!() };
+    let (copy, _) = peer_copy::read(&Missing::Packages, member, &lines()).unwrap();
+    let Donation::Packages { debs, .. } = copy else { panic!() };
     for task in peer_copy::packages(member, &debs).iter().take(2) {
         let (before, after) = task.change.around_file().unwrap();
         let change = format!("{before}{}{after}", transfer::encoded(DEB));
         world.changes.insert(task.holds.text.clone(), change);
     }
     let world = Arc::new(world);
-    let donors = Donors(Pretend(well(), Arc::clone(&world)), Arc::new(AtomicBool::new(bad)));
+    let donors = Donors(Pretend(well(), Arc::clone(&world)), Arc::new(AtomicBool::new(corrupt)));
     let run = start(config, Arc::new(donors)).unwrap();
-    let (mut events, mut offers, mut judged) = (Vec::new(), Vec::new(), 0);
+    let (mut events, mut offers, mut verdicts) = (Vec::new(), Vec::new(), 0);
     for Stamped { event, ms } in &run.events {
-        assert!(ms < 60_000, "it comes to no end");
+        assert!(ms < 60_000, "the run timed out");
         match &event {
             RunEvent::Offered { node, remedy } => offers.push((node.clone(), remedy.clone())),
             RunEvent::Judged { .. } => {
-                judged += 1;
-                let order = match (judged, offers.pop()) {
+                verdicts += 1;
+                let command = match (verdicts, offers.pop()) {
                     (1, Some((node, remedy))) => Order::Remedy { node, remedy },
                     _ => Order::Leave,
                 };
-                run.orders.send(order).unwrap();
+                run.orders.send(command).unwrap();
             }
             _ => {}
         }
@@ -129,11 +135,11 @@ fn taken(bad: bool) -> (Vec<RunEvent>, Arc<World>) {
             return (events, world);
         }
     }
-    panic!("the run broke off");
+    panic!("the run ended without a final event");
 }
 
 #[test]
-fn a_donation_is_installed_and_the_run_continues() {
+fn copied_packages_are_installed_and_the_run_continues() {
     let (events, world) = taken(false);
     let offers = events.iter().filter(|e| matches!(e, RunEvent::Offered { .. })).count();
     assert_eq!(offers, 1, "one of four is enough");
@@ -152,23 +158,23 @@ fn a_donation_is_installed_and_the_run_continues() {
     assert!(changed(from.as_str(), "lend"));
     let ran = world.ran.lock().unwrap();
     let sent = ran.iter().filter(|(node, _)| node.as_str() == "icc-etcd-4");
-    let whole = transfer::encoded(DEB);
-    let carried = sent.filter(|(_, text)| text.contains(&format!("<<'EOF'\n{whole}EOF"))).count();
-    assert_eq!(carried, 2, "both came as they were");
+    let encoded = transfer::encoded(DEB);
+    let uploads = sent.filter(|(_, text)| text.contains(&format!("<<'EOF'\n{encoded}EOF"))).count();
+    assert_eq!(uploads, 2, "both packages arrive intact");
     let log = serde_json::to_string(&events).unwrap();
-    assert!(!log.contains(whole.trim_end()), "the log has its name alone");
+    assert!(!log.contains(encoded.trim_end()), "the log omits package contents");
 }
 
 #[test]
-fn what_is_not_what_apt_names_is_not_taken() {
+fn packages_with_wrong_checksums_are_rejected() {
     let (events, world) = taken(true);
-    let wrong = events.iter().find_map(|event| match event {
+    let mismatch = events.iter().find_map(|event| match event {
         RunEvent::Found { finding } if finding.id == "packages-not-lent" => Some(finding),
         _ => None,
     });
-    let wrong = wrong.expect("it is told");
-    assert_eq!(wrong.severity, Severity::Stop);
-    assert!(wrong.says.contains("do not match apt's checksums"), "{}", wrong.says);
+    let mismatch = mismatch.expect("the mismatch is reported");
+    assert_eq!(mismatch.severity, Severity::Stop);
+    assert!(mismatch.says.contains("do not match apt's checksums"), "{}", mismatch.says);
     let ran = world.ran.lock().unwrap();
-    assert!(!ran.iter().any(|(_, text)| text.contains("base64 -d")), "nothing is carried on");
+    assert!(!ran.iter().any(|(_, text)| text.contains("base64 -d")), "nothing is uploaded");
 }

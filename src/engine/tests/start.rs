@@ -1,44 +1,45 @@
-//! Who starts first, and that nobody waits for one who cannot.
+//! Tests of the order in which members start.
 
 use super::*;
 
 const START: &str = "restart --no-block";
 
 #[test]
-fn the_member_that_all_ask_first_answers_before_the_others_start() {
+fn the_first_member_responds_before_the_others_start() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let first = config.cluster.asked_first().unwrap().name.clone();
     let world = Arc::new(World::of(&config));
     let mut others = Vec::new();
-    let mut answers = false;
+    let mut first_responded = false;
     run(config, &world, well(), |event, _| match event {
         RunEvent::TaskStarted { node, task, .. } if task.name == "started" && *node != first => {
-            others.push(answers);
+            others.push(first_responded);
         }
         RunEvent::TaskEnded { node, task, .. } if task.name == "started" && *node == first => {
-            answers = true;
+            first_responded = true;
         }
         _ => {}
     });
     assert_eq!(others, [true; 4]);
-    let texts: BTreeSet<_> = world.changed().into_iter().collect();
-    let waits = texts.iter().filter(|(_, text)| text.contains("member/wal ] && exit 0"));
+    let scripts: BTreeSet<_> = world.changed().into_iter().collect();
+    let waits = scripts.iter().filter(|(_, script)| script.contains("member/wal ] && exit 0"));
     let waits: Vec<_> = waits.map(|(node, _)| node).collect();
-    assert_eq!(waits, [&first], "it waits until it answers, and it alone");
+    assert_eq!(waits, [&first], "only the first member waits for etcd");
 }
 
 #[test]
-fn nobody_waits_for_a_first_member_that_cannot_start() {
+fn the_others_start_if_the_first_member_fails() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let first = config.cluster.asked_first().unwrap().name.clone();
     let world = Arc::new(World::of(&config));
-    let fails = first.clone();
-    let behaviour: Behaviour =
-        Arc::new(move |node, text| (*node == fails && text.contains(START)).then_some(Ok(1)));
-    run(config, &world, behaviour, |_, _| {});
-    let starts = world.changed().into_iter().filter(|(_, text)| text.contains(START));
+    let failing_node = first.clone();
+    let behavior: Behavior = Arc::new(move |node, script| {
+        (*node == failing_node && script.contains(START)).then_some(Ok(1))
+    });
+    run(config, &world, behavior, |_, _| {});
+    let starts = world.changed().into_iter().filter(|(_, script)| script.contains(START));
     let started: BTreeSet<_> = starts.map(|(node, _)| node).collect();
     assert_eq!(started.len(), 4, "{started:?}");
     assert!(!started.contains(&first));

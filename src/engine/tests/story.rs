@@ -1,4 +1,4 @@
-//! What happens on each node, event by event. A change of who does the work must not change this.
+//! Snapshots of each node's event sequence. Refactoring the engine must not change them.
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::*;
 use crate::event::Intent;
 
-/// An event of a node on a line, without times and without the texts, which have their own test.
+/// Formats a node's event as one line. Omits timings, and scripts, which have their own tests.
 fn line(event: &RunEvent) -> Option<(String, String)> {
     let Value::Object(mut fields) = serde_json::to_value(event).unwrap() else { return None };
     let finding = fields.remove("finding");
@@ -18,7 +18,7 @@ fn line(event: &RunEvent) -> Option<(String, String)> {
     }
     for (name, value) in fields {
         match name.as_str() {
-            // The address, and how long it took.
+            // Addresses and timings vary between nodes.
             "host" | "took_ms" => {}
             "tasks" => {
                 for task in value.as_array()? {
@@ -31,32 +31,33 @@ fn line(event: &RunEvent) -> Option<(String, String)> {
     Some((node.as_str()?.to_owned(), line))
 }
 
-/// The story of a run; nodes with the same one share it.
+/// Runs the engine and lists each node's events, grouping nodes with identical lists.
 fn story(
     config: RunConfig,
-    behaviour: Behaviour,
+    behavior: Behavior,
     mut react: impl FnMut(&RunEvent, &Sender<Order>),
 ) -> String {
     let world = Arc::new(World::of(&config));
     let mut nodes = BTreeMap::<String, String>::new();
-    let (_, ended) = run(config, &world, behaviour, |event, orders| {
+    let (_, ended) = run(config, &world, behavior, |event, commands| {
         if let Some((node, line)) = line(event) {
             writeln!(nodes.entry(node).or_default(), "  {line}").unwrap();
         }
-        react(event, orders);
+        react(event, commands);
     });
-    let mut alike = BTreeMap::<String, Vec<String>>::new();
+    let mut groups = BTreeMap::<String, Vec<String>>::new();
     for (node, lines) in nodes {
-        alike.entry(lines).or_default().push(node);
+        groups.entry(lines).or_default().push(node);
     }
-    let mut all: Vec<_> = alike.into_iter().map(|(lines, who)| (who.join(", "), lines)).collect();
+    let mut all: Vec<_> =
+        groups.into_iter().map(|(lines, names)| (names.join(", "), lines)).collect();
     all.sort();
     all.into_iter()
-        .fold(format!("{ended:?}\n"), |all, (who, lines)| format!("{all}\n{who}\n{lines}"))
+        .fold(format!("{ended:?}\n"), |all, (names, lines)| format!("{all}\n{names}\n{lines}"))
 }
 
 #[test]
-fn each_command_has_its_story() {
+fn events_of_each_command() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     for (name, intent) in [
@@ -73,24 +74,24 @@ fn each_command_has_its_story() {
 }
 
 #[test]
-fn a_lost_connection_has_its_story() {
+fn events_after_a_lost_connection() {
     let dir = tempfile::tempdir().unwrap();
     insta::assert_snapshot!("lost", story(config(dir.path()), cut_off_once(), |_, _| ()));
 }
 
 #[test]
-fn a_retry_has_its_story() {
+fn events_after_a_retry() {
     let dir = tempfile::tempdir().unwrap();
     let broken = Arc::new(Mutex::new(true));
-    let behaviour = apt_fails_while(&broken);
+    let behavior = apt_fails_while(&broken);
     let node: MemberName = "icc-etcd-4".parse().unwrap();
     let config = RunConfig { stays: true, ..config(dir.path()) };
-    let told = story(config, behaviour, |event, orders| {
+    let events = story(config, behavior, |event, commands| {
         if let RunEvent::Judged { .. } = event {
             let was_broken = std::mem::take(&mut *broken.lock().unwrap());
-            let order = if was_broken { Order::Retry(node.clone()) } else { Order::Leave };
-            orders.send(order).unwrap();
+            let command = if was_broken { Order::Retry(node.clone()) } else { Order::Leave };
+            commands.send(command).unwrap();
         }
     });
-    insta::assert_snapshot!("retry", told);
+    insta::assert_snapshot!("retry", events);
 }
