@@ -1,6 +1,6 @@
-//! Carries out a run. The scheduler is pure and decides what each node does next; the workers do it.
+//! Executes a run. A pure scheduler picks each node's next job, and one worker per node runs it.
 //!
-//! The engine knows no front end: it takes orders, and reports events.
+//! The engine is independent of the front ends: it receives commands and emits events.
 
 pub mod command;
 #[warn(clippy::disallowed_methods)] // pure
@@ -47,13 +47,13 @@ use crate::{
     ssh::Cancel,
 };
 
-/// Messages that may wait for the coordinator. A node that floods is slowed down, not buffered.
+/// Bounded, so that a node that floods the coordinator with output gets backpressure.
 const WAITING: usize = 4_096;
 
 /// A run in progress.
 pub struct Run {
     pub orders: Sender<Order>,
-    /// The last one is [`RunEnded`](crate::event::RunEvent::RunEnded).
+    /// Always ends with [`RunEnded`](crate::event::RunEvent::RunEnded).
     pub events: Receiver<Stamped>,
     thread: JoinHandle<()>,
 }
@@ -62,40 +62,40 @@ impl Run {
     /// Waits until all threads of the run have ended.
     pub fn join(self) {
         drop(self.events);
-        // The panic hook has already reported a panic there.
+        // The panic hook has already reported any panic.
         let _ = self.thread.join();
     }
 }
 
-/// Starts a run on threads of its own.
+/// Starts a run on background threads.
 ///
 /// # Errors
-/// If the system has no thread to give.
-pub fn start(config: RunConfig, connect: Arc<dyn Connector>) -> io::Result<Run> {
-    let (orders, wanted) = mpsc::channel::<Order>();
-    let (events, happened) = mpsc::channel();
+/// If a thread cannot be spawned.
+pub fn start(config: RunConfig, connector: Arc<dyn Connector>) -> io::Result<Run> {
+    let (commands, command_receiver) = mpsc::channel::<Order>();
+    let (events, event_receiver) = mpsc::channel();
     let (inbox, messages) = mpsc::sync_channel(WAITING);
     let cancel = Cancel::default();
     let forward = inbox.clone();
     let stop_now = cancel.clone();
-    // A thread of its own, because "Stop now" must work even while the inbox is full.
+    // A separate thread, because "Stop now" must work even while the inbox is full.
     thread::Builder::new().name("orders".to_owned()).spawn(move || {
-        for order in wanted {
-            if matches!(order, Order::Stop { at_once: true }) {
+        for command in command_receiver {
+            if matches!(command, Order::Stop { at_once: true }) {
                 stop_now.cancel();
             }
-            if forward.send(Message::Order(order)).is_err() {
+            if forward.send(Message::Order(command)).is_err() {
                 return;
             }
         }
     })?;
     let thread = thread::Builder::new().name("engine".to_owned()).spawn(move || {
-        Coordinator::new(config, events).run_to_end(&connect, &cancel, &inbox, &messages);
+        Coordinator::new(config, events).run_to_end(&connector, &cancel, &inbox, &messages);
     })?;
-    Ok(Run { orders, events: happened, thread })
+    Ok(Run { orders: commands, events: event_receiver, thread })
 }
 
-/// Whether that outcome of the last step is what the command was meant to achieve.
+/// Whether the last step's outcome counts as success for `intent`.
 #[must_use]
 pub fn went_well(intent: Intent, outcome: StepOutcome) -> bool {
     match intent {

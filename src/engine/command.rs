@@ -1,4 +1,4 @@
-//! What the user wants from the current run. The front ends send these orders.
+//! Commands that a front end sends to a run in progress.
 
 use crate::{
     cluster::MemberName,
@@ -14,25 +14,25 @@ pub enum Order {
         nodes: Vec<MemberName>,
         step: Step,
     },
-    /// The user does that step by hand on these nodes: only check it.
+    /// Only check this step on these nodes, because the user does it manually.
     Watch {
         nodes: Vec<MemberName>,
         step: Step,
     },
     /// Check again, because the user typed something.
     LookAgain {
-        /// Give the command a moment first.
+        /// Wait briefly, so that the typed command can finish.
         soon: bool,
     },
-    /// The user no longer does anything by hand.
+    /// Stop checking manual steps.
     Unwatch,
-    /// The user got a hint.
+    /// Record that a hint was shown.
     Hinted {
         node: MemberName,
         task: TaskId,
         hint: Hint,
     },
-    /// Undo that step and all later ones on a node.
+    /// Undo this step and all later ones on a node.
     Undo {
         node: MemberName,
         step: Step,
@@ -41,29 +41,28 @@ pub enum Order {
     Overheard(Finding),
     /// Try a failed node again.
     Retry(MemberName),
-    /// Accept a donation, and try the failed node again.
+    /// Accept a copy from a peer, and retry the failed node.
     Remedy {
         node: MemberName,
         remedy: Remedy,
     },
     /// Set a bookmark in the log.
     Mark(String),
-    /// Note in the log what the screen shows.
+    /// Record a change of view, for replay.
     Looked(Looked),
     Drill(DrillStep),
     /// Stop after the current change, and end the run.
     Leave,
     /// Stop after the current change.
     Stop {
-        /// Do not even wait for that.
+        /// Interrupt the current change instead of waiting for it.
         at_once: bool,
     },
 }
 
-/// What the user wants from a drill.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DrillStep {
-    /// Stop that member. This begins a drill, if there is none.
+    /// Stop a member, starting a drill if none is running.
     Stop {
         node: MemberName,
         /// The name that the user typed to confirm the loss of the quorum.

@@ -1,4 +1,4 @@
-//! What a run should do, and what it may do.
+//! The configuration of a run.
 
 use std::{path::PathBuf, sync::Arc};
 
@@ -9,34 +9,31 @@ use crate::{
     steps::{Request, reconcile::KnownCluster},
 };
 
-/// Everything a run needs to know before it begins.
 #[derive(Clone)]
 pub struct RunConfig {
-    /// What shall exist.
+    /// The desired cluster.
     pub cluster: Arc<Cluster>,
-    /// The TLS files.
     pub vault: Arc<Vault>,
-    /// What is asked for.
     pub intent: Intent,
-    /// Practice machines, rather than somebody's own.
+    /// The nodes are practice machines.
     pub practice: bool,
-    /// The person has said go already.
+    /// The user has approved changes in advance.
     pub go: bool,
-    /// After its verdict the run waits for more orders, until it is told to stop.
+    /// After its verdict, the run keeps accepting commands until the user leaves.
     pub stays: bool,
-    /// What the person asked for.
+    /// Operations that the user requested explicitly, such as a restart.
     pub request: Arc<Request>,
-    /// Practice clusters are often replaced by new ones, so they have none.
+    /// `None` for practice clusters, which are often recreated.
     pub lock: Option<Arc<dyn LockFile>>,
-    /// The plan that the user reviewed: no other one is carried out.
+    /// If set, the run refuses to apply any other plan.
     pub reviewed: Option<Arc<Reviewed>>,
-    /// A value nobody has written before: the proof writes it.
+    /// A unique value for the verify step's test write.
     pub nonce: String,
-    /// A certificate that ends within so many days is to be looked at.
+    /// Warn about certificates that expire within this many days.
     pub soon_days: i32,
-    /// When it begins, as RFC 3339 in UTC.
+    /// The start time, as RFC 3339 in UTC.
     pub at: String,
-    /// The same in seconds of Unix time.
+    /// The start time, in Unix seconds.
     pub at_unix: i64,
 }
 
@@ -48,24 +45,23 @@ pub trait LockFile: Send + Sync {
     fn write(&self, known: Option<KnownCluster>);
 }
 
-/// A plan that was reviewed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reviewed {
     pub number: String,
     /// The saved plan, if it was found.
     pub text: Option<String>,
-    /// Where it would be.
+    /// The saved plan's expected path.
     pub file: PathBuf,
 }
 
 impl RunConfig {
-    /// What `cluster.lock` says now.
+    /// Reads the current contents of `cluster.lock`.
     #[must_use]
     pub fn known(&self) -> Option<KnownCluster> {
         self.lock.as_ref()?.read()
     }
 
-    /// The steps, in order.
+    /// The steps of this run, in execution order.
     #[must_use]
     pub fn steps(&self) -> &'static [Step] {
         match self.intent {
@@ -75,13 +71,13 @@ impl RunConfig {
         }
     }
 
-    /// Whether it may change anything, once the person says go.
+    /// Whether the run may change nodes once the user approves.
     #[must_use]
     pub fn changes(&self) -> bool {
         matches!(self.intent, Intent::Up | Intent::Reset)
     }
 
-    /// Its first event.
+    /// Builds the run's first event.
     #[must_use]
     pub fn started(&self, frame: &str) -> RunStarted {
         let identity = Identity::predict(&self.cluster);

@@ -16,23 +16,23 @@ pub(super) fn read_only(script: &Script) -> Call<'_> {
 
 /// Runs a script as root, and returns its standard output.
 pub(super) fn run_one(host: &mut dyn Host, script: &Script) -> Result<String, HostError> {
-    let answers = host.run(&[read_only(script)], &mut |_, _, _| {})?;
-    Ok(answers.into_iter().map(|answer| answer.stdout).collect())
+    let outputs = host.run(&[read_only(script)], &mut |_, _, _| {})?;
+    Ok(outputs.into_iter().map(|output| output.stdout).collect())
 }
 
 /// Runs short scripts as root, in one round trip.
-pub(super) fn run_all(host: &mut dyn Host, texts: &[&str]) -> Result<Vec<Answer>, HostError> {
-    let calls: Vec<_> = texts
+pub(super) fn run_all(host: &mut dyn Host, scripts: &[&str]) -> Result<Vec<Answer>, HostError> {
+    let calls: Vec<_> = scripts
         .iter()
-        .map(|text| Call { text: text.as_bytes(), root: true, limit: SCRIPT_TIMEOUT })
+        .map(|script| Call { text: script.as_bytes(), root: true, limit: SCRIPT_TIMEOUT })
         .collect();
     host.run(&calls, &mut |_, _, _| {})
 }
 
 /// Standard output without progress reports, followed by standard error.
-pub(super) fn lines(answer: &Answer) -> Vec<String> {
-    let progress = |line: &&str| steps::install::progress(line).is_none();
-    let all = answer.stdout.lines().filter(progress).chain(answer.stderr.lines());
+pub(super) fn lines(output: &Answer) -> Vec<String> {
+    let is_output = |line: &&str| steps::install::progress(line).is_none();
+    let all = output.stdout.lines().filter(is_output).chain(output.stderr.lines());
     all.map(str::to_owned).collect()
 }
 

@@ -27,10 +27,10 @@ pub enum Job {
     Probe(Vec<Task>),
     /// Run a task, and check it again.
     Apply(Box<Task>),
-    /// Check what the user has done of these tasks, which are all tasks of that step. Read-only.
+    /// Probe all tasks of a step that the user does manually. Read-only.
     CheckByHand(Step, Vec<Task>),
     Undo(Box<Task>),
-    /// Find out whether this node has what another one is missing. Read-only.
+    /// Check whether this node has files that another node is missing. Read-only.
     Ask {
         to: MemberName,
         missing: Missing,
@@ -45,29 +45,28 @@ pub enum Job {
 }
 
 impl Job {
-    /// A survey at once.
+    /// A survey with no delay.
     pub const SURVEY: Self = Self::Survey { after: Duration::ZERO, unreachable: Vec::new() };
 
-    /// Whether it changes a node, and must not be interrupted.
+    /// Whether the job changes a node, and so must not be interrupted.
     #[must_use]
     pub fn changes(&self) -> bool {
         matches!(self, Self::Apply(_) | Self::Undo(_) | Self::Fetch { .. })
     }
 }
 
-/// A check of Verify. It changes nothing but one key.
+/// A check in the verify step. At most one key is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// The member answers, its disk is fast enough, it reaches all others, and it has not
     /// restarted in the meantime.
     Member,
-    /// Write that value through this member.
+    /// Write the value through this member.
     Write(String),
-    /// Read that value through this member.
+    /// Read the value back through this member.
     Read(String),
 }
 
-/// How a job ended.
 #[derive(Clone, Debug)]
 pub enum Done {
     /// The login failed, and trying again would not help.
@@ -85,28 +84,28 @@ pub enum Done {
     KeptOut(Box<Finding>),
     /// The tasks that are already done.
     Probed(Vec<TaskId>),
-    /// Whether the user has done all of them.
+    /// Whether the user has completed all tasks of the manual step.
     CheckedByHand(bool),
     Undone(TaskOutcome),
     Applied(TaskOutcome),
-    /// What it can donate, if anything.
+    /// The result of [`Job::Ask`].
     Offers {
         to: MemberName,
         missing: Missing,
-        /// The donation, and how it is offered.
+        /// The available copy, and the remedy to offer to the user.
         donation: Option<Box<(Donation, Remedy)>>,
     },
-    /// Its packages were copied to this computer, or could not be.
+    /// The result of [`Job::Fetch`].
     Fetched {
         to: MemberName,
-        /// The reason, as a clause.
+        /// Why the download failed, as a lower-case clause.
         wrong: Option<String>,
     },
-    /// The member was asked. Its answers are events, which are evaluated later.
+    /// The member was queried. Its responses were emitted as events, to be evaluated later.
     Proved,
     Written,
     ReadBack,
-    /// It failed. An event has the reason.
+    /// The job failed, and has emitted the reason as an event.
     Failed,
     Cancelled,
 }

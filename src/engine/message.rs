@@ -1,4 +1,4 @@
-//! What the coordinator hears: reports from its threads, and orders from the user.
+//! The coordinator's input: reports from other threads, and commands from the user.
 
 use super::{command::Order, job::Done};
 use crate::{
@@ -7,18 +7,16 @@ use crate::{
     steps::Facts,
 };
 
-/// A message to the coordinator.
 #[derive(Debug)]
 pub enum Message {
-    /// Something happened.
+    /// An event to pass on to the front end.
     Event(RunEvent),
     /// A line of output from a task.
     Line(MemberName, TaskId, String),
-    /// A failed node was surveyed again, to compare it with the others. Also: whether the name of its package mirror
-    /// has an address there, if it is a name.
+    /// A failed node's fresh facts, for comparison with its peers. The flag is whether its package
+    /// mirror's host name resolves, or `None` if the mirror has no name.
     Resurveyed(MemberName, Box<Facts>, Option<bool>),
-    /// A job ended, and took so many milliseconds.
+    /// A job's result, and its duration in milliseconds.
     Done(MemberName, Done, u64),
-    /// The user wants something.
     Order(Order),
 }

@@ -22,7 +22,7 @@ use crate::cluster::Secret;
 /// For comparison, etcd's `/metrics` is about 100 KiB.
 const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
 const MAX_LINE_BYTES: u64 = 16 * 1024;
-const MOST_HEADERS: usize = 100;
+const MAX_HEADERS: usize = 100;
 
 /// A client with a certificate from the cluster's CA, built once and shared by all connections.
 #[derive(Clone)]
@@ -346,8 +346,8 @@ fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, Path
         if line.is_empty() {
             return Ok(headers);
         }
-        if headers.len() >= MOST_HEADERS {
-            return Err(PathError::Http(format!("more than {MOST_HEADERS} headers")));
+        if headers.len() >= MAX_HEADERS {
+            return Err(PathError::Http(format!("more than {MAX_HEADERS} headers")));
         }
         if let Some((name, value)) = line.split_once(':') {
             headers.push((name.trim().to_owned(), value.trim().to_owned()));
