@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use super::{
     NextAction,
-    progress::{NodeProgress, RunProgress},
+    progress::{ManualStep, NodeProgress, RunProgress},
 };
 use crate::{
     cluster::MemberName,
@@ -19,16 +19,6 @@ use crate::{
 pub const EVERY: Duration = Duration::from_secs(2);
 /// Long enough for most typed commands to finish.
 pub const SOON: Duration = Duration::from_millis(500);
-
-/// A step that the user does on a node, or still watches after it has ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ManualStep {
-    pub step: Step,
-    /// It is time for the next check.
-    pub due: bool,
-    /// An earlier check found the step incomplete.
-    pub differed: bool,
-}
 
 /// Whether the user may start `step` manually on a node.
 #[must_use]

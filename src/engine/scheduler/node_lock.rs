@@ -3,8 +3,6 @@
 //! A run that is approved in advance takes the locks with its survey. A run that waits for approval
 //! takes them just before its first change.
 
-use std::collections::BTreeSet;
-
 use super::{
     NextAction,
     progress::{NodeProgress, RunProgress},
@@ -17,16 +15,6 @@ use crate::{
     },
     event::{Finding, RunEvent, StepOutcome},
 };
-
-/// The nodes that this run has locked.
-#[derive(Clone, Debug, Default)]
-pub struct Locks {
-    held: BTreeSet<MemberName>,
-    /// All nodes were locked at some time, so something may have been changed.
-    ever_whole: bool,
-    /// A node that another run has locked.
-    kept_out: Option<MemberName>,
-}
 
 /// Replaces changes with locking until all nodes are locked.
 pub(crate) fn before_changes(

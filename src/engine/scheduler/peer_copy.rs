@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::{
     NextAction,
-    progress::{NodeProgress, RunProgress},
+    progress::{DonorSearch, NodeProgress, RunProgress},
 };
 use crate::{
     cluster::MemberName,
@@ -17,18 +17,6 @@ use crate::{
         install::peer_copy::{Donation, Missing},
     },
 };
-
-/// The state of the search for one missing item.
-#[derive(Clone, Debug)]
-pub struct DonorSearch {
-    pub missing: Missing,
-    /// The node's OS release and architecture, which a donor's packages must match.
-    platform: (String, String),
-    /// Peers that have already been checked.
-    asked: BTreeSet<MemberName>,
-    /// The copy on offer, once a donor is found.
-    offered: Option<(Donation, Remedy)>,
-}
 
 impl RunProgress {
     /// Starts looking for a donor for a failed node.

@@ -8,18 +8,17 @@ use std::{
     time::Duration,
 };
 
-use super::{manual_step::ManualStep, node_lock::Locks, peer_copy::DonorSearch, round::Round};
 use crate::{
     cluster::MemberName,
     engine::{
         config::RunConfig,
         job::{Done, Job, Proof},
     },
-    event::{By, RunEvent, Step, StepOutcome, TaskOutcome},
+    event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
         Facts, NodeContext, Task, by_hand,
-        install::peer_copy::Donation,
-        reconcile::{Existing, Role, address::old_address},
+        install::peer_copy::{Donation, Missing},
+        reconcile::{Existing, Role, Stage, address::old_address},
         tasks,
     },
 };
@@ -114,6 +113,45 @@ pub struct Donations {
     pub accepted: Vec<Donation>,
     /// An accepted copy whose packages are still being downloaded from the donor.
     pub awaits: Option<Donation>,
+}
+
+/// Steps that a subset of the nodes runs together, while the others wait.
+#[derive(Clone, Debug, Default)]
+pub struct Round {
+    pub nodes: BTreeMap<MemberName, Stage>,
+    pub steps: Vec<Step>,
+}
+
+/// The nodes that this run has locked.
+#[derive(Clone, Debug, Default)]
+pub struct Locks {
+    pub(super) held: BTreeSet<MemberName>,
+    /// All nodes were locked at some time, so something may have been changed.
+    pub(super) ever_whole: bool,
+    /// A node that another run has locked.
+    pub(super) kept_out: Option<MemberName>,
+}
+
+/// A step that the user does on a node, or still watches after it has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ManualStep {
+    pub step: Step,
+    /// It is time for the next check.
+    pub due: bool,
+    /// An earlier check found the step incomplete.
+    pub differed: bool,
+}
+
+/// The state of the search for one missing item.
+#[derive(Clone, Debug)]
+pub struct DonorSearch {
+    pub missing: Missing,
+    /// The node's OS release and architecture, which a donor's packages must match.
+    pub(super) platform: (String, String),
+    /// Peers that have already been checked.
+    pub(super) asked: BTreeSet<MemberName>,
+    /// The copy on offer, once a donor is found.
+    pub(super) offered: Option<(Donation, Remedy)>,
 }
 
 impl NodeProgress {

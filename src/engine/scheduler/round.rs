@@ -2,15 +2,9 @@
 
 use std::collections::BTreeMap;
 
+pub use super::progress::Round;
 use super::progress::RunProgress;
 use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
-
-/// Steps that a subset of the nodes runs together, while the others wait.
-#[derive(Clone, Debug, Default)]
-pub struct Round {
-    pub nodes: BTreeMap<MemberName, Stage>,
-    pub steps: Vec<Step>,
-}
 
 impl Round {
     pub(crate) fn new(nodes: BTreeMap<MemberName, Stage>) -> Self {
