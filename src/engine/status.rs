@@ -317,7 +317,7 @@ mod tests {
                 "n4 is down. Writes still work; you can lose one more member.",
             ),
             (
-                vec![up(), silent(), up(), down(), up()],
+                vec![up(), unavailable(), up(), down(), up()],
                 Health::Degraded,
                 "n2 and n4 do not answer. Writes still work, but no other member may fail.",
             ),
@@ -361,7 +361,7 @@ mod tests {
                 Health::Unknown,
                 "etcd answers, but its status needs an SSH login. Run `quorate check`.",
             ),
-            (vec![silent(); 3], Health::Unknown, "No member answers."),
+            (vec![unavailable(); 3], Health::Unknown, "No member answers."),
         ];
         for (responses, health, headline) in cases {
             let status = status(&responses);

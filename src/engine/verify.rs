@@ -130,7 +130,7 @@ impl Prover {
                     let unit = output.map(|answer| answer.stdout).unwrap_or_default();
                     if !ran_for(&unit, elapsed) {
                         let finding = failures::restarted(&self.member.name, &unit);
-                        tell(RunEvent::Found { finding });
+                        emit(RunEvent::Found { finding });
                     }
                 }
                 Ok(Done::Proved)
@@ -180,11 +180,11 @@ impl Prover {
                     let settled = seen.leader.is_some() && seen.reads && knows_all;
                     if settled || attempt > 1 && started_at.elapsed() > SETTLE {
                         let accepted = seen.errors.iter().all(|error| error != verify::OLD_CA);
-                        tell(RunEvent::Seen { what: Observation::Member(seen) });
+                        emit(RunEvent::Seen { what: Observation::Member(seen) });
                         if let Some((p99_us, samples)) = metrics.fsync {
                             let node = self.member.name.clone();
                             let observation = Observation::Fsync { node, p99_us, of: samples };
-                            tell(RunEvent::Seen { what: observation });
+                            emit(RunEvent::Seen { what: observation });
                         }
                         return Ok(if accepted { Came::Answer } else { Came::Refusal });
                     }
@@ -213,7 +213,7 @@ impl Prover {
     ) -> Result<Done, HostError> {
         match result {
             Ok(result) => {
-                tell(RunEvent::Seen { what: seen(self.member.name.clone()) });
+                emit(RunEvent::Seen { what: seen(self.member.name.clone()) });
                 Ok(result)
             }
             Err(NoAnswer::Node(error)) if fatal(&error) => Err(error),
@@ -240,7 +240,7 @@ impl Prover {
         let log: Vec<_> = output.next().unwrap_or_default().lines().collect();
         if state != "active" {
             for finding in findings::journal(&self.member.name, &log) {
-                tell(RunEvent::Found { finding });
+                emit(RunEvent::Found { finding });
             }
         }
         let tail = log.get(log.len().saturating_sub(3)..).unwrap_or_default();
@@ -249,7 +249,7 @@ impl Prover {
         } else {
             failures::no_answer(&self.member.name, &error.to_string(), state, tail)
         };
-        tell(RunEvent::Found { finding });
+        emit(RunEvent::Found { finding });
         Ok(())
     }
 }

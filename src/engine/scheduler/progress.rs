@@ -381,7 +381,7 @@ impl RunProgress {
         let first = !progress.tasks.announced;
         let build_tasks = if progress.by_hand { by_hand } else { tasks };
         let context = NodeContext { cluster: &config.cluster, member, files, facts };
-        let tasks = make(progress.step, &context);
+        let tasks = build_tasks(progress.step, &context);
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
         (progress.tasks.announced, progress.tasks.planned) = (true, true);

@@ -279,7 +279,7 @@ type AskOne<'a> = dyn Fn(&Member) -> Result<MemberSeen, NoAnswer> + Sync + 'a;
 fn side_by_side(members: &[Member], query: &AskOne<'_>) -> Vec<Asked> {
     thread::scope(|scope| {
         let threads: Vec<_> =
-            members.iter().map(|member| (member, scope.spawn(move || one(member)))).collect();
+            members.iter().map(|member| (member, scope.spawn(move || query(member)))).collect();
         let answers = threads.into_iter().map(|(member, thread)| {
             let panicked =
                 |_| Err(NoAnswer::Unusable("internal error; please report it".to_owned()));

@@ -74,7 +74,7 @@ impl Prover {
                 fault: fault.map(|fault| fault.to_string()),
                 took_us: micros(started_at),
             });
-            tell(RunEvent::Seen { what: observation });
+            emit(RunEvent::Seen { what: observation });
         }
         Ok(())
     }
