@@ -1,6 +1,6 @@
-//! What nodes say during a task, in batches: a screen is drawn 30 times a second, not a thousand.
+//! Batches task output, so that the screen redraws at most 30 times a second.
 //!
-//! Of each task the first and the last lines are kept, and how many lay between.
+//! Long output is truncated to its first and last lines, with a count of those omitted.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -12,14 +12,13 @@ use crate::{
     event::{RunEvent, TaskId},
 };
 
-/// How long a line may wait for others.
 const BATCH: Duration = Duration::from_millis(33);
 /// How many lines are kept from the beginning of a task, and from its end.
 const KEPT: usize = 500;
 
-/// The lines that wait, by node.
+/// Buffered output, by node.
 #[derive(Debug, Default)]
-pub(crate) struct Outputs(BTreeMap<MemberName, Output>);
+pub(super) struct Outputs(BTreeMap<MemberName, Output>);
 
 #[derive(Debug)]
 struct Output {
@@ -32,8 +31,7 @@ struct Output {
 }
 
 impl Outputs {
-    /// A node said a line.
-    pub(crate) fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
+    pub(super) fn line(&mut self, node: &MemberName, task: &TaskId, line: String, now: Instant) {
         let output = self.0.entry(node.clone()).or_insert_with(|| Output {
             task: task.clone(),
             waiting: Vec::new(),
@@ -57,12 +55,11 @@ impl Outputs {
 
     /// When the next batch is due.
     #[must_use]
-    pub(crate) fn due(&self) -> Option<Instant> {
+    pub(super) fn due(&self) -> Option<Instant> {
         self.0.values().filter_map(|o| o.since).min().map(|since| since + BATCH)
     }
 
-    /// The batches that are due.
-    pub(crate) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
+    pub(super) fn take_due(&mut self, now: Instant) -> Vec<RunEvent> {
         let due = |o: &&mut Output| o.since.is_some_and(|since| since + BATCH <= now);
         let mut events = Vec::new();
         for (node, output) in &mut self.0 {
@@ -75,8 +72,8 @@ impl Outputs {
         events
     }
 
-    /// All that a node said and was not told yet: its task ended.
-    pub(crate) fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
+    /// Flushes a node's remaining output when its task ends.
+    pub(super) fn end(&mut self, node: &MemberName) -> Vec<RunEvent> {
         let Some(output) = self.0.remove(node) else { return Vec::new() };
         let event = |lines, left_out| RunEvent::Output {
             node: node.clone(),
@@ -95,36 +92,13 @@ impl Outputs {
     }
 }
 
-/// What was told of a task's progress: each event is kept in the run log, so there is a limit.
-#[derive(Debug, Default)]
-pub(crate) struct Progress {
-    last: Option<(u8, String)>,
-    told: usize,
-}
-
-impl Progress {
-    /// Several times what apt says of a large installation.
-    const MOST: usize = 1000;
-
-    /// Whether this is worth telling.
-    pub(crate) fn is_news(&mut self, percent: u8, doing: &str) -> bool {
-        let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == doing);
-        if same || self.told == Self::MOST {
-            return false;
-        }
-        self.told += 1;
-        self.last = Some((percent, doing.to_owned()));
-        true
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::event::Step;
 
     #[test]
-    fn a_flood_keeps_its_beginning_and_its_end() {
+    fn long_output_keeps_its_head_and_tail() {
         let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
         let (mut outputs, start) = (Outputs::default(), Instant::now());
         for n in 0..3_000 {
@@ -139,14 +113,5 @@ mod tests {
         };
         assert_eq!((head.len(), tail.len(), *left_out), (500, 500, 2_000));
         assert_eq!((head[0].as_str(), tail[499].as_str()), ("0", "2999"));
-    }
-
-    #[test]
-    fn a_flood_of_progress_does_not_fill_the_run_log() {
-        let mut progress = Progress::default();
-        assert!(progress.is_news(1, "unpacking etcd"));
-        assert!(!progress.is_news(1, "unpacking etcd"), "nothing new");
-        let told = (0..800_000).filter(|n| progress.is_news(2, &n.to_string())).count();
-        assert_eq!(told, Progress::MOST - 1);
     }
 }

@@ -1,141 +1,85 @@
-//! Asking a single member: over its JSON gateway, or with `etcdctl` on its node where that is off.
+//! Queries a member through its JSON gateway, falling back to `etcdctl` on its node.
 
 use std::{
     net::SocketAddr,
     time::{Duration, Instant},
 };
 
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
 
-use super::identity::Identity;
+use super::{
+    connection::{EtcdConnection, decode, get, post},
+    error::NoAnswer,
+    identity::Identity,
+    response::{
+        AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
+        VersionResponse,
+    },
+};
 use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
     engine::{
+        exec::{micros, run_all},
         vault::Vault,
-        verify::{LIMIT, micros, run},
     },
     event::observation::{KnownMember, MemberSeen},
     plan::Access,
     sanitize,
-    ssh::{
-        Answer, Host, HostError, Wire,
-        https::{Connection, PathError, Request, TlsFault},
-    },
+    ssh::{Answer, Host, https::Request},
     steps::{survey::facts::Running, verify, verify::Question},
 };
 
-/// Why a member did not say who it is. Reads on from "icc-etcd-1 does not answer: ".
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoAnswer {
-    /// The SSH connection is lost, or the run was stopped: nothing was learned about the member.
-    #[error(transparent)]
-    Node(HostError),
-    /// Nothing accepts connections on the member's port: its etcd is down, or still starting.
-    #[error("nothing accepts connections on port {0}")]
-    NotListening(u16),
-    /// It accepts connections, or a firewall drops them, but no answer came.
-    #[error("no answer in time")]
-    TimedOut,
-    /// The member refuses our certificate, or its own is refused here. [`TlsFault`] says whether
-    /// one has expired, or is from another CA.
-    #[error("{}", PathError::Tls { reason: reason.clone(), from_peer: *by_member, fault: *fault })]
-    Certificate {
-        /// The member refuses ours; otherwise, its own is refused here.
-        by_member: bool,
-        /// What is wrong with it.
-        fault: TlsFault,
-        /// OpenSSL's words.
-        reason: String,
-    },
-    /// Something answers, but not as etcd does.
-    #[error("{0}")]
-    Unusable(String),
-}
+/// The timeout for connecting, and for each response.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-impl NoAnswer {
-    /// The member's certificate has expired, so no client can open a new connection.
-    #[must_use]
-    pub fn has_expired(&self) -> bool {
-        matches!(self, Self::Certificate { by_member: false, fault: TlsFault::Expired, .. })
-    }
-
-    /// A refusal of etcd's own users and roles.
-    pub(crate) fn is_authorization(&self) -> bool {
-        matches!(self, Self::Unusable(error) if verify::is_denial(error))
-    }
-
-    /// The JSON gateway is switched off, or takes no certificate with a common name once etcd has
-    /// users (from 3.4 on).
-    fn is_gateway(&self) -> bool {
-        let Self::Unusable(said) = self else { return false };
-        said.starts_with("HTTP 404") || said.contains("CommonName of client")
-    }
-}
-
-impl From<HostError> for NoAnswer {
-    fn from(error: HostError) -> Self {
-        match error {
-            HostError::Unreachable { to, .. } => Self::NotListening(to.port()),
-            HostError::TimedOut { .. } => Self::TimedOut,
-            other => Self::Node(other),
-        }
-    }
-}
-
-impl From<PathError> for NoAnswer {
-    fn from(error: PathError) -> Self {
-        match error {
-            PathError::Tls { reason, from_peer, fault } => {
-                Self::Certificate { by_member: from_peer, fault, reason }
-            }
-            PathError::TimedOut => Self::TimedOut,
-            other => Self::Unusable(other.to_string()),
-        }
-    }
-}
-
-/// Asks a single member, over its node's SSH connection, who it is, whom it knows, who leads, and
-/// whether it answers a consistent read; also its revision. It shows the certificate from `vault` that
-/// etcd accepts.
+/// Queries a member's status and member list through its node's SSH connection, and tries a
+/// linearizable read. Authenticates with a certificate from `vault`.
 ///
 /// # Errors
-/// [`NoAnswer`] tells a member that is down from one that does not accept our certificate.
-pub fn ask_member(
+/// [`NoAnswer`] distinguishes a member that is down from one that rejects the certificate.
+pub(crate) fn ask_member(
     host: &mut dyn Host,
     member: &Member,
     version: EtcdVersion,
     vault: &Vault,
 ) -> Result<Running, NoAnswer> {
     let identity = identity_for(vault, &member.name)?;
-    either(identity, |identity| Asked { host, member, version, identity }.member(false)).map(
-        |told| {
-            let access = if told.seen.errors.iter().any(|error| error == verify::USERS) {
+    either(identity, |identity| EtcdClient { host, member, version, identity }.query(false)).map(
+        |details| {
+            let access = if details.seen.errors.iter().any(|error| error == verify::USERS) {
                 Access::Denied
-            } else if told.has_users {
+            } else if details.has_users {
                 Access::Granted
             } else {
                 Access::Open
             };
-            Running::new(&told.seen, &told.status, access)
+            let running = Running::new(&details.seen, &Value::Null, access);
+            Running {
+                index: details.status.raft_index,
+                revision: Some(details.status.header.revision),
+                ..running
+            }
         },
     )
 }
 
-/// What to show to that member. One that the file lacks accepts the same clients as the others.
+/// The certificates to present to a member. For a member that is not in the cluster file, another
+/// member's are used: all of them accept the same clients.
 pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<Identity, NoAnswer> {
     let unusable = |reason: String| NoAnswer::Unusable(format!("the certificate here: {reason}"));
-    let another = || vault.materials().keys().next().and_then(|name| Identity::of(vault, name));
-    let identity = Identity::of(vault, name).or_else(another);
+    let fallback = || vault.materials().keys().next().and_then(|name| Identity::of(vault, name));
+    let identity = Identity::of(vault, name).or_else(fallback);
     let identity = identity.ok_or_else(|| unusable("missing".to_owned()))?;
     identity.map_err(|error| unusable(error.to_string()))
 }
 
-/// The same with a client certificate, whatever the member's version is. `with_quota` also asks how large its
-/// database may become.
+/// Queries a member whose etcd version is unknown. With `with_quota`, also returns its database
+/// quota in bytes.
 ///
 /// # Errors
-/// As [`ask_member`].
-pub fn ask_as_client(
+/// See [`ask_member`].
+pub(crate) fn ask_as_client(
     host: &mut dyn Host,
     member: &Member,
     identity: Identity,
@@ -143,15 +87,15 @@ pub fn ask_as_client(
 ) -> Result<(MemberSeen, Option<u64>), NoAnswer> {
     either(identity, |identity| {
         let version = EtcdVersion::new(3, 5, 0);
-        let mut asked = Asked { host, member, version, identity };
-        let told = get(&mut asked.open(CLIENT_PORT)?, "/version")?;
-        let told = told.get("etcdserver").and_then(Value::as_str);
-        asked.version = told.and_then(|told| told.parse().ok()).unwrap_or(version);
-        asked.member(with_quota).map(|told| (told.seen, told.metrics.quota_bytes))
+        let mut client = EtcdClient { host, member, version, identity };
+        let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
+        client.version = response.server.parse().unwrap_or(version);
+        client.query(with_quota).map(|details| (details.seen, details.metrics.quota_bytes))
     })
 }
 
-/// Asks as a client, and otherwise as a member: its clients may get a CA of their own only now.
+/// Tries the client certificate, then the member certificate, because the member may not trust a
+/// newly configured client CA yet.
 fn either<T>(
     identity: Identity,
     mut ask: impl FnMut(&Identity) -> Result<T, NoAnswer>,
@@ -164,204 +108,213 @@ fn either<T>(
     }
 }
 
-/// The member list of an etcd that finds no quorum, and so answers only its peers.
-pub fn members_without_quorum(
+/// Gets the member list from the peer port, which responds even without a quorum.
+pub(crate) fn members_without_quorum(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
 ) -> Option<Vec<KnownMember>> {
-    let members = ask_as_peer(host, member, vault, &got("/members"), LIMIT)?;
-    Some(verify::known_members(&verify::of_peers(&members))).filter(|members| !members.is_empty())
+    let members: Vec<ListedMember> = ask_as_peer(host, member, vault, &get("/members"), TIMEOUT)?;
+    (!members.is_empty()).then(|| members.into_iter().map(KnownMember::from).collect())
 }
 
-/// The revision of such an etcd. It reads all of its data for that.
-pub fn revision_without_quorum(
+/// Gets the revision from the peer port. This is slow, because etcd hashes its whole keyspace.
+pub(crate) fn revision_without_quorum(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
     timeout: Duration,
 ) -> Option<u64> {
-    let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..got("/members/hashkv") };
-    ask_as_peer(host, member, vault, &request, timeout)?.pointer("/header/revision")?.as_u64()
+    let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..get("/members/hashkv") };
+    ask_as_peer::<HashKvResponse>(host, member, vault, &request, timeout)?.revision()
 }
 
-fn ask_as_peer(
+fn ask_as_peer<T: DeserializeOwned + Default>(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
     request: &Request,
     timeout: Duration,
-) -> Option<Value> {
-    let (identity, ip) = (Identity::of(vault, &member.name)?.ok()?, member.address.ip());
-    let wire = host.dial(SocketAddr::new(ip, PEER_PORT), timeout).ok()?;
-    json(&identity.on(PEER_PORT).send(wire, ip, request).ok()?).ok()
+) -> Option<T> {
+    let identity = Identity::of(vault, &member.name)?.ok()?;
+    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
+    EtcdConnection::open(host, identity.on(PEER_PORT), address, timeout).ok()?.call(request).ok()
 }
 
-type Open<'h> = Connection<Box<dyn Wire + 'h>>;
-
-/// What a member measures, as far as it was asked.
+/// Values from `/metrics`. Empty if they were not requested.
 #[derive(Default)]
 pub(crate) struct Metrics {
-    /// How long 99 of 100 log writes took at most, in microseconds, and of how many.
+    /// The 99th percentile of WAL fsync latency in microseconds, and the sample count.
     pub(crate) fsync: Option<(u64, u64)>,
-    /// How large its database may become.
+    /// The maximum database size.
     quota_bytes: Option<u64>,
 }
 
-/// All that a member says about itself.
-pub(crate) struct Told {
+/// A member's self-reported state.
+pub(crate) struct MemberDetails {
     pub(crate) seen: MemberSeen,
-    status: Value,
-    /// The gateway's refusal shows that authentication is on.
+    status: StatusResponse,
+    /// Authentication is on, as inferred from the gateway's error message.
     has_users: bool,
     pub(crate) metrics: Metrics,
 }
 
-/// A member, and the ways to it.
-pub(crate) struct Asked<'a> {
+/// A client for one member.
+pub(crate) struct EtcdClient<'a> {
     pub(crate) host: &'a mut dyn Host,
     pub(crate) member: &'a Member,
     pub(crate) version: EtcdVersion,
     pub(crate) identity: &'a Identity,
 }
 
-impl Asked<'_> {
-    fn open(&mut self, port: u16) -> Result<Open<'_>, NoAnswer> {
-        let ip = self.member.address.ip();
-        let wire = self.host.dial(SocketAddr::new(ip, port), LIMIT)?;
-        Ok(self.identity.on(port).open(wire, ip)?)
+impl EtcdClient<'_> {
+    fn open(&mut self, port: u16) -> Result<EtcdConnection<'_>, NoAnswer> {
+        let address = SocketAddr::new(self.member.address.ip(), port);
+        EtcdConnection::open(self.host, self.identity.on(port), address, TIMEOUT)
     }
 
-    /// All that a member says about itself; what it measures, only `with_metrics`.
-    pub(crate) fn member(&mut self, with_metrics: bool) -> Result<Told, NoAnswer> {
+    /// Queries the member's status, member list and alarms, and optionally its metrics.
+    pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, NoAnswer> {
         match self.by_gateway(with_metrics) {
-            Err(refusal) if refusal.is_gateway() => {
-                let mut told = self.by_etcdctl()?;
-                told.has_users = refusal.to_string().contains("CommonName");
-                told.seen.errors.push(verify::NO_GATEWAY.to_owned());
+            Err(error) if error.is_gateway() => {
+                let mut details = self.by_etcdctl()?;
+                details.has_users = error.to_string().contains("CommonName");
+                details.seen.errors.push(verify::NO_GATEWAY.to_owned());
                 if with_metrics
-                    && let Ok(mut open) = self.open(CLIENT_PORT)
-                    && open.ask(&got("/metrics")).is_ok()
+                    && let Ok(mut connection) = self.open(CLIENT_PORT)
+                    && connection.pipeline([&get("/metrics")]).is_ok()
                 {
-                    told.metrics = metrics(&mut open);
+                    details.metrics = read_metrics(&mut connection);
                 }
-                Ok(told)
+                Ok(details)
             }
-            // The node's own certificate still counts.
+            // The member still accepts the old certificate on its node.
             Err(NoAnswer::Certificate { by_member: true, .. }) if self.identity.has_old_ca() => {
-                let mut told = self.by_etcdctl()?;
-                told.seen.errors.push(verify::OLD_CA.to_owned());
-                Ok(told)
+                let mut details = self.by_etcdctl()?;
+                details.seen.errors.push(verify::OLD_CA.to_owned());
+                Ok(details)
             }
             other => other,
         }
     }
 
-    /// A single question, whichever way the member answers it.
-    pub(crate) fn any(&mut self, question: &Question<'_>) -> Result<Value, NoAnswer> {
+    /// Sends one request, through `etcdctl` if the gateway is unavailable.
+    pub(crate) fn call<T: DeserializeOwned + Default>(
+        &mut self,
+        question: &Question<'_>,
+    ) -> Result<T, NoAnswer> {
         let request = question.request(self.version);
-        match self.open(CLIENT_PORT).and_then(|mut open| post(&mut open, request)) {
-            Err(refusal) if refusal.is_gateway() => {
-                let mut answers = self.etcdctl(&[question])?;
-                answers.pop().unwrap_or_else(|| Err(nothing()))
+        match self.open(CLIENT_PORT).and_then(|mut connection| connection.call(&post(request))) {
+            Err(error) if error.is_gateway() => {
+                let mut responses = self.etcdctl(&[question])?;
+                responses.pop().unwrap_or_else(|| Err(nothing())).map(decode)
             }
             other => other,
         }
     }
 
-    /// All over one connection.
-    fn by_gateway(&mut self, with_metrics: bool) -> Result<Told, NoAnswer> {
-        let (began, member, version) = (Instant::now(), self.member, self.version);
-        let mut open = self.open(CLIENT_PORT)?;
-        let status = post(&mut open, Question::Status.request(version))?;
-        let took_us = micros(began);
+    /// Pipelines the requests on one connection, and reconnects only if the read times out.
+    fn by_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, NoAnswer> {
+        let (started_at, member, version) = (Instant::now(), self.member, self.version);
+        let mut connection = self.open(CLIENT_PORT)?;
+        let status: StatusResponse = connection.call(&post(Question::Status.request(version)))?;
+        let took_us = micros(started_at);
         // The list comes after the read, so that it is at least as new.
-        let mut others = vec![posted(Question::Members.request(version))];
+        let mut requests = vec![post(Question::Members.request(version))];
         if !verify::status_has_alarms(version) {
-            others.push(posted(Question::Alarms.request(version)));
+            requests.push(post(Question::Alarms.request(version)));
         }
         if with_metrics {
-            others.push(got("/metrics"));
+            requests.push(get("/metrics"));
         }
-        // Without a leader, a consistent read would only end with its timeout.
-        let read = if verify::has_leader(&status) {
-            let read = posted(Question::Read.request(version));
-            ask_all(&mut open, std::iter::once(&read).chain(&others))?;
-            Some(next(&mut open))
+        // Without a leader, a linearizable read would only time out.
+        let read = if status.leader().is_some() {
+            let read = post(Question::Read.request(version));
+            connection.pipeline(std::iter::once(&read).chain(&requests))?;
+            Some(connection.receive())
         } else {
-            ask_all(&mut open, &others)?;
+            connection.pipeline(&requests)?;
             None
         };
         if matches!(read, Some(Err(NoAnswer::TimedOut))) {
-            drop(open);
-            open = self.open(CLIENT_PORT)?;
-            ask_all(&mut open, &others)?;
+            drop(connection);
+            connection = self.open(CLIENT_PORT)?;
+            connection.pipeline(&requests)?;
         }
-        let list = next(&mut open);
-        let alarms = if verify::status_has_alarms(version) { None } else { Some(next(&mut open)?) };
-        let metrics = if with_metrics { metrics(&mut open) } else { Metrics::default() };
-        drop(open);
+        let list = connection.receive();
+        let alarms = if verify::status_has_alarms(version) {
+            AlarmResponse::default()
+        } else {
+            connection.receive()?
+        };
+        let metrics = if with_metrics { read_metrics(&mut connection) } else { Metrics::default() };
+        drop(connection);
         let list = match list {
-            // A learner tells its clients nothing, but its peers.
-            Err(NoAnswer::Unusable(said)) if said.contains("learner") => {
-                let members = get(&mut self.open(PEER_PORT)?, "/members")?;
-                verify::of_peers(&members)
+            // A learner serves the member list only on its peer port.
+            Err(NoAnswer::Unusable(message)) if message.contains("learner") => {
+                let members = self.open(PEER_PORT)?.call(&get("/members"))?;
+                MemberListResponse { members: Some(members) }
             }
             list => list?,
         };
-        let seen = seen(member, &status, &list, read.as_ref())?;
-        let errors = alarms.as_ref().map(verify::alarms).unwrap_or_default();
-        let errors = seen.errors.iter().cloned().chain(errors).collect();
-        Ok(Told { seen: MemberSeen { took_us, errors, ..seen }, status, has_users: false, metrics })
+        let seen = observe_member(member, &status, list, read.as_ref())?;
+        let errors = seen.errors.iter().cloned().chain(alarms.status_errors()).collect();
+        Ok(MemberDetails {
+            seen: MemberSeen { took_us, errors, ..seen },
+            status,
+            has_users: false,
+            metrics,
+        })
     }
 
-    fn by_etcdctl(&mut self) -> Result<Told, NoAnswer> {
-        let (began, member) = (Instant::now(), self.member);
+    fn by_etcdctl(&mut self) -> Result<MemberDetails, NoAnswer> {
+        let (started_at, member) = (Instant::now(), self.member);
         let questions = [&Question::Status, &Question::Read, &Question::Members];
-        let mut answers = self.etcdctl(&questions)?.into_iter();
-        let mut next = || answers.next().unwrap_or_else(|| Err(nothing()));
-        let (status, read, list) = (next()?, next(), next()?);
-        let seen = seen(member, &status, &list, Some(&read))?;
-        let seen = MemberSeen { took_us: micros(began), ..seen };
-        Ok(Told { seen, status, has_users: false, metrics: Metrics::default() })
+        let mut responses = self.etcdctl(&questions)?.into_iter();
+        let mut next = || responses.next().unwrap_or_else(|| Err(nothing()));
+        let (status, read, list) = (decode(next()?), next().map(decode), decode(next()?));
+        let seen = observe_member(member, &status, list, Some(&read))?;
+        let seen = MemberSeen { took_us: micros(started_at), ..seen };
+        Ok(MemberDetails { seen, status, has_users: false, metrics: Metrics::default() })
     }
 
-    /// `etcdctl` on the node, with the member's own files.
+    /// Runs `etcdctl` on the node, with the certificates installed there.
     fn etcdctl(
         &mut self,
         questions: &[&Question<'_>],
     ) -> Result<Vec<Result<Value, NoAnswer>>, NoAnswer> {
         let pair = self.identity.on_node();
-        let texts: Vec<_> =
+        let scripts: Vec<_> =
             questions.iter().map(|q| q.etcdctl(self.member.address, pair)).collect();
-        let texts: Vec<_> = texts.iter().map(String::as_str).collect();
-        Ok(run(self.host, &texts)?.iter().map(of_etcdctl).collect())
+        let scripts: Vec<_> = scripts.iter().map(String::as_str).collect();
+        Ok(run_all(self.host, &scripts)?.iter().map(of_etcdctl).collect())
     }
 }
 
-fn seen(
+fn observe_member(
     member: &Member,
-    status: &Value,
-    list: &Value,
-    read: Option<&Result<Value, NoAnswer>>,
+    status: &StatusResponse,
+    list: MemberListResponse,
+    read: Option<&Result<IgnoredAny, NoAnswer>>,
 ) -> Result<MemberSeen, NoAnswer> {
-    let seen = verify::member(&member.name, status, list)
+    let seen = status
+        .observation(&member.name, list)
         .ok_or_else(|| NoAnswer::Unusable("its answer is not one of etcd's".to_owned()))?;
-    let refused = matches!(read, Some(Err(refusal)) if refusal.is_authorization());
+    let refused = matches!(read, Some(Err(error)) if error.is_authorization());
     let reads = refused || matches!(read, Some(Ok(_)));
-    let users = refused.then(|| verify::USERS.to_owned());
-    let errors = seen.errors.iter().cloned().chain(users).collect();
+    let auth_error = refused.then(|| verify::USERS.to_owned());
+    let errors = seen.errors.iter().cloned().chain(auth_error).collect();
     Ok(MemberSeen { reads, errors, ..seen })
 }
 
-fn of_etcdctl(answer: &Answer) -> Result<Value, NoAnswer> {
-    let last = answer.stderr.lines().last().unwrap_or("etcdctl said nothing");
-    if answer.status != 0 {
-        return Err(NoAnswer::Unusable(last.trim_start_matches("Error: ").to_owned()));
+fn of_etcdctl(output: &Answer) -> Result<Value, NoAnswer> {
+    let last_error = output.stderr.lines().last().unwrap_or("etcdctl said nothing");
+    if output.status != 0 {
+        return Err(NoAnswer::Unusable(last_error.trim_start_matches("Error: ").to_owned()));
     }
     let value =
-        serde_json::from_str(&answer.stdout).map(sanitize::answer).map_err(|_| nothing())?;
-    // The status comes as a list of endpoints.
+        serde_json::from_str(&output.stdout).map(sanitize::answer).map_err(|_| nothing())?;
+    // `etcdctl endpoint status` prints one entry per endpoint.
     Ok(value.pointer("/0/Status").cloned().unwrap_or(value))
 }
 
@@ -369,50 +322,9 @@ fn nothing() -> NoAnswer {
     NoAnswer::Unusable("etcdctl gave no JSON".to_owned())
 }
 
-fn posted((path, body): verify::ApiRequest) -> Request {
-    Request { method: "POST", path, body: Some(body) }
-}
-
-/// Asks for a path.
-pub(crate) fn got(path: &str) -> Request {
-    Request { method: "GET", path: path.to_owned(), body: None }
-}
-
-fn post(open: &mut Open<'_>, request: verify::ApiRequest) -> Result<Value, NoAnswer> {
-    json(&open.send(&posted(request))?)
-}
-
-fn get(open: &mut Open<'_>, path: &str) -> Result<Value, NoAnswer> {
-    json(&open.send(&got(path))?)
-}
-
-/// In one round trip.
-fn ask_all<'r>(
-    open: &mut Open<'_>,
-    requests: impl IntoIterator<Item = &'r Request>,
-) -> Result<(), NoAnswer> {
-    Ok(requests.into_iter().try_for_each(|request| open.ask(request))?)
-}
-
-/// The answer to the next request.
-pub(crate) fn next(open: &mut Open<'_>) -> Result<Value, NoAnswer> {
-    json(&open.answer()?)
-}
-
-/// The answer to `/metrics`. A member may serve them elsewhere (`listen-client-http-urls`); it is none the
-/// worse for that.
-fn metrics(open: &mut Open<'_>) -> Metrics {
-    let Ok(answer) = open.answer() else { return Metrics::default() };
-    let text = String::from_utf8_lossy(&answer.body);
+/// Reads the response to `/metrics`. Errors are ignored, because a healthy member may serve metrics
+/// on another port (`listen-client-http-urls`).
+fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
+    let Ok(text) = connection.receive_text() else { return Metrics::default() };
     Metrics { fsync: verify::fsync(&text), quota_bytes: verify::quota(&text) }
-}
-
-fn json(answer: &crate::ssh::https::Response) -> Result<Value, NoAnswer> {
-    let said = || sanitize::words(&String::from_utf8_lossy(&answer.body), 200).trim().to_owned();
-    if answer.status != 200 {
-        return Err(NoAnswer::Unusable(format!("HTTP {}: {}", answer.status, said())));
-    }
-    serde_json::from_slice(&answer.body)
-        .map(sanitize::answer)
-        .map_err(|_| NoAnswer::Unusable(format!("no JSON: {}", said())))
 }

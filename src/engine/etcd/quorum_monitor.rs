@@ -11,38 +11,34 @@ use std::{
     time::Duration,
 };
 
+use super::connection::EtcdConnection;
 use crate::{
     cluster::{Member, MemberName, PEER_PORT},
     engine::{config::RunConfig, connector::Connector, message::Message},
     event::{Observation, RunEvent},
-    ssh::{
-        Cancel, Host,
-        https::{Request, TlsClient},
-    },
+    ssh::{Cancel, Host, https::TlsClient},
 };
 
-/// How long to wait between two looks.
 const EVERY: Duration = Duration::from_millis(200);
-/// How long an answer may take.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// Reports changes until `stop` is cancelled. If it cannot connect, that is no failure: the start
-/// itself is checked elsewhere.
+/// Spawns a thread that reports changes until `stop` is cancelled. Connection failures are ignored,
+/// because the workers verify the start.
 ///
 /// # Errors
-/// If the system has no thread to give.
+/// If a thread cannot be spawned.
 pub fn start(
     config: RunConfig,
-    connect: Arc<dyn Connector>,
+    connector: Arc<dyn Connector>,
     stop: Cancel,
     reports: SyncSender<Message>,
 ) -> std::io::Result<()> {
     thread::Builder::new().name("quorum-monitor".to_owned()).spawn(move || {
         for member in &config.cluster.members {
             if let Some(tls) = client(&config, member)
-                && let Ok(mut entry) = connect.connect(member, &stop)
+                && let Ok(mut connection) = connector.connect(member, &stop)
             {
-                look(&config, entry.host.as_mut(), &tls, &stop, &reports);
+                look(&config, connection.host.as_mut(), &tls, &stop, &reports);
                 return;
             }
             if stop.is_cancelled() {
@@ -65,39 +61,32 @@ fn look(
     stop: &Cancel,
     reports: &SyncSender<Message>,
 ) {
-    let mut known: BTreeMap<MemberName, (bool, bool)> = BTreeMap::new();
+    let mut last_states: BTreeMap<MemberName, (bool, bool)> = BTreeMap::new();
     loop {
         for member in &config.cluster.members {
-            let seen = asked(host, tls, member);
+            let state = asked(host, tls, member);
             if stop.is_cancelled() {
                 return;
             }
-            if known.insert(member.name.clone(), seen) == Some(seen) {
+            if last_states.insert(member.name.clone(), state) == Some(state) {
                 continue;
             }
-            let (answers, decided) = seen;
-            let what = Observation::Quorum { node: member.name.clone(), answers, decided };
-            if reports.send(Message::Event(RunEvent::Seen { what })).is_err() {
+            let (answers, decided) = state;
+            let observation = Observation::Quorum { node: member.name.clone(), answers, decided };
+            if reports.send(Message::Event(RunEvent::Seen { what: observation })).is_err() {
                 return;
             }
         }
-        if known.values().all(|seen| *seen == (true, true)) || stop.sleep(EVERY) {
+        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(EVERY) {
             return;
         }
     }
 }
 
-/// Whether it answers on its peer port, and whether it has seen a leader: only then does it know
-/// the cluster's version.
+/// Returns whether the member responds on its peer port, and whether it has seen a leader.
 fn asked(host: &mut dyn Host, tls: &TlsClient, member: &Member) -> (bool, bool) {
-    let ip = member.address.ip();
-    let Ok(wire) = host.dial(SocketAddr::new(ip, PEER_PORT), LIMIT) else { return (false, false) };
-    let request = Request { method: "GET", path: "/version".to_owned(), body: None };
-    match tls.send(wire, ip, &request) {
-        Ok(answer) => {
-            let text = String::from_utf8_lossy(&answer.body);
-            (true, answer.status == 200 && !text.contains("not_decided"))
-        }
-        Err(_) => (false, false),
-    }
+    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
+    EtcdConnection::open(host, tls, address, LIMIT)
+        .and_then(|mut connection| connection.has_seen_leader())
+        .map_or((false, false), |decided| (true, decided))
 }

@@ -1,16 +1,10 @@
-//! A round of a change to an existing cluster, as steps on some of its nodes. Pure.
+//! Schedules one round of a change to an existing cluster.
 
 use std::collections::BTreeMap;
 
+pub use super::progress::Round;
 use super::progress::RunProgress;
 use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
-
-/// Some nodes go through these steps together, while the others wait.
-#[derive(Clone, Debug, Default)]
-pub struct Round {
-    pub nodes: BTreeMap<MemberName, Stage>,
-    pub steps: Vec<Step>,
-}
 
 impl Round {
     pub(crate) fn new(nodes: BTreeMap<MemberName, Stage>) -> Self {
