@@ -1,7 +1,13 @@
-//! Turns the output of programs on a node into actionable findings.
+//! The catalog of findings, and the matching of log lines against it.
 //!
-//! This module is pure, and independent of steps and SSH. The known symptoms are listed in
-//! `assets/findings/*.toml`, so adding one takes a few lines of data.
+//! This module is pure, and independent of steps and SSH. Each finding is a `[[finding]]` entry in
+//! `assets/findings/*.toml`:
+//!
+//! - `says`, `cause`, `means` and `remedy` describe the problem. `quorate explain` prints them, and
+//!   they are reported when a log line matches one of the `patterns`.
+//! - `[finding.report]` optionally overrides `says`, `cause` or `remedy` for [`found`], usually to
+//!   add details that only the caller knows.
+//! - `[finding.variants.NAME]` overrides them again for a special case, selected as `ID/NAME`.
 
 pub mod catalogue;
 pub mod journal;

@@ -39,6 +39,12 @@ pub(super) fn fill(text: &str, captures: &[(String, String)]) -> String {
     filled
 }
 
+/// Whether `captures` has a value for every capture in `text`.
+pub(super) fn can_fill(text: &str, captures: &[(String, String)]) -> bool {
+    let mut pieces = text.split('{').skip(1).filter_map(|piece| piece.split_once('}'));
+    pieces.all(|(name, _)| captures.iter().any(|(known, _)| known == name))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

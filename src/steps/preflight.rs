@@ -3,6 +3,8 @@
 pub mod cross_node;
 pub mod obstacles;
 
+use std::fmt::Display;
+
 use super::{
     NodeContext,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
@@ -12,8 +14,8 @@ use super::{
     survey::facts::{Data, Reach},
 };
 use crate::{
-    cluster::{Cluster, Digest, EtcdVersion, Member},
-    event::{Finding, Severity, observation::NodeSeen},
+    cluster::{Digest, EtcdVersion, Member},
+    event::{Finding, observation::NodeSeen},
     findings::found,
 };
 
@@ -42,31 +44,15 @@ pub fn node(node: &NodeContext<'_>) -> Vec<Finding> {
     looks.into_iter().flatten().chain(own).chain(ports(node)).collect()
 }
 
-/// A finding about that node; `says` goes on after its name.
-pub(super) fn finding(
-    member: &Member,
-    id: &str,
-    severity: Severity,
-    says: &str,
-    cause: &str,
-    remedy: impl Into<String>,
-) -> Finding {
-    let says = format!("{} {says}", member.name);
-    Finding { severity, ..Finding::stop(id, Some(&member.name), says, cause, remedy) }
+fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Finding {
+    found(key, Some(&node.member.name), values)
 }
 
 fn system(node: &NodeContext<'_>) -> Option<Finding> {
     if matches!(node.facts.os.as_str(), "debian" | "ubuntu") {
         return None;
     }
-    Some(finding(
-        node.member,
-        "no-debian",
-        Severity::Stop,
-        &format!("runs {}, not Debian or Ubuntu.", node.facts.system()),
-        "quorate installs etcd with apt, like the lab.",
-        "Use Debian 11 or later, or Ubuntu 20.04 or later.",
-    ))
+    Some(node_finding(node, "no-debian", &[("system", &node.facts.system())]))
 }
 
 fn name(node: &NodeContext<'_>) -> Option<Finding> {
@@ -76,94 +62,52 @@ fn name(node: &NodeContext<'_>) -> Option<Finding> {
     if let Some(other) =
         node.cluster.members.iter().find(|o| o.name.as_str() == node.facts.hostname)
     {
-        return Some(finding(
-            node.member,
+        let host = node.member.host();
+        return Some(node_finding(
+            node,
             "wrong-machine",
-            Severity::Stop,
-            &format!("should be at {}, but that machine is {}.", node.member.host(), other.name),
-            "Two addresses in the cluster file may be swapped.",
-            format!(
-                "Check the addresses of {} and {} in the cluster file.",
-                node.member.name, other.name
-            ),
+            &[("host", &host), ("other", &other.name)],
         ));
     }
-    Some(finding(
-        node.member,
-        "other-hostname",
-        Severity::Look,
-        &format!("has the host name {}.", node.facts.hostname),
-        "The lab takes the member's name from `hostname -s`; quorate takes it from the cluster \
-         file.",
-        "If it is the right machine, there is nothing to do.",
-    ))
+    Some(node_finding(node, "other-hostname", &[("hostname", &node.facts.hostname)]))
 }
 
 fn address(node: &NodeContext<'_>) -> Option<Finding> {
     if node.facts.addresses.is_empty() || node.facts.addresses.contains(&node.member.address.ip()) {
         return None;
     }
-    let has: Vec<_> = node.facts.addresses.iter().map(ToString::to_string).collect();
-    Some(finding(
-        node.member,
+    let actual: Vec<_> = node.facts.addresses.iter().map(ToString::to_string).collect();
+    Some(node_finding(
+        node,
         "address-not-there",
-        Severity::Stop,
-        &format!("does not have the address {}; it has {}.", node.member.address, has.join(", ")),
-        "etcd can only listen on an address of its own machine.",
-        "Put the address that the other members use in the cluster file.",
+        &[("address", &node.member.address), ("actual", &actual.join(", "))],
     ))
 }
 
 fn disk(node: &NodeContext<'_>) -> Option<Finding> {
     let (free, _) = node.facts.disk.as_ref().filter(|(free, _)| *free < DISK_LITTLE)?;
-    let says = match free >> 10 {
-        0 => "has no disk space left for etcd's data.".to_owned(),
-        free => format!("has only {free} MB free for etcd's data."),
+    let space = match free >> 10 {
+        0 => "no disk space left".to_owned(),
+        free => format!("only {free} MB free"),
     };
     Some(if apt_cache::cleaning_helps(node.facts) {
-        finding(
-            node.member,
-            "apt-cache-full",
-            Severity::Look,
-            &says,
-            &format!("apt's package cache takes {} MB of the disk.", node.facts.apt_cache >> 10),
-            "`quorate up` cleans it. apt can download the packages again.",
-        )
+        let cache_mb = node.facts.apt_cache >> 10;
+        node_finding(node, "apt-cache-full", &[("space", &space), ("cache_mb", &cache_mb)])
     } else if *free < DISK_LEAST {
         let largest = node.facts.largest.iter();
+        let dir = node.cluster.data_dir.display();
         Finding {
             evidence: largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect(),
-            ..finding(
-                node.member,
-                "disk-full",
-                Severity::Stop,
-                &says,
-                "The packages and etcd's first log file take about 150 MB.",
-                format!("Free some space for {}.", node.cluster.data_dir.display()),
-            )
+            ..node_finding(node, "disk-full", &[("space", &space), ("dir", &dir)])
         }
     } else {
-        finding(
-            node.member,
-            "disk-small",
-            Severity::Look,
-            &says,
-            "etcd's database can grow to 2 GB before it refuses writes.",
-            "This is enough for the lab, but not for a real cluster.",
-        )
+        node_finding(node, "disk-small", &[("space", &space)])
     })
 }
 
 fn lock(node: &NodeContext<'_>) -> Option<Finding> {
     let (pid, name) = node.facts.lock.as_ref()?;
-    Some(finding(
-        node.member,
-        "apt-locked",
-        Severity::Look,
-        &format!("is already installing something: {name} (process {pid})."),
-        "New machines often install updates first, and apt does one thing at a time.",
-        "quorate waits for it.",
-    ))
+    Some(node_finding(node, "apt-locked", &[("program", name), ("pid", pid)]))
 }
 
 fn ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
@@ -172,56 +116,24 @@ fn ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
     let others = node.facts.listeners.iter().filter(move |(pid, _)| {
         main != Some(&pid.to_string()) && member.is_none_or(|process| process.pid != *pid)
     });
-    others.map(|(pid, name)| {
-        finding(
-            node.member,
-            "port-taken",
-            Severity::Stop,
-            &format!("has another program on etcd's port 2379 or 2380: {name} (process {pid})."),
-            "etcd cannot use a port that another program is using.",
-            format!("If nobody needs {name}, stop it, then run quorate again."),
-        )
-    })
+    others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
 }
 
 fn candidate(node: &NodeContext<'_>) -> Option<Finding> {
     if node.facts.installed.is_some() || node.facts.offered.is_some() || !node.facts.has_lists {
         return None;
     }
-    if let Some(path) = node.facts.obstacles.pinned.first() {
-        return Some(finding(
-            node.member,
-            "no-candidate",
-            Severity::Stop,
-            "has no etcd packages in apt.",
-            &format!("{path} says which etcd apt may install."),
-            format!("Look at `apt-cache policy etcd-server`, and change {path}."),
-        ));
-    }
-    Some(finding(
-        node.member,
-        "no-candidate",
-        Severity::Stop,
-        "has no etcd packages in apt.",
-        "On Ubuntu, etcd is in universe, which may be disabled.",
-        "Enable a package source that has etcd-server and etcd-client.",
-    ))
+    Some(match node.facts.obstacles.pinned.first() {
+        Some(path) => node_finding(node, "no-candidate/pinned", &[("path", path)]),
+        None => node_finding(node, "no-candidate", &[]),
+    })
 }
 
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn client_ca(node: &NodeContext<'_>) -> Option<Finding> {
     let version = node.facts.installed.or(node.facts.offered)?;
     let wanted = node.facts.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
-    wanted.then(|| {
-        finding(
-            node.member,
-            "client-ca-unsupported",
-            Severity::Stop,
-            &format!("has etcd {version}, which is too old for a separate CA for clients."),
-            "Its own JSON gateway could no longer connect to it.",
-            "Set `version` in [etcd] of the cluster file to 3.5 or newer, or remove client_ca.",
-        )
-    })
+    wanted.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
 }
 
 fn reach(node: &NodeContext<'_>) -> Option<Finding> {
@@ -236,17 +148,9 @@ fn reach(node: &NodeContext<'_>) -> Option<Finding> {
     if blocked.is_empty() {
         return None;
     }
-    // In a cluster that exists, a machine that is silent may just be off.
-    let severity = if node.facts.existing.is_some() { Severity::Look } else { Severity::Stop };
-    Some(finding(
-        node.member,
-        "peer-port-blocked",
-        severity,
-        &format!("gets no answer from {} on port 2380.", blocked.join(", ")),
-        "A firewall drops the packets. Without one, the machine would answer, even if nothing is \
-         listening.",
-        "Open TCP port 2380 between the members, and 2379 for clients.",
-    ))
+    let finding = node_finding(node, "peer-port-blocked", &[("peers", &blocked.join(", "))]);
+    // In an existing cluster, a peer that does not answer may just be powered off.
+    Some(if node.facts.existing.is_some() { finding.look() } else { finding })
 }
 
 fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
@@ -261,30 +165,22 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
         .facts
         .foreign_data(node.cluster)
         .filter(|_| !node.facts.aside_agreed && !harmless && !in_cluster)?;
-    let whose = match data {
-        Data::Of(member, cluster) => format!("of member {member} of cluster {cluster}"),
-        Data::Unknown => "of an unknown cluster".to_owned(),
+    let owner = match data {
+        Data::Of(member, cluster) => format!("member {member} of cluster {cluster}"),
+        Data::Unknown => "an unknown cluster".to_owned(),
     };
-    let (state, remedy) = if node.facts.etcd_runs() {
-        let stop =
-            format!("If nobody needs it, run `systemctl stop etcd` on {}.", node.member.name);
-        ("etcd is running on it", stop)
+    let (key, state) = if node.facts.etcd_runs() {
+        ("foreign-data/running", "etcd is running on it")
     } else {
-        ("etcd is not running", to_agree(node.cluster, node.member))
+        ("foreign-data", "etcd is not running")
     };
+    let dir = node.cluster.data_dir.display();
     Some(Finding {
         evidence: vec![
             state.to_owned(),
             format!("{} is part of cluster {}", node.member.name, node.facts.cluster(node.cluster)),
         ],
-        ..finding(
-            node.member,
-            "foreign-data",
-            Severity::Stop,
-            &format!("has the data {whose} in {}.", node.cluster.data_dir.display()),
-            "With this data, the member would belong to the other cluster, and look healthy there.",
-            remedy,
-        )
+        ..node_finding(node, key, &[("owner", &owner), ("dir", &dir), ("name", &node.cluster.name)])
     })
 }
 
@@ -292,7 +188,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
     let is_new = node.facts.existing.is_none() && node.facts.running.is_none();
     let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
-    Some(found("data-elsewhere", Some(&node.member.name), &[("dir", &dir)]))
+    Some(node_finding(node, "data-elsewhere", &[("dir", &dir)]))
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
@@ -307,19 +203,8 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
     {
         return None;
     }
-    Some(finding(
-        node.member,
-        "file-in-the-way",
-        Severity::Stop,
-        &format!("has files that quorate did not write: {}.", others.join(", ")),
-        "They may have been edited by hand, or belong to another cluster. quorate will not \
-         replace them unless you say so.",
-        to_agree(node.cluster, node.member),
-    ))
-}
-
-pub(super) fn to_agree(cluster: &Cluster, member: &Member) -> String {
-    format!("To move it aside: quorate up {} --move-aside {}", cluster.name, member.name)
+    let files = others.join(", ");
+    Some(node_finding(node, "file-in-the-way", &[("files", &files), ("name", &node.cluster.name)]))
 }
 
 /// What has the place of something of ours and would be moved aside: paths, the data directory

@@ -2,6 +2,8 @@
 //!
 //! Pure. They are found in the output of the tasks' checks, and of one more read-only text.
 
+use std::fmt::Display;
+
 use crate::{
     cluster::{Cluster, Member},
     event::{Finding, Severity, Step},
@@ -10,13 +12,7 @@ use crate::{
 };
 
 /// Runs with the checks of the start: what systemd and etcd logged about the last attempt.
-const START: &str = r#"state=$(systemctl show etcd -p ActiveState --value)
-since=$(systemctl show etcd -p InactiveExitTimestampMonotonic --value)
-read -r up _ </proc/uptime
-[ "$state" != activating ] || echo "starts since $((${up%.*} - since / 1000000)) s"
-id=$(systemctl show etcd -p InvocationID --value)
-[ -z "$id" ] || journalctl "_SYSTEMD_INVOCATION_ID=$id" -n 60 --no-pager -o cat 2>/dev/null
-"#;
+const START: &str = include_str!("last_start.sh");
 
 /// The read-only text that runs with the checks of that step.
 #[must_use]
@@ -51,21 +47,13 @@ pub fn find(
 
 fn waiting(member: &Member, line: &str) -> Option<Finding> {
     let seconds = line.strip_prefix("starts since ")?;
-    let says = format!(
-        "etcd on {} has been starting for {seconds}. Not stuck: waiting for the others.",
-        member.name
-    );
-    Some(finding("start-waits", member, Severity::Look, says, line))
+    Some(finding("start-waits", member, &[("duration", &seconds)], line))
 }
 
 /// An etcd that was started before its settings were written, as Debian's package does.
 fn older(member: &Member, probes: &[String]) -> Option<Finding> {
     let line = probes.iter().find(|line| line.starts_with("runs with: "))?;
-    let says = format!(
-        "etcd on {} is running with old settings: `restart` it; `start` does nothing",
-        member.name
-    );
-    Some(finding("runs-with-older-settings", member, Severity::Stop, format!("{says}."), line))
+    Some(finding("runs-with-older-settings", member, &[], line))
 }
 
 /// Mistakes in the settings that etcd would report unclearly, or only once it starts.
@@ -78,17 +66,20 @@ fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Findin
             continue;
         };
         let Some((_, right)) = right.iter().find(|(known, _)| *known == key) else { continue };
-        let mut slip = |id: &str, what: String| {
-            let says = format!("{key} on {}: {what}. It should be {right}", member.name);
-            found.push(finding(id, member, Severity::Stop, says, line));
-        };
-        if let Some(mark) = unfilled(value) {
-            slip("template-not-filled", format!("{mark} was not filled in"));
+        let (id, actual) = if let Some(mark) = unfilled(value) {
+            ("template-not-filled", mark)
         } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
-            slip("peer-url-without-port", format!("{url} has no colon before the port"));
+            ("peer-url-without-port", url)
         } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
-            slip("http-and-https", format!("{url} is not https"));
-        }
+            ("http-and-https", url)
+        } else {
+            continue;
+        };
+        let mut mistake =
+            finding(id, member, &[("key", &key), ("actual", &actual), ("expected", right)], line);
+        // The headline ends with a value to copy, so drop the final period.
+        mistake.says.pop();
+        found.push(mistake);
     }
     found
 }
@@ -122,19 +113,9 @@ fn has_port(url: &str) -> bool {
     port.is_some_and(|port| !port.is_empty() && port.chars().all(|c| c.is_ascii_digit()))
 }
 
-fn finding(id: &str, member: &Member, severity: Severity, says: String, line: &str) -> Finding {
-    let known = findings::explain(id);
-    let (cause, remedy) = known.map(|k| (k.cause, k.remedy)).unwrap_or_default();
+fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Finding {
     let evidence = vec![line.chars().take(300).collect()];
-    Finding {
-        id: id.to_owned(),
-        node: Some(member.name.clone()),
-        severity,
-        says,
-        cause,
-        evidence,
-        remedy,
-    }
+    Finding { evidence, ..findings::found(id, Some(&member.name), values) }
 }
 
 #[cfg(test)]

@@ -14,11 +14,7 @@ use crate::{
 };
 
 /// A mirror with an IP address needs no name resolution.
-const RESOLVES: &str = r#"host=$(apt-get indextargets --format '$(URI)' 2>/dev/null |
-  sed -n 's|^https*://\([^/:]*\).*|\1|p' | head -n 1)
-case $host in *[!0-9.]*) ;; *) exit 0 ;; esac
-if timeout 5 getent ahosts "$host" >/dev/null; then echo "resolves $host"; else echo "unknown $host"; fi
-"#;
+const RESOLVES: &str = include_str!("resolve_mirror.sh");
 
 /// A smaller clock difference does no harm, in milliseconds.
 const CLOCK: u64 = 2000;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::{Cluster, EtcdVersion, MemberName},
-    event::Finding,
+    event::{Finding, Severity},
+    findings,
     steps::Facts,
 };
 
@@ -31,16 +32,14 @@ fn clocks(all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
         .filter(|(_, f)| off(f).abs() > CLOCK_LOOK_MS)
         .map(|(name, f)| {
             let stop = off(f).abs() > CLOCK_STOP_MS;
-            let way = if off(f) > 0 { "ahead of" } else { "behind" };
-            let (s, tenth) = (off(f).abs() / 1000, off(f).abs() % 1000 / 100);
-            let finding = Finding::stop(
+            let direction = if off(f) > 0 { "ahead of" } else { "behind" };
+            let seconds = format!("{}.{}", off(f).abs() / 1000, off(f).abs() % 1000 / 100);
+            let finding = findings::found(
                 "clock-skew",
                 Some(name),
-                format!("The clock of {name} is {s}.{tenth} s {way} the others."),
-                "etcd warns from 1 s. Certificates may seem expired or not valid yet.",
-                format!("On {name}: timedatectl set-ntp true"),
+                &[("seconds", &seconds), ("direction", &direction)],
             );
-            if stop { finding } else { finding.look() }
+            if stop { Finding { severity: Severity::Stop, ..finding } } else { finding }
         })
         .collect()
 }
@@ -58,34 +57,18 @@ fn twins(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
                 cluster.member(other).is_some_and(|m| f.addresses.contains(&m.address.ip()))
             };
             if holds_other(first, b) || holds_other(second, a) {
-                found.push(Finding::stop(
-                    "same-machine",
-                    None,
-                    format!("{a} and {b} are the same machine: it has both addresses."),
-                    "If it fails, two votes are lost at once.",
-                    "Give each member its own machine.",
-                ));
+                found.push(findings::found("same-machine", None, &[("first", a), ("second", b)]));
                 continue;
             }
             if !first.machine.is_empty() && first.machine == second.machine {
-                let finding = Finding::stop(
-                    "cloned-machine",
-                    None,
-                    format!("{a} and {b} have the same machine-id: one was probably cloned."),
-                    "DHCP and logs cannot tell them apart.",
-                    format!("On {b}: rm /etc/machine-id; systemd-machine-id-setup; reboot"),
-                );
-                found.push(finding.look());
+                found.push(findings::found("cloned-machine", None, &[("first", a), ("second", b)]));
             }
             if !first.host_keys.is_disjoint(&second.host_keys) {
-                let finding = Finding::stop(
+                found.push(findings::found(
                     "cloned-host-key",
                     None,
-                    format!("{a} and {b} have the same SSH host key: one was probably cloned."),
-                    "Anyone with root on one of them can impersonate the other.",
-                    format!("On {b}: {NEW_HOST_KEYS}"),
-                );
-                found.push(finding.look());
+                    &[("first", a), ("second", b), ("command", &NEW_HOST_KEYS)],
+                ));
             }
         }
     }
@@ -115,23 +98,13 @@ fn versions(all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
             format!("{version} on {}", names.join(", "))
         })
         .collect();
-    vec![Finding::stop(
-        "mixed-versions",
-        None,
-        format!("The machines would get different versions of etcd: {}.", groups.join("; ")),
-        "A cluster uses only the features of its oldest member. Mixed versions are meant for \
-         upgrades only.",
-        "Install the same release of Debian or Ubuntu on all of them.",
-    )]
+    vec![findings::found("mixed-versions", None, &[("versions", &groups.join("; "))])]
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        cluster::{Release, file::tests::lab},
-        event::Severity,
-    };
+    use crate::cluster::{Release, file::tests::lab};
 
     /// The findings between five fresh machines, some of them changed.
     fn found(change: impl Fn(&str, &mut Facts)) -> Vec<(String, Severity)> {

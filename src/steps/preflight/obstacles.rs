@@ -1,9 +1,10 @@
 //! What can prevent etcd from being installed or started on a node.
 
-use super::{finding, to_agree};
+use super::node_finding;
 use crate::{
     cluster::Cluster,
-    event::{Finding, Severity},
+    event::Finding,
+    findings::found,
     steps::{Facts, NodeContext, configure::env_file},
 };
 
@@ -102,30 +103,14 @@ pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Finding> {
 fn others(node: &NodeContext<'_>) -> Option<Finding> {
     let dir = node.cluster.data_dir.display();
     let others = node.facts.obstacles.others.join(", ");
-    (!others.is_empty()).then(|| {
-        finding(
-            node.member,
-            "data-dir-in-use",
-            Severity::Stop,
-            &format!("cannot keep its data there: {dir} contains other files ({others})."),
-            "etcd needs its own directory, which only it can read.",
-            format!("Use {dir}/etcd. In the cluster file, under [etcd]: data_dir = \"{dir}/etcd\""),
-        )
-    })
+    (!others.is_empty())
+        .then(|| node_finding(node, "data-dir-in-use", &[("dir", &dir), ("files", &others)]))
 }
 
 fn read_only(node: &NodeContext<'_>) -> Option<Finding> {
-    let at = node.facts.obstacles.read_only.as_ref()?;
-    Some(finding(
-        node.member,
-        "data-dir-read-only",
-        Severity::Stop,
-        &format!("cannot write to {}: {at} is read-only.", node.cluster.data_dir.display()),
-        "It is mounted read-only; Linux also does that to a disk with errors.",
-        format!(
-            "Look at `findmnt -T {at}` and `dmesg`, then: mount -o remount,rw \"$(findmnt -no TARGET -T {at})\""
-        ),
-    ))
+    let path = node.facts.obstacles.read_only.as_ref()?;
+    let dir = node.cluster.data_dir.display();
+    Some(node_finding(node, "data-dir-read-only", &[("dir", &dir), ("path", path)]))
 }
 
 fn unit(node: &NodeContext<'_>) -> Option<Finding> {
@@ -134,43 +119,22 @@ fn unit(node: &NodeContext<'_>) -> Option<Finding> {
     let theirs = node.facts.obstacles.unit != Some(OwnUnit::Ours) && !is_taken_over;
     let from = if node.facts.release(node.cluster).is_some() { "quorate" } else { "the package" };
     (unit_in_the_way(node.cluster, node.facts) && theirs && !node.facts.aside_agreed).then(|| {
-        finding(
-            node.member,
-            "other-unit",
-            Severity::Stop,
-            &format!("has an etcd.service that is not from {from}: {UNIT}."),
-            &format!(
-                "It overrides {from}'s unit, and may start a different etcd with other settings."
-            ),
-            to_agree(node.cluster, node.member),
-        )
+        let name = &node.cluster.name;
+        node_finding(node, "other-unit", &[("source", &from), ("path", &UNIT), ("name", name)])
     })
 }
 
 fn held(node: &NodeContext<'_>) -> Option<Finding> {
     let held = node.facts.obstacles.held.join(" ");
     (!held.is_empty() && node.facts.installed.is_none()).then(|| {
-        finding(
-            node.member,
-            "package-on-hold",
-            Severity::Stop,
-            &format!("has {} on hold, so apt does not install it.", held.replace(' ', " and ")),
-            "Someone ran `apt-mark hold` there.",
-            format!("To allow it again: apt-mark unhold {held}"),
-        )
+        let packages = held.replace(' ', " and ");
+        node_finding(node, "package-on-hold", &[("packages", &packages), ("args", &held)])
     })
 }
 
 fn not_executable(node: &NodeContext<'_>) -> Option<Finding> {
     let mode = node.facts.obstacles.not_executable.as_ref()?;
-    Some(finding(
-        node.member,
-        "etcd-not-executable",
-        Severity::Stop,
-        &format!("cannot run /usr/bin/etcd: it is not executable (mode {mode})."),
-        "The package installs it with mode 755.",
-        "chmod 755 /usr/bin/etcd",
-    ))
+    Some(node_finding(node, "etcd-not-executable", &[("mode", mode)]))
 }
 
 /// Only what differs from the plan is worth a word.
@@ -179,13 +143,11 @@ fn overridden<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Finding> + 'a 
     node.facts.obstacles.overridden.iter().filter_map(move |set| {
         let (_, planned) =
             wanted.iter().find(|(key, value)| *key == set.key && *value != set.value)?;
-        Some(finding(
-            member,
+        let Override { path, key, value } = set;
+        Some(found(
             "setting-overridden",
-            Severity::Look,
-            &format!("has {}={} in {}, not {planned}.", set.key, set.value, set.path),
-            "systemd reads that file after /etc/default/etcd, so it takes precedence.",
-            format!("If that is not what you want, remove the line from {}.", set.path),
+            Some(&member.name),
+            &[("key", key), ("value", value), ("path", path), ("planned", planned)],
         ))
     })
 }

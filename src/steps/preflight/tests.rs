@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     cluster::{ClusterId, MemberId, Release, file::tests::lab},
+    event::Severity,
     steps::{Facts, Material, reconcile::Existing, survey::facts::Elsewhere},
 };
 
@@ -50,6 +51,10 @@ fn each_fault_is_found_and_no_other() {
         ("apt-locked", Look, |f| f.lock = Some((812, "unattended-upgr".to_owned()))),
         ("port-taken", Stop, |f| f.listeners = vec![(77, "docker-proxy".to_owned())]),
         ("no-candidate", Stop, |f| f.offered = None),
+        ("no-candidate", Stop, |f| {
+            f.offered = None;
+            f.obstacles.pinned = vec!["/etc/apt/preferences".to_owned()];
+        }),
         ("peer-port-blocked", Stop, |f| {
             f.reach.insert("141.22.30.33".parse().unwrap(), Reach::Timeout);
         }),

@@ -31,13 +31,7 @@ pub fn findings(state: &RunState) -> Vec<Finding> {
             found.extend(membership::members(name, seen, &wanted));
             found.extend(service(name, seen));
         } else if !is_explained(state, name) {
-            found.push(Finding::stop(
-                "no-answer",
-                Some(name),
-                format!("{name} was not heard from."),
-                "Its node gave no answer, or was not asked.",
-                format!("quorate check asks again. On {name}: journalctl -u etcd"),
-            ));
+            found.push(findings::found("no-answer/unexplained", Some(name), &[]));
         }
     }
     found.extend(paths::broken(state));
@@ -82,36 +76,14 @@ fn users(state: &RunState, found: &[Finding]) -> Option<Finding> {
     if sees_all(state) {
         return None;
     }
-    let wrong = found.iter().any(|f| f.severity == Severity::Stop);
-    let says = if wrong {
-        "etcd authentication is enabled: quorate can neither read nor write a test value."
-    } else {
-        "The cluster is up. etcd authentication is enabled, so this is all quorate can see."
-    };
-    Some(
-        Finding::stop(
-            "etcd-users",
-            None,
-            says.to_owned(),
-            "A quorum answered every member; only the test value could not be read or written.",
-            "Nothing to do.",
-        )
-        .look(),
-    )
+    let is_healthy = found.iter().all(|f| f.severity != Severity::Stop);
+    Some(findings::found(if is_healthy { "etcd-users/healthy" } else { "etcd-users" }, None, &[]))
 }
 
 /// Whether it answers reads. A learner never does: it has no vote, and is up all the same.
 fn service(name: &MemberName, seen: &MemberSeen) -> Option<Finding> {
     let learns = seen.knows.iter().any(|known| known.id == seen.id && known.learner);
-    (!seen.reads && !learns).then(|| {
-        Finding::stop(
-            "no-read",
-            Some(name),
-            format!("{name} did not answer a consistent read."),
-            "Such a read needs a quorum, and the member did not get one in time.",
-            "Look at the other findings: too few members may be up, or they cannot reach each other.",
-        )
-    })
+    (!seen.reads && !learns).then(|| findings::found("no-read", Some(name), &[]))
 }
 
 /// Each kind of alarm once. Every member lists the alarms of all.
@@ -148,30 +120,14 @@ fn alarm<'a>(
 
 fn raised(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Finding {
     let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
-    let of = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
-    let full = format!(
-        "Raise quota-backend-bytes in the cluster file, or compact and defragment each member. Then \
-         clear the alarm: quorate up {cluster}"
-    );
-    let (says, cause, remedy) = match kind {
-        "NOSPACE" => (
-            format!("The database of {of} is full: the cluster accepts no writes."),
-            "It has reached its quota (alarm NOSPACE).",
-            full.as_str(),
-        ),
-        "CORRUPT" => (
-            format!("The data of {of} differs from the other members': etcd accepts no writes."),
-            "etcd compared their checksums (alarm CORRUPT).",
-            "Find the odd one first, and disarm last: etcdctl endpoint hashkv --cluster",
-        ),
-        other => (
-            format!("{of} reports: {other}."),
-            "etcd may accept no writes until that is solved.",
-            "etcdctl alarm list",
-        ),
+    let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
+    let key = match kind {
+        "NOSPACE" => "alarm/nospace",
+        "CORRUPT" => "alarm/corrupt",
+        _ => "alarm",
     };
     let node = nodes.first().copied().filter(|_| nodes.len() == 1);
-    Finding::stop("alarm", node, says, cause, remedy)
+    findings::found(key, node, &[("members", &members), ("alarm", &kind), ("name", &cluster)])
 }
 
 /// Disks that are too slow, together: on practice machines it is one and the same disk.
@@ -188,23 +144,11 @@ fn slow_disks(state: &RunState) -> Option<Finding> {
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
     // The histogram's edges double: the true value lies in the upper bucket.
     let ms = worst / 2;
-    let says =
-        format!("1 of 100 writes to the log takes longer than {ms} ms on {}.", names.join(", "));
-    let cause = "etcd wants less than 10 ms. Under load, slow writes make the leader change.";
-    let remedy = "Enough for the lab; give a real member an SSD of its own.";
-    Some(Finding::stop("slow-disk", None, says, cause, remedy).look())
+    Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }
 
 fn leader(state: &RunState) -> Option<Finding> {
     let seen = state.nodes.iter().filter_map(|n| n.member.as_ref());
     let leaders: BTreeSet<_> = seen.map(|m| m.leader).collect();
-    (leaders.len() > 1 || leaders.contains(&None)).then(|| {
-        Finding::stop(
-            "no-leader",
-            None,
-            "The members do not agree on one leader.".to_owned(),
-            "An election is going on, or they are not one cluster.",
-            "Ask again in a moment: quorate check",
-        )
-    })
+    (leaders.len() > 1 || leaders.contains(&None)).then(|| findings::found("no-leader", None, &[]))
 }

@@ -5,6 +5,7 @@ use std::{collections::BTreeSet, fmt};
 use crate::{
     cluster::{CLIENT_PORT, MemberName, PEER_PORT},
     event::{Finding, RunState, observation::PathSeen},
+    findings,
 };
 
 /// Why a member cannot reach another. The run log keeps it as text.
@@ -31,36 +32,23 @@ impl PathFault {
             .unwrap_or_else(|| Self::Other(text.to_owned()))
     }
 
-    fn cause(&self) -> &'static str {
-        match self {
-            Self::Refused(_) => {
-                "Nothing listens at that address, or a firewall rejects the connection."
-            }
-            Self::Silent(_) => "Packets are dropped: not even a refusal came back.",
-            Self::LargePackets(_) => "Packets of the usual size are lost on the way.",
-            Self::Other(_) => {
-                "Members show each other their certificates, in both directions. The other way \
-                 round may still work."
-            }
-        }
-    }
-
-    fn remedy(&self, to: &str) -> String {
-        match self {
-            Self::Refused(_) => {
-                format!("On {to}: ss -ltn shows who listens, nft list ruleset the firewall.")
-            }
-            Self::Silent(port) => {
-                format!("Let port {port} through the firewall; on {to}: nft list ruleset")
-            }
-            Self::LargePackets(_) => {
-                "Check the MTU of every interface on the way, tunnels included: ip link".to_owned()
-            }
-            Self::Other(_) => {
-                "Compare the certificates' names with the addresses: quorate certs inspect"
-                    .to_owned()
-            }
-        }
+    /// Builds the finding. `key` selects the headline, and the fault selects the cause and remedy.
+    fn finding(
+        &self,
+        key: &str,
+        node: &MemberName,
+        values: &[(&str, &dyn fmt::Display)],
+    ) -> Finding {
+        let mut values = values.to_vec();
+        values.push(("fault", self));
+        let (variant, port) = match self {
+            Self::Refused(port) => ("refused", port),
+            Self::Silent(port) => ("timeout", port),
+            Self::LargePackets(port) => ("mtu", port),
+            Self::Other(_) => return findings::found(key, Some(node), &values),
+        };
+        values.push(("port", port));
+        findings::found(&format!("{key}/{variant}"), Some(node), &values)
     }
 }
 
@@ -91,20 +79,15 @@ pub(super) fn broken(state: &RunState) -> Vec<Finding> {
         let name = &node.plan.name;
         let inward = common(&left, name, |path| &path.to, &all);
         let outward = common(&left, name, |path| &path.from, &all);
-        let (says, fault) = match (inward, outward) {
-            (Some(fault), Some(same)) if fault == same => {
-                (format!("{name} and the other members cannot reach each other: {fault}."), fault)
-            }
-            (Some(fault), _) => (format!("No other member can reach {name}: {fault}."), fault),
-            (None, Some(fault)) => {
-                (format!("{name} cannot reach any other member: {fault}."), fault)
-            }
+        let (key, fault) = match (inward, outward) {
+            (Some(fault), Some(same)) if fault == same => ("path/isolated", fault),
+            (Some(fault), _) => ("path/inbound", fault),
+            (None, Some(fault)) => ("path/outbound", fault),
             (None, None) => continue,
         };
         let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
         left.retain(|(path, other)| !(concerns(path) && *other == fault));
-        let remedy = fault.remedy(name.as_str());
-        found.push(Finding::stop("path", Some(name), says, fault.cause(), remedy));
+        found.push(fault.finding(key, name, &[("target", name)]));
     }
     found.extend(left.into_iter().map(|(path, fault)| one(path, &fault)));
     found
@@ -128,10 +111,6 @@ fn common(
 fn one(path: &PathSeen, fault: &PathFault) -> Finding {
     let PathSeen { from, to, address, .. } = path;
     let clients = [PathFault::Refused, PathFault::Silent].map(|kind| kind(CLIENT_PORT));
-    let says = if clients.contains(fault) {
-        format!("{to} answers on port {CLIENT_PORT} locally, but not from {from}: {fault}.")
-    } else {
-        format!("{from} cannot reach {to} ({address}): {fault}.")
-    };
-    Finding::stop("path", Some(from), says, fault.cause(), fault.remedy(to.as_str()))
+    let key = if clients.contains(fault) { "path/client-port" } else { "path" };
+    fault.finding(key, from, &[("target", to), ("address", address)])
 }

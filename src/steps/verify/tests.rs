@@ -241,6 +241,20 @@ fn said(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
 }
 
 #[test]
+fn every_path_fault_has_a_finding() {
+    let faults = [
+        PathFault::Refused(2380),
+        PathFault::Silent(2380),
+        PathFault::LargePackets(2380),
+        PathFault::Other("bad certificate".to_owned()),
+    ];
+    for fault in faults {
+        let messages = said(|_, to| (to == 0).then(|| fault.clone()));
+        assert!(messages[0].ends_with(&format!(": {fault}.")), "{messages:?}");
+    }
+}
+
+#[test]
 fn what_broken_paths_have_in_common_is_said_once() {
     let names: Vec<_> = state(|_, _| ()).nodes.iter().map(|n| n.plan.name.to_string()).collect();
     let [first, second, third, ..] = names.as_slice() else { panic!("{names:?}") };
