@@ -44,7 +44,7 @@ struct File {
     finding: Vec<Explanation>,
 }
 
-/// In this order a line is looked at: within a file, and between them, the specific comes first.
+/// Log lines are matched in this order, so specific entries come before general ones.
 const FILES: [&str; 7] = [
     include_str!("../../assets/findings/etcd.toml"),
     include_str!("../../assets/findings/tls.toml"),
@@ -56,17 +56,17 @@ const FILES: [&str; 7] = [
 ];
 
 static ALL: LazyLock<Vec<Explanation>> = LazyLock::new(|| {
-    // The files are part of the program; a test reads each of them.
+    // The files are embedded, and a test checks that each one parses.
     FILES.iter().flat_map(|text| toml::from_str::<File>(text).unwrap_or_default().finding).collect()
 });
 
-/// All that are known, the most specific first.
+/// Returns all entries, the most specific first.
 #[must_use]
 pub fn all() -> &'static [Explanation] {
     &ALL
 }
 
-/// The names of all findings, in order of the alphabet.
+/// Returns all finding IDs, sorted.
 #[must_use]
 pub fn ids() -> Vec<&'static str> {
     let mut ids: Vec<_> = all().iter().map(|entry| entry.id.as_str()).collect();
@@ -74,7 +74,7 @@ pub fn ids() -> Vec<&'static str> {
     ids
 }
 
-/// What is known about that finding. `{captures}` become "…", since no line is at hand.
+/// Returns the entry for `quorate explain`, with "…" in place of its `{captures}`.
 #[must_use]
 pub fn explain(id: &str) -> Option<Explanation> {
     let mut entry = all().iter().find(|entry| entry.id == id)?.clone();
@@ -130,14 +130,14 @@ pub fn found(key: &str, node: Option<&MemberName>, values: &[(&str, &dyn Display
     }
 }
 
-/// The known name most like this one, if one is.
+/// Suggests a known ID for a misspelled one.
 #[must_use]
 pub fn nearest(id: &str) -> Option<&'static str> {
-    let likeness = |known: &&str| strsim::jaro_winkler(id, known);
+    let similarity = |known: &&str| strsim::jaro_winkler(id, known);
     ids()
         .into_iter()
-        .filter(|known| likeness(known) > 0.75)
-        .max_by(|one, other| likeness(one).total_cmp(&likeness(other)))
+        .filter(|known| similarity(known) > 0.75)
+        .max_by(|one, other| similarity(one).total_cmp(&similarity(other)))
 }
 
 #[cfg(test)]
@@ -208,17 +208,17 @@ mod tests {
     }
 
     #[test]
-    fn every_data_file_reads_and_every_id_is_there_once() {
+    fn catalog_files_parse_and_ids_are_unique() {
         for text in FILES {
             toml::from_str::<File>(text).unwrap();
         }
-        let mut once = ids();
-        once.dedup();
-        assert_eq!(once, ids());
+        let mut unique = ids();
+        unique.dedup();
+        assert_eq!(unique, ids());
     }
 
     #[test]
-    fn a_finding_is_explained_and_a_slip_gets_the_nearest() {
+    fn explains_known_ids_and_suggests_for_typos() {
         let entry = explain("waiting-for-quorum").unwrap();
         assert!(entry.says.starts_with("a node is waiting"), "{}", entry.says);
         assert_eq!(explain("other-sa"), None);

@@ -1,4 +1,4 @@
-//! Lines of a journal, of apt and of systemctl, each judged by the first symptom that fits it.
+//! Matches output from journald, apt and systemctl against the catalog's patterns.
 
 use serde_json::Value;
 
@@ -8,13 +8,11 @@ use super::{
 };
 use crate::{cluster::MemberName, event::Finding};
 
-/// Lines kept as evidence for a finding.
 const EVIDENCE: usize = 3;
-/// Longest evidence line, in characters.
 const LONGEST: usize = 300;
 
-/// What these lines say, the most specific first, each finding once. Plain lines and etcd's JSON
-/// lines (3.5 writes them by default) are both read, with or without journald's prefix.
+/// Returns the distinct findings in `lines`, the most specific first. Accepts plain text and JSON
+/// (the default since etcd 3.5), with or without journald's prefix.
 #[must_use]
 pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
     let mut found: Vec<(usize, Finding)> = Vec::new();
@@ -39,8 +37,7 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
     found.into_iter().map(|(_, finding)| finding).collect()
 }
 
-/// What may be repeated of a person's terminal: words of the lab. All else may be a secret that was
-/// typed there.
+/// Captured values that are safe to quote from the user's terminal. Anything else may be a secret.
 const OURS: [&str; 12] = [
     "etcd",
     "etcd-server",
@@ -56,17 +53,17 @@ const OURS: [&str; 12] = [
     "/etc/etcd/kubernetes-key.pem",
 ];
 
-/// The same of a person's terminal: nothing that was typed there comes out.
+/// Like [`journal`], but for the user's terminal: drops the evidence and redacts the captures.
 #[must_use]
 pub fn overheard(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
-    let ours = |found: &Finding| {
+    let redact = |found: &Finding| {
         let entry = all().iter().find(|entry| entry.id == found.id)?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
         captures.retain(|(_, value)| OURS.contains(&value.as_str()));
         Some(Finding { evidence: Vec::new(), ..finding(node, entry, captures, "") })
     };
-    journal(node, lines).iter().filter_map(ours).collect()
+    journal(node, lines).iter().filter_map(redact).collect()
 }
 
 fn finding(
@@ -88,22 +85,23 @@ fn finding(
     }
 }
 
-/// The line without control characters; of a JSON line the message and the texts beside it.
+/// Extracts a log line's message, without control characters. For JSON, that is `msg` followed by
+/// the other string fields.
 #[must_use]
 pub fn message(line: &str) -> String {
-    let json = line.find('{').and_then(|at| line.get(at..));
+    let json = line.find('{').and_then(|start| line.get(start..));
     let text = match json.and_then(|json| serde_json::from_str::<Value>(json).ok()) {
         Some(Value::Object(fields)) => {
             let first = fields.get("msg").and_then(Value::as_str);
-            let beside = fields
+            let details = fields
                 .iter()
                 .filter(|(key, _)| {
                     !matches!(key.as_str(), "msg" | "level" | "ts" | "caller" | "stacktrace")
                 })
                 .filter_map(|(_, value)| value.as_str());
-            first.into_iter().chain(beside).collect::<Vec<_>>().join(": ")
+            first.into_iter().chain(details).collect::<Vec<_>>().join(": ")
         }
-        // A JSON line that was cut off still has its escapes.
+        // Truncated JSON does not parse, but still contains escaped quotes.
         _ => line.replace("\\\"", "\""),
     };
     text.chars().filter(|c| !c.is_control()).collect()
@@ -118,8 +116,8 @@ mod tests {
     }
 
     #[test]
-    #[expect(clippy::too_many_lines, reason = "one row per text")]
-    fn every_known_text_gets_its_finding() {
+    #[expect(clippy::too_many_lines, reason = "a table of test cases")]
+    fn known_log_messages_match_their_findings() {
         let cases = [
             (
                 r#"etcdmain: error setting up initial cluster: URL address does not have the form "host:port": https://141.22.30.352380"#,
@@ -257,18 +255,21 @@ mod tests {
             ("dial tcp 10.0.0.2:2380: i/o timeout", "peer-unreachable"),
             ("context deadline exceeded", "deadline"),
         ];
-        for (line, want) in cases {
+        for (line, expected) in cases {
             let found = journal(&node(), &[line]);
             let ids: Vec<_> = found.iter().map(|finding| finding.id.as_str()).collect();
-            assert_eq!(ids, [want], "{line}");
-            // A prefix of journald changes nothing.
+            assert_eq!(ids, [expected], "{line}");
+            // The line also matches with journald's prefix.
             let prefixed = format!("Nov 22 23:00:00 icc-etcd-4 etcd[412]: {line}");
-            assert_eq!(journal(&node(), &[&prefixed]).first().map(|f| f.id.as_str()), Some(want));
+            assert_eq!(
+                journal(&node(), &[&prefixed]).first().map(|f| f.id.as_str()),
+                Some(expected)
+            );
         }
     }
 
     #[test]
-    fn captured_words_stand_in_the_sentence() {
+    fn captures_are_substituted_into_messages() {
         let line = r#"x509: certificate is valid for icc-etcd-4, 10.9.9.9, not 198.18.30.35""#;
         let found = journal(&node(), &[line]);
         assert_eq!(found[0].says, "A certificate is not valid for 198.18.30.35.");
@@ -280,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn the_most_specific_comes_first_and_each_once() {
+    fn findings_are_deduplicated_and_sorted_by_specificity() {
         let found = journal(
             &node(),
             &[
