@@ -1,4 +1,4 @@
-//! Step 1: what on one node would keep it from becoming a member, before anything is changed.
+//! Step 1: checks that each node can become a member, before anything is changed.
 
 pub mod cross_node;
 pub mod obstacles;
@@ -19,15 +19,15 @@ use crate::{
     findings::found,
 };
 
-/// Less than this is not enough to install etcd and start it, in KiB.
+/// The free space needed to install and start etcd.
 pub(super) const DISK_LEAST: u64 = 300 << 10;
-/// Less than this fills up soon: etcd's default quota is 2 GB.
+/// Less free space gets a warning, because etcd's default quota is 2 GB.
 const DISK_LITTLE: u64 = 2 << 20;
 
-/// What is wrong with that node.
+/// Runs all preflight checks for one node.
 #[must_use]
 pub fn node(node: &NodeContext<'_>) -> Vec<Finding> {
-    let looks = [
+    let checks = [
         system(node),
         name(node),
         address(node),
@@ -40,8 +40,8 @@ pub fn node(node: &NodeContext<'_>) -> Vec<Finding> {
         foreign_files(node),
         data_elsewhere(node),
     ];
-    let own = obstacles::findings(node);
-    looks.into_iter().flatten().chain(own).chain(ports(node)).collect()
+    let obstacles = obstacles::findings(node);
+    checks.into_iter().flatten().chain(obstacles).chain(ports(node)).collect()
 }
 
 fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Finding {
@@ -111,10 +111,10 @@ fn lock(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 fn ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
-    let main = node.facts.unit.get("MainPID");
+    let main_pid = node.facts.unit.get("MainPID");
     let member = node.facts.process.as_ref().filter(|_| node.is_member());
     let others = node.facts.listeners.iter().filter(move |(pid, _)| {
-        main != Some(&pid.to_string()) && member.is_none_or(|process| process.pid != *pid)
+        main_pid != Some(&pid.to_string()) && member.is_none_or(|process| process.pid != *pid)
     });
     others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
 }
@@ -132,17 +132,17 @@ fn candidate(node: &NodeContext<'_>) -> Option<Finding> {
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn client_ca(node: &NodeContext<'_>) -> Option<Finding> {
     let version = node.facts.installed.or(node.facts.offered)?;
-    let wanted = node.facts.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
-    wanted.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
+    let is_unsupported = node.facts.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
+    is_unsupported.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
 }
 
 fn reach(node: &NodeContext<'_>) -> Option<Finding> {
-    let silent = |how: &Reach| matches!(how, Reach::Timeout | Reach::Unreachable);
+    let is_blocked = |result: &Reach| matches!(result, Reach::Timeout | Reach::Unreachable);
     let blocked: Vec<_> = node
         .facts
         .reach
         .iter()
-        .filter(|(_, how)| silent(how))
+        .filter(|(_, result)| is_blocked(result))
         .map(|(to, _)| to.to_string())
         .collect();
     if blocked.is_empty() {
@@ -154,7 +154,8 @@ fn reach(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
-    // Data that nobody has written to is no loss; an etcd that runs on it is found by itself.
+    // Data that no client has written to is safe to replace, and a running etcd has its own
+    // finding.
     let harmless = node.facts.never_written || node.facts.running.is_some();
     // The planner decides about the data of removed members, and about damaged data.
     let in_cluster = node.facts.existing.as_ref().is_some_and(|existing| {
@@ -184,7 +185,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
-/// An etcd that someone has used stays out of the new cluster, and so does its data.
+/// Reports data in another directory, which the new cluster will not include.
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
     let is_new = node.facts.existing.is_none() && node.facts.running.is_none();
     let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
@@ -194,7 +195,7 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
 fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
     let others = other_files(node);
     let existing = node.facts.existing.as_ref();
-    // An etcd that somebody uses comes first: nothing suggests to move its files away.
+    // Never suggest moving aside the files of an etcd that is in use.
     if others.is_empty()
         || node.facts.aside_agreed
         || node.is_member() && node.facts.is_foreign()
@@ -207,8 +208,7 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
     Some(node_finding(node, "file-in-the-way", &[("files", &files), ("name", &node.cluster.name)]))
 }
 
-/// What has the place of something of ours and would be moved aside: paths, the data directory
-/// first.
+/// Returns the paths that `--move-aside` would rename, the data directory first.
 #[must_use]
 pub fn in_the_way(node: &NodeContext<'_>) -> Vec<String> {
     let data =
@@ -218,8 +218,8 @@ pub fn in_the_way(node: &NodeContext<'_>) -> Vec<String> {
     data.into_iter().chain(unit).chain(other_files(node)).collect()
 }
 
-/// The files that are replaced as a whole, as they shall be; the settings are compared by what they
-/// set.
+/// Returns the expected digests of the files that are replaced as a whole. The env file is compared
+/// setting by setting instead.
 pub(super) fn whole_files(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)> {
     let mut files = vec![
         (CA, Digest::of(node.files.ca.as_bytes())),
@@ -237,51 +237,53 @@ pub(super) fn whole_files(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)>
     files
 }
 
-/// Files that are there and say something else than they shall. One that quorate wrote itself is
-/// replaced without a question.
+/// Returns the existing files whose content differs from the plan, except those that quorate wrote
+/// and can replace without asking.
 fn other_files(node: &NodeContext<'_>) -> Vec<String> {
     let wanted = whole_files(node);
     let differs = |(path, sum): &&(&str, Digest)| {
-        node.facts.files.get(*path).is_some_and(|is| is != sum.as_str())
+        node.facts.files.get(*path).is_some_and(|actual| actual != sum.as_str())
             && !node.facts.ours.contains(*path)
     };
-    // A member's certificates are its cluster's own: the file says which ones it should have.
+    // A member's old certificates belong to this cluster, so replacing them is a renewal.
     let role = node.facts.existing.as_ref().map(|existing| existing.role(&node.member.name));
     let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
     let renewed = |path: &str| is_ours && path != etcdctl_profile::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
-    let are_others = |member: &Member| env_file::differs(node.cluster, member, node.facts);
-    // So are its settings for an old address or name.
-    let was = || Member {
+    let settings_differ = |member: &Member| env_file::differs(node.cluster, member, node.facts);
+    // Settings for the member's previous address or name also belong to this cluster.
+    let previous = || Member {
         address: env_file::address(node.facts).unwrap_or(node.member.address),
         name: env_file::name(node.facts).unwrap_or_else(|| node.member.name.clone()),
         ..node.member.clone()
     };
-    let is_own = || renewed(env_file::PATH) && !are_others(&was());
-    let settings = are_others(node.member) && !env_file::lost_its_data(node) && !is_own();
+    let is_own = || renewed(env_file::PATH) && !settings_differ(&previous());
+    let settings = settings_differ(node.member) && !env_file::lost_its_data(node) && !is_own();
     let settings = settings.then_some(env_file::PATH);
     paths.chain(settings).map(str::to_owned).collect()
 }
 
-/// The survey as it is shown. With a release to install, that is what the node is offered.
+/// Summarizes the survey for display. A pinned upstream release counts as the offered version.
 #[must_use]
 pub fn seen(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
-    let mut there = Vec::new();
-    there.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
-    there.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
-    there.extend(node.facts.data.map(|data| match (node.facts.foreign_data(node.cluster), data) {
-        (None, _) => "this cluster's data".to_owned(),
-        (Some(_), Data::Of(_, cluster)) => format!("data of cluster {cluster}"),
-        (Some(_), Data::Unknown) => "unknown data".to_owned(),
+    let mut present = Vec::new();
+    present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
+    present.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
+    present.extend(node.facts.data.map(|data| {
+        match (node.facts.foreign_data(node.cluster), data) {
+            (None, _) => "this cluster's data".to_owned(),
+            (Some(_), Data::Of(_, cluster)) => format!("data of cluster {cluster}"),
+            (Some(_), Data::Unknown) => "unknown data".to_owned(),
+        }
     }));
     let clients = [CLIENT_CA, CLIENT_CERT, CLIENT_KEY];
-    let apart = node.facts.etcd.client_ca.is_some();
-    let counts = |path: &&String| apart || !clients.contains(&path.as_str());
+    let has_client_ca = node.facts.etcd.client_ca.is_some();
+    let counts = |path: &&String| has_client_ca || !clients.contains(&path.as_str());
     let files =
         node.facts.files.keys().filter(counts).count() + usize::from(node.facts.has_settings());
-    let all = if apart { 8 } else { 5 };
-    there.extend((files > 0).then(|| format!("{files} of {all} files in place")));
+    let total = if has_client_ca { 8 } else { 5 };
+    present.extend((files > 0).then(|| format!("{files} of {total} files in place")));
     NodeSeen {
         node: node.member.name.clone(),
         system: node.facts.system(),
@@ -293,7 +295,7 @@ pub fn seen(node: &NodeContext<'_>) -> NodeSeen {
         offered: release.or(node.facts.offered),
         free_bytes: node.facts.disk.as_ref().map_or(0, |(free, _)| free << 10),
         ahead_ms: node.facts.ahead_ms,
-        there,
+        there: present,
     }
 }
 

@@ -1,4 +1,4 @@
-//! Problems between nodes, which show only once all of them were surveyed.
+//! Preflight checks that compare the surveys of all nodes.
 
 use std::collections::BTreeMap;
 
@@ -9,31 +9,33 @@ use crate::{
     steps::Facts,
 };
 
-/// etcd warns from this difference on (etcd `server/etcdserver/api/rafthttp/probing_status.go`).
+/// The skew at which etcd warns (etcd `server/etcdserver/api/rafthttp/probing_status.go`).
 const CLOCK_LOOK_MS: i64 = 1_000;
-/// New certificates may not be valid there yet, and leases expire at the wrong time.
+/// Beyond this skew, new certificates may not be valid yet, and leases expire at the wrong time.
 const CLOCK_STOP_MS: i64 = 30_000;
 
-/// The problems between the nodes.
+/// Checks for clock skew, shared or cloned machines, and mixed etcd versions.
 #[must_use]
-pub fn across(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
-    let mut found = clocks(all);
-    found.extend(twins(cluster, all));
-    found.extend(versions(all));
+pub fn across(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+    let mut found = clocks(nodes);
+    found.extend(twins(cluster, nodes));
+    found.extend(versions(nodes));
     found
 }
 
-fn clocks(all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
-    let mut sorted: Vec<_> = all.values().map(|f| f.ahead_ms).collect();
+fn clocks(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+    let mut sorted: Vec<_> = nodes.values().map(|facts| facts.ahead_ms).collect();
     sorted.sort_unstable();
     let Some(median) = sorted.get(sorted.len() / 2).copied() else { return Vec::new() };
-    let off = |f: &Facts| f.ahead_ms - median;
-    all.iter()
-        .filter(|(_, f)| off(f).abs() > CLOCK_LOOK_MS)
-        .map(|(name, f)| {
-            let stop = off(f).abs() > CLOCK_STOP_MS;
-            let direction = if off(f) > 0 { "ahead of" } else { "behind" };
-            let seconds = format!("{}.{}", off(f).abs() / 1000, off(f).abs() % 1000 / 100);
+    let skew_ms = |facts: &Facts| facts.ahead_ms - median;
+    nodes
+        .iter()
+        .filter(|(_, facts)| skew_ms(facts).abs() > CLOCK_LOOK_MS)
+        .map(|(name, facts)| {
+            let stop = skew_ms(facts).abs() > CLOCK_STOP_MS;
+            let direction = if skew_ms(facts) > 0 { "ahead of" } else { "behind" };
+            let seconds =
+                format!("{}.{}", skew_ms(facts).abs() / 1000, skew_ms(facts).abs() % 1000 / 100);
             let finding = findings::found(
                 "clock-skew",
                 Some(name),
@@ -47,16 +49,16 @@ fn clocks(all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
 /// Gives a machine its own SSH host keys (openssh-server's postinst creates those that are missing).
 pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; dpkg-reconfigure openssh-server";
 
-/// If two members share a machine, both votes are lost at once.
-fn twins(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+/// Finds members that share a machine, a machine ID or an SSH host key.
+fn twins(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
     let mut found = Vec::new();
-    let names: Vec<_> = all.iter().collect();
-    for (at, (a, first)) in names.iter().enumerate() {
-        for (b, second) in names.iter().skip(at + 1) {
-            let holds_other = |f: &Facts, other: &MemberName| {
+    let names: Vec<_> = nodes.iter().collect();
+    for (index, (a, first)) in names.iter().enumerate() {
+        for (b, second) in names.iter().skip(index + 1) {
+            let has_address_of = |f: &Facts, other: &MemberName| {
                 cluster.member(other).is_some_and(|m| f.addresses.contains(&m.address.ip()))
             };
-            if holds_other(first, b) || holds_other(second, a) {
+            if has_address_of(first, b) || has_address_of(second, a) {
                 found.push(findings::found("same-machine", None, &[("first", a), ("second", b)]));
                 continue;
             }
@@ -76,21 +78,21 @@ fn twins(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
 }
 
 /// Different minor versions are meant only for the duration of an upgrade.
-fn versions(all: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
-    // Each node is measured by the version that the cluster file names.
-    if all.values().any(|f| f.etcd.version.is_some()) {
+fn versions(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+    // With a version in the cluster file, each node is checked against that instead.
+    if nodes.values().any(|facts| facts.etcd.version.is_some()) {
         return Vec::new();
     }
-    let mut by: BTreeMap<(u16, u16), Vec<(&MemberName, EtcdVersion)>> = BTreeMap::new();
-    for (name, f) in all {
-        if let Some(version) = f.installed.or(f.offered) {
-            by.entry((version.major, version.minor)).or_default().push((name, version));
+    let mut by_minor: BTreeMap<(u16, u16), Vec<(&MemberName, EtcdVersion)>> = BTreeMap::new();
+    for (name, facts) in nodes {
+        if let Some(version) = facts.installed.or(facts.offered) {
+            by_minor.entry((version.major, version.minor)).or_default().push((name, version));
         }
     }
-    if by.len() < 2 {
+    if by_minor.len() < 2 {
         return Vec::new();
     }
-    let groups: Vec<_> = by
+    let groups: Vec<_> = by_minor
         .values()
         .map(|group| {
             let names: Vec<_> = group.iter().map(|(name, _)| name.as_str()).collect();
@@ -106,9 +108,9 @@ mod tests {
     use super::*;
     use crate::cluster::{Release, file::tests::lab};
 
-    /// The findings between five fresh machines, some of them changed.
+    /// Checks five fresh machines after applying `change` to each one's facts.
     fn found(change: impl Fn(&str, &mut Facts)) -> Vec<(String, Severity)> {
-        let c = lab();
+        let cluster = lab();
         let facts = |m: &crate::cluster::Member| {
             let mut f = Facts::assumed(Release::Bookworm);
             f.addresses = vec![m.address.ip()];
@@ -116,45 +118,48 @@ mod tests {
             change(m.name.as_str(), &mut f);
             (m.name.clone(), f)
         };
-        let all = c.members.iter().map(facts).collect();
-        across(&c, &all).into_iter().map(|finding| (finding.says, finding.severity)).collect()
+        let nodes = cluster.members.iter().map(facts).collect();
+        across(&cluster, &nodes)
+            .into_iter()
+            .map(|finding| (finding.says, finding.severity))
+            .collect()
     }
 
     #[test]
-    fn five_alike_machines_fit_together() {
+    fn identical_machines_have_no_findings() {
         assert_eq!(found(|_, _| ()), []);
         // This computer's own clock may be wrong: only differences between nodes count.
         assert_eq!(found(|_, f| f.ahead_ms = 86_400_000), []);
     }
 
     #[test]
-    fn says_which_machine_is_the_odd_one() {
-        let odd = |mend: fn(&mut Facts)| {
+    fn names_the_machine_that_differs() {
+        let with_outlier = |change: fn(&mut Facts)| {
             found(move |name, f| {
                 if name == "icc-etcd-3" {
-                    mend(f);
+                    change(f);
                 }
             })
         };
         let one = |says: &str, severity| vec![(says.to_owned(), severity)];
-        assert_eq!(odd(|f| f.ahead_ms = 1_000), []);
+        assert_eq!(with_outlier(|f| f.ahead_ms = 1_000), []);
         assert_eq!(
-            odd(|f| f.ahead_ms = -2_450),
+            with_outlier(|f| f.ahead_ms = -2_450),
             one("The clock of icc-etcd-3 is 2.4 s behind the others.", Severity::Look)
         );
         assert_eq!(
-            odd(|f| f.ahead_ms = 30_001),
+            with_outlier(|f| f.ahead_ms = 30_001),
             one("The clock of icc-etcd-3 is 30.0 s ahead of the others.", Severity::Stop)
         );
         assert_eq!(
-            odd(|f| f.machine = "icc-etcd-1".to_owned()),
+            with_outlier(|f| f.machine = "icc-etcd-1".to_owned()),
             one(
                 "icc-etcd-1 and icc-etcd-3 have the same machine-id: one was probably cloned.",
                 Severity::Look
             )
         );
         let key = || "AAAAC3NzaC1lZDI1NTE5AAAA".to_owned();
-        assert_eq!(odd(|f| f.host_keys.extend(["AAAA".to_owned()])), []);
+        assert_eq!(with_outlier(|f| f.host_keys.extend(["AAAA".to_owned()])), []);
         assert_eq!(
             found(|name, f| f.host_keys.extend((name > "icc-etcd-3").then(key))),
             one(
@@ -163,20 +168,20 @@ mod tests {
             )
         );
         assert_eq!(
-            odd(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
+            with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
             one(
                 "icc-etcd-3 and icc-etcd-5 are the same machine: it has both addresses.",
                 Severity::Stop
             )
         );
         assert_eq!(
-            odd(|f| f.installed = Some(EtcdVersion::new(3, 5, 16))),
+            with_outlier(|f| f.installed = Some(EtcdVersion::new(3, 5, 16))),
             one(
                 "The machines would get different versions of etcd: 3.4.23 on icc-etcd-1, icc-etcd-2, \
                  icc-etcd-4, icc-etcd-5; 3.5.16 on icc-etcd-3.",
                 Severity::Stop
             )
         );
-        assert_eq!(odd(|f| f.installed = Some(EtcdVersion::new(3, 4, 30))), []);
+        assert_eq!(with_outlier(|f| f.installed = Some(EtcdVersion::new(3, 4, 30))), []);
     }
 }

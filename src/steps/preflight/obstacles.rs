@@ -1,4 +1,4 @@
-//! What can prevent etcd from being installed or started on a node.
+//! Node configuration that can prevent etcd from being installed or started.
 
 use super::node_finding;
 use crate::{
@@ -13,49 +13,47 @@ use crate::{
 pub struct Obstacles {
     /// Settings in files that systemd reads after `/etc/default/etcd`.
     pub overridden: Vec<Override>,
-    /// A unit file of its own in `/etc/systemd/system`.
+    /// The unit file in `/etc/systemd/system`, if any.
     pub unit: Option<OwnUnit>,
-    /// The mode of `/usr/bin/etcd`, if nobody can run it.
+    /// The mode of `/usr/bin/etcd`, if it is not executable.
     pub not_executable: Option<String>,
-    /// Packages on hold.
+    /// Packages held with `apt-mark hold`.
     pub held: Vec<String>,
-    /// Files that tell apt which etcd to choose.
+    /// apt preference files that pin etcd.
     pub pinned: Vec<String>,
-    /// Where nothing can be written though the data would go there.
+    /// A read-only path at or above the data directory.
     pub read_only: Option<String>,
-    /// Other things in a data directory that is not etcd's.
+    /// Entries in the data directory that do not belong to etcd.
     pub others: Vec<String>,
 }
 
-/// A setting that takes precedence.
+/// A setting that takes precedence over `/etc/default/etcd`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Override {
-    /// The file.
     pub path: String,
-    /// `ETCD_NAME`
+    /// The variable name, such as `ETCD_NAME`.
     pub key: String,
-    /// Its value there.
     pub value: String,
 }
 
-/// A person's own `etcd.service`.
+/// The kind of `etcd.service` found in `/etc/systemd/system`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OwnUnit {
-    /// It starts the package's etcd with `/etc/default/etcd`.
+    /// Starts the packaged etcd with `/etc/default/etcd`.
     Fits,
-    /// It starts another etcd, or with other settings.
+    /// Starts a different binary, or uses other settings.
     Other,
-    /// It is quorate's own, for an upstream release.
+    /// Written by quorate for an upstream release.
     Ours,
 }
 
-/// A person's own unit: it wins over the package's.
+/// A unit file at this path overrides the package's.
 pub const UNIT: &str = "/etc/systemd/system/etcd.service";
 
 impl Obstacles {
-    /// Takes in a line of the survey, in words.
-    pub(crate) fn take(&mut self, key: &str, words: &[&str]) {
-        match (key, words) {
+    /// Parses one line of survey output, ignoring unknown keys.
+    pub(crate) fn take(&mut self, key: &str, fields: &[&str]) {
+        match (key, fields) {
             ("override", [path, setting @ ..]) => {
                 let setting = setting.join(" ");
                 self.overridden.extend(setting.split_once('=').map(|(key, value)| Override {
@@ -77,8 +75,8 @@ impl Obstacles {
     }
 }
 
-/// Whether a unit file is in the way: one that starts another etcd, or keeps the package from being
-/// held back (systemctl(1), mask).
+/// Whether a local unit file would start the wrong etcd, or prevent masking the unit during
+/// installation (see `mask` in systemctl(1)).
 #[must_use]
 pub fn unit_in_the_way(cluster: &Cluster, facts: &Facts) -> bool {
     let release = facts.release(cluster).is_some();
@@ -90,10 +88,9 @@ pub fn unit_in_the_way(cluster: &Cluster, facts: &Facts) -> bool {
     }
 }
 
-/// The findings about a node.
 pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Finding> {
     let found = [others(node), read_only(node), unit(node)];
-    // Only the package is held back by apt, and has its program there.
+    // Holds and `/usr/bin/etcd` do not affect an upstream release.
     let package =
         node.facts.release(node.cluster).is_none().then(|| [held(node), not_executable(node)]);
     let found = found.into_iter().chain(package.into_iter().flatten());
@@ -114,14 +111,20 @@ fn read_only(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 fn unit(node: &NodeContext<'_>) -> Option<Finding> {
-    // A member with such a unit is taken over.
+    // An existing member with a custom unit is handled by the takeover.
     let is_taken_over = node.is_member() && node.facts.is_foreign();
-    let theirs = node.facts.obstacles.unit != Some(OwnUnit::Ours) && !is_taken_over;
-    let from = if node.facts.release(node.cluster).is_some() { "quorate" } else { "the package" };
-    (unit_in_the_way(node.cluster, node.facts) && theirs && !node.facts.aside_agreed).then(|| {
-        let name = &node.cluster.name;
-        node_finding(node, "other-unit", &[("source", &from), ("path", &UNIT), ("name", name)])
-    })
+    let is_foreign = node.facts.obstacles.unit != Some(OwnUnit::Ours) && !is_taken_over;
+    let source = if node.facts.release(node.cluster).is_some() { "quorate" } else { "the package" };
+    (unit_in_the_way(node.cluster, node.facts) && is_foreign && !node.facts.aside_agreed).then(
+        || {
+            let name = &node.cluster.name;
+            node_finding(
+                node,
+                "other-unit",
+                &[("source", &source), ("path", &UNIT), ("name", name)],
+            )
+        },
+    )
 }
 
 fn held(node: &NodeContext<'_>) -> Option<Finding> {
@@ -137,13 +140,13 @@ fn not_executable(node: &NodeContext<'_>) -> Option<Finding> {
     Some(node_finding(node, "etcd-not-executable", &[("mode", mode)]))
 }
 
-/// Only what differs from the plan is worth a word.
+/// Reports only the overrides that differ from the planned value.
 fn overridden<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Finding> + 'a {
     let (member, wanted) = (node.member, env_file::settings(node.cluster, node.member));
-    node.facts.obstacles.overridden.iter().filter_map(move |set| {
+    node.facts.obstacles.overridden.iter().filter_map(move |setting| {
         let (_, planned) =
-            wanted.iter().find(|(key, value)| *key == set.key && *value != set.value)?;
-        let Override { path, key, value } = set;
+            wanted.iter().find(|(key, value)| *key == setting.key && *value != setting.value)?;
+        let Override { path, key, value } = setting;
         Some(found(
             "setting-overridden",
             Some(&member.name),

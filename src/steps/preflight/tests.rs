@@ -10,16 +10,16 @@ use crate::{
     steps::{Facts, Material, reconcile::Existing, survey::facts::Elsewhere},
 };
 
-fn found(mend: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
-    let c = lab();
-    let m = c.members.first().unwrap();
+fn found(change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
+    let cluster = lab();
+    let m = cluster.members.first().unwrap();
     let mut f = Facts::assumed(Release::Bookworm);
     f.hostname = "icc-etcd-1".to_owned();
     f.addresses = vec![m.address.ip()];
     f.disk = Some((DISK_LITTLE, "ext4".to_owned()));
-    mend(&mut f);
+    change(&mut f);
     let files = Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
-    let findings = node(&NodeContext { cluster: &c, member: m, files: &files, facts: &f });
+    let findings = node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f });
     assert!(findings.iter().all(|finding| finding.says.starts_with("icc-etcd-1 ")));
     findings.into_iter().map(|finding| (finding.id, finding.severity)).collect()
 }
@@ -30,7 +30,7 @@ fn nothing_is_wrong_with_a_fresh_machine() {
 }
 
 #[test]
-fn each_fault_is_found_and_no_other() {
+fn each_fault_produces_exactly_its_finding() {
     use Severity::{Look, Stop};
     type Fault = (&'static str, Severity, fn(&mut Facts));
     let faults: &[Fault] = &[
@@ -74,17 +74,17 @@ fn each_fault_is_found_and_no_other() {
             f.obstacles.overridden = vec![overridden("ETCD_NAME", "other")];
         }),
     ];
-    for (id, severity, mend) in faults {
-        assert_eq!(found(mend), [((*id).to_owned(), *severity)], "{id}");
+    for (id, severity, change) in faults {
+        assert_eq!(found(change), [((*id).to_owned(), *severity)], "{id}");
     }
 }
 
-/// As a member's settings are once it has joined.
+/// Returns the env file lines of a member that has joined the cluster.
 fn joined() -> Vec<String> {
-    let c = lab();
-    let m = &c.members[0];
+    let cluster = lab();
+    let m = &cluster.members[0];
     let f = Facts { data: Some(own_data()), ..Facts::default() };
-    let settings = env_file::planned(&c, m, &f).into_iter();
+    let settings = env_file::planned(&cluster, m, &f).into_iter();
     settings.map(|(key, value)| format!("{key}={value}")).collect()
 }
 
@@ -98,8 +98,8 @@ fn overridden(key: &str, value: &str) -> Override {
 }
 
 #[test]
-fn what_a_person_has_set_besides_is_in_nobodys_way() {
-    // That its data is gone is another finding's: moving the settings aside would make it vote anew.
+fn extra_user_settings_do_not_conflict() {
+    // Lost data has its own finding. Moving the settings aside would let the member vote again.
     assert_eq!(found(|f| f.settings_lines = joined()), []);
     assert_eq!(found(|f| f.settings_lines = vec!["ETCD_QUOTA_BACKEND_BYTES=1".to_owned()]), []);
     assert_eq!(found(|f| f.obstacles.overridden = vec![overridden("ETCD_LOG_LEVEL", "warn")]), []);
@@ -115,11 +115,11 @@ fn what_a_person_has_set_besides_is_in_nobodys_way() {
 }
 
 #[test]
-fn what_is_ours_is_not_in_the_way() {
-    let c = lab();
+fn the_clusters_own_data_and_ports_do_not_conflict() {
+    let cluster = lab();
     let ours = |f: &mut Facts| {
         f.data = Some(own_data());
-        let settings = env_file::settings(&c, c.members.first().unwrap()).into_iter();
+        let settings = env_file::settings(&cluster, cluster.members.first().unwrap()).into_iter();
         f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
         f.listeners = vec![(427, "etcd".to_owned())];
         f.unit.insert("MainPID".to_owned(), "427".to_owned());
@@ -128,36 +128,36 @@ fn what_is_ours_is_not_in_the_way() {
     assert_eq!(found(ours), []);
 }
 
-/// They may have the name that the file had before.
+/// The settings may still have the member's previous name.
 #[test]
 fn a_members_own_settings_are_not_in_the_way() {
-    let c = lab();
-    let first = c.members.first().unwrap();
+    let cluster = lab();
+    let first = cluster.members.first().unwrap();
     let Data::Of(own, id) = own_data() else { panic!("known data") };
-    let with = |role: Role, change: &dyn Fn(&mut Facts)| {
-        let was = Member { name: "old".parse().unwrap(), ..first.clone() };
+    let findings_for = |role: Role, change: &dyn Fn(&mut Facts)| {
+        let previous = Member { name: "old".parse().unwrap(), ..first.clone() };
         let roles = [(first.name.clone(), role)].into();
         let existing = Existing { id, members: None, roles };
         found(|f| {
             f.data = Some(own_data());
-            let settings = env_file::settings(&c, &was).into_iter();
+            let settings = env_file::settings(&cluster, &previous).into_iter();
             f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
             f.existing = Some(Arc::new(existing));
             change(f);
         })
     };
-    assert_eq!(with(Role::Member(own), &|_| ()), []);
+    assert_eq!(findings_for(Role::Member(own), &|_| ()), []);
     let in_the_way = [("file-in-the-way".to_owned(), Severity::Stop)];
-    assert_eq!(with(Role::Outside, &|_| ()), in_the_way);
-    // That the file names another data directory is a finding of its own, and no reason to move settings aside.
-    let lies_elsewhere = |f: &mut Facts| {
+    assert_eq!(findings_for(Role::Outside, &|_| ()), in_the_way);
+    // A changed data directory has its own finding, and is no reason to move settings aside.
+    let move_data_dir = |f: &mut Facts| {
         f.elsewhere = Some(Elsewhere { dir: "/srv/etcd".into(), data: own_data() });
     };
-    assert_eq!(with(Role::Outside, &lies_elsewhere), []);
+    assert_eq!(findings_for(Role::Outside, &move_data_dir), []);
 }
 
 #[test]
-fn what_the_person_agreed_to_is_no_finding() {
+fn move_aside_suppresses_conflict_findings() {
     let agreed = |f: &mut Facts| {
         f.data = Some(Data::Unknown);
         f.settings_lines = vec!["ETCD_NAME=old".to_owned()];
@@ -169,12 +169,12 @@ fn what_the_person_agreed_to_is_no_finding() {
 
 #[test]
 fn the_owner_of_data_is_named() {
-    let c = lab();
-    let m = c.members.first().unwrap();
+    let cluster = lab();
+    let m = cluster.members.first().unwrap();
     let data = Data::Of(MemberId(0x8e9e_05c5_2164_694d), ClusterId(0xcdf8_1819_4e3a_8c32));
     let f = Facts { data: Some(data), ..Facts::assumed(Release::Bookworm) };
     let files = Material::assumed(PathBuf::new(), Arc::default());
-    let node = NodeContext { cluster: &c, member: m, files: &files, facts: &f };
+    let node = NodeContext { cluster: &cluster, member: m, files: &files, facts: &f };
     let finding = foreign_data(&node).unwrap();
     assert_eq!(
         finding.says,
