@@ -1,4 +1,4 @@
-//! The one read-only script that says what is there on a node.
+//! The read-only script that collects a node's current state.
 
 pub mod facts;
 pub mod inspect;
@@ -18,7 +18,7 @@ use crate::cluster::{Cluster, Member};
 
 const TEXT: &str = include_str!("survey.sh");
 
-/// The survey of that member's node. Its answer reads into [`super::Facts`].
+/// Builds the survey script for `member`. Its output parses into [`super::Facts`].
 #[must_use]
 pub fn survey(cluster: &Cluster, member: &Member) -> Script {
     let peers: Vec<_> = cluster

@@ -1,4 +1,4 @@
-//! What a survey found on a node.
+//! A node's state, parsed from the output of the survey script.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,76 +25,74 @@ use crate::{
     },
 };
 
-/// The result of a survey.
+/// A node's observed state, plus the inputs of the run that its tasks depend on.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is an answer of its own to the survey")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Facts {
-    /// `debian`, `ubuntu`: `ID` of os-release(5).
+    /// `ID` from os-release(5), such as `debian`.
     pub os: String,
-    /// `12`: `VERSION_ID` of os-release(5).
+    /// `VERSION_ID` from os-release(5), such as `12`.
     pub os_version: String,
-    /// `hostname -s`.
+    /// The short host name, as printed by `hostname -s`.
     pub hostname: String,
-    /// `uname -m`.
+    /// The architecture, as printed by `uname -m`.
     pub arch: String,
-    /// The machine's own id (machine-id(5)); clones share it.
+    /// The machine-id(5), used to detect cloned machines.
     pub machine: String,
-    /// Its SSH host keys; clones share them.
+    /// The public SSH host keys, used to detect cloned machines.
     pub host_keys: BTreeSet<String>,
-    /// Its addresses.
     pub addresses: Vec<IpAddr>,
-    /// How far its clock is ahead of this computer's, in milliseconds.
+    /// How far the node's clock is ahead of this computer's.
     pub ahead_ms: i64,
-    /// Free space where the data will be, in KiB, and the file system's type.
+    /// Free space on the data disk, in KiB, and its file system type.
     pub disk: Option<(u64, String)>,
-    /// How often that disk has flushed its writes since boot, and how long that took in all, in milliseconds.
+    /// The data disk's flush count since boot, and the total time spent flushing, in milliseconds.
     pub flushes: Option<(u64, u64)>,
-    /// What apt's package cache takes of that disk, in KiB. Measured only if the disk is full.
+    /// The size of apt's package cache on the data disk, in KiB. Measured only if the disk is full.
     pub apt_cache: u64,
-    /// The largest folders on that disk, and their sizes in KiB. Measured only if it is full, and cleaning
-    /// apt's cache would not be enough.
+    /// The largest directories on the data disk, with sizes in KiB. Measured only if the disk is
+    /// full and cleaning apt's cache would not be enough.
     pub largest: Vec<(u64, String)>,
-    /// How each other member's peer port answers from there.
+    /// The result of connecting from this node to each other member's peer port.
     pub reach: BTreeMap<IpAddr, Reach>,
     /// Whether apt has package lists.
     pub has_lists: bool,
     /// Whether dpkg was interrupted.
     pub dpkg_broken: bool,
-    /// Who holds apt's lock: process id and name.
+    /// The PID and name of the process that holds apt's lock.
     pub lock: Option<(u32, String)>,
-    /// The etcd that is installed, server and client both.
+    /// The installed etcd version, if both server and client are installed.
     pub installed: Option<EtcdVersion>,
     /// The upstream release that quorate installed.
     pub upstream: Option<EtcdVersion>,
-    /// The etcd that would be installed.
+    /// The etcd version that would be installed.
     pub offered: Option<EtcdVersion>,
     /// Whether apt has a package called `etcd`.
     pub offers_etcd: bool,
-    /// The unit: `ActiveState`, `MainPID` and so on (systemctl(1) show).
+    /// Properties of `etcd.service` from `systemctl show`, such as `ActiveState` and `MainPID`.
     pub unit: BTreeMap<String, String>,
-    /// Who listens on 2379 or 2380: process ids and names.
+    /// The PIDs and names of the processes listening on port 2379 or 2380.
     pub listeners: Vec<(u32, String)>,
     /// Files that quorate wrote or would replace: path and SHA-256.
     pub files: BTreeMap<String, String>,
-    /// Those of [`Self::files`] that quorate wrote, in this version or another.
+    /// The paths in [`Self::files`] that some version of quorate wrote.
     pub ours: BTreeSet<String>,
-    /// What should be the same on all nodes: apt's proxies and sources, name servers.
+    /// Configuration that should match across nodes: apt's proxies and sources, and name servers.
     pub alike: BTreeSet<String>,
-    /// What `/etc/default/etcd` sets, `ETCD_NAME=icc-etcd-1`, sorted.
+    /// The sorted `KEY=value` lines of `/etc/default/etcd`.
     pub settings_lines: Vec<String>,
-    /// Those of them that came from `[etcd.settings]`: `ETCD_QUOTA_BACKEND_BYTES`.
+    /// The variables that came from `[etcd.settings]`, such as `ETCD_QUOTA_BACKEND_BYTES`.
     pub set_by_file: BTreeSet<String>,
-    /// What may keep etcd from being installed or started there.
     pub obstacles: Obstacles,
-    /// Whose data is in the data directory.
+    /// The owner of the data directory; `None` if there is no data.
     pub data: Option<Data>,
     /// The size of the database file.
     pub db_bytes: Option<u64>,
     /// A mount point at or above the data directory that is in fstab, but not mounted.
     pub unmounted: Option<String>,
-    /// quorate has changed this member before, and keeps notes on the node.
+    /// Whether the node has quorate's state directory, left by an earlier change.
     pub has_state_dir: bool,
-    /// A switch began, but was neither proved nor rolled back.
+    /// Whether a configuration switch began, but was neither verified nor rolled back.
     pub interrupted: bool,
     /// The cluster file with which this node was last changed.
     pub applied: Option<FileVersion>,
@@ -107,27 +105,26 @@ pub struct Facts {
     /// The log in the data directory contains only members and elections, so no client has ever written to
     /// that cluster. Checked only if etcd is not running.
     pub never_written: bool,
-    /// The running etcd's own answers.
+    /// The status reported by the node's etcd, if it responds.
     pub running: Option<Running>,
     /// The members that an etcd without a quorum lists on its peer port.
     pub peer_members: Option<Vec<KnownMember>>,
-    /// The answers of members whose nodes are not surveyed, asked from this node.
+    /// The status of members whose nodes are not surveyed, queried from this node.
     pub others: Vec<Running>,
     /// The existing cluster, once all nodes were surveyed.
     pub existing: Option<Arc<Existing>>,
     /// The user agreed to move aside what is in the way.
     pub aside_agreed: bool,
-    /// The user's request.
     pub request: Arc<Request>,
-    /// Accepted donations from other nodes.
+    /// Packages and files that the user agreed to copy from other nodes.
     pub donated: Vec<Donation>,
-    /// What the cluster file says about etcd.
+    /// The `[etcd]` section of the cluster file.
     pub etcd: Arc<Etcd>,
     /// `None`: the node has no data, or this computer has no certificates to compare.
     pub tls: Option<Tls>,
     /// The node's part in the current change to an existing cluster.
     pub stage: Option<Stage>,
-    /// Why the node cannot get its release.
+    /// The error from checking that the node can download its upstream release.
     pub release_fault: Option<String>,
 }
 
@@ -136,7 +133,7 @@ pub struct Facts {
 pub struct Tls {
     pub trust: Trust,
     pub certificate: Certificate,
-    /// Its CA files are exactly those on this computer.
+    /// Whether the node's CA files are identical to the local ones.
     pub has_same_cas: bool,
     /// The CA certificates that only the node has, as PEM.
     pub other_cas: BTreeSet<String>,
@@ -144,87 +141,83 @@ pub struct Tls {
     pub other_names: BTreeSet<String>,
 }
 
-/// How a port answered the node.
+/// The result of a TCP connection attempt from the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reach {
-    /// Something listens.
     Open,
-    /// The machine answers, but nothing listens there, as it should be before the start.
+    /// The machine is up but nothing is listening, as expected before etcd starts.
     Refused,
-    /// No answer: a firewall, or no machine.
+    /// A firewall drops the packets, or the machine is down.
     Timeout,
-    /// No route.
+    /// There is no route to the host.
     Unreachable,
 }
 
-/// An etcd data directory.
+/// The owner of an etcd data directory, according to its WAL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Data {
-    /// Of that member of that cluster.
     Of(MemberId, ClusterId),
-    /// Its first log file is not readable as one.
+    /// The first WAL file cannot be parsed.
     Unknown,
 }
 
-/// A data directory that is not the one of the cluster file.
+/// A data directory other than the one in the cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Elsewhere {
     pub dir: PathBuf,
     pub data: Data,
 }
 
-/// A running etcd, asked on its node.
+/// The status reported by a running etcd.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Running {
     pub cluster: ClusterId,
     pub id: MemberId,
     pub version: Option<EtcdVersion>,
-    /// The last entry of its log.
+    /// The index of the last Raft log entry.
     pub index: u64,
-    /// The members it knows. Empty if it did not list them.
+    /// The member list; empty if that request failed.
     pub members: Vec<KnownMember>,
-    /// The leader, as it says.
     pub leader: Option<MemberId>,
-    /// It answered a consistent read: there is a quorum, and its list is the truth.
+    /// Whether a linearizable read succeeded, which makes `members` authoritative.
     pub quorum: bool,
-    /// 1 if nobody has ever written to it; `None` if it did not say.
+    /// The store's revision, if reported. It is 1 until the first write.
     pub revision: Option<u64>,
-    /// The size of its database.
     pub db_bytes: u64,
-    /// The alarm NOSPACE is set: no client can write.
+    /// Whether the NOSPACE alarm is active, which blocks writes.
     pub is_full: bool,
-    /// The alarm CORRUPT is set.
+    /// Whether the CORRUPT alarm is active.
     pub is_corrupt: bool,
     pub access: Access,
-    /// Why the certificates did not match, as a clause. Then it was asked with its own.
+    /// Why the local certificates were rejected. If set, the node's own were used instead.
     pub distrust: Option<String>,
 }
 
 impl Running {
-    /// Whether it is the unused cluster of one that Debian's package starts.
+    /// Whether this is the unused single-member cluster that Debian's package starts.
     #[must_use]
     pub fn is_fresh(&self) -> bool {
         self.members.len() == 1 && self.revision == Some(1)
     }
 }
 
-/// An answer that is no survey. Reads on from "the survey of n3 ".
+/// Invalid survey output. The message continues a sentence such as "the survey of n3 ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadAnswer {
-    /// It does not begin as a survey does.
+    /// The header is missing. Contains the first line.
     #[error("was answered by something else than a shell: {0:?}")]
     Foreign(String),
-    /// It breaks off.
+    /// The end marker is missing. Contains the last line.
     #[error("breaks off after {0:?}")]
     Cut(String),
 }
 
 impl Facts {
-    /// Reads a survey's output. `arrived_ms` is when its `clock` line came, in milliseconds of
-    /// this computer's Unix time.
+    /// Parses a survey's output. `arrived_ms` is the local Unix time at which its `clock` line
+    /// arrived.
     ///
     /// # Errors
-    /// If it is not whole.
+    /// Fails if the header or the end marker is missing.
     pub fn read(output: &str, arrived_ms: i64) -> Result<Self, BadAnswer> {
         let mut lines = output.lines();
         if lines.next() != Some("survey 1") {
@@ -238,12 +231,12 @@ impl Facts {
         let mut log = Vec::new();
         for line in lines {
             let (key, rest) = line.split_once(' ').unwrap_or((line, ""));
-            let words: Vec<_> = rest.split(' ').collect();
-            match (key, words.as_slice()) {
+            let fields: Vec<_> = rest.split(' ').collect();
+            match (key, fields.as_slice()) {
                 ("package", [name, "installed", version]) => packages.push((*name, *version)),
                 ("clock", [now]) => facts.ahead_ms = millis(now) - arrived_ms,
                 ("log", [part]) => log.extend(decode_block(part).unwrap_or_default()),
-                _ => facts.take(key, rest, &words),
+                _ => facts.take(key, rest, &fields),
             }
         }
         let version =
@@ -257,8 +250,8 @@ impl Facts {
         Ok(facts)
     }
 
-    fn take(&mut self, key: &str, rest: &str, words: &[&str]) {
-        match (key, words) {
+    fn take(&mut self, key: &str, rest: &str, fields: &[&str]) {
+        match (key, fields) {
             ("os", [id, version, ..]) => {
                 (self.os, self.os_version) = ((*id).to_owned(), (*version).to_owned());
             }
@@ -277,14 +270,14 @@ impl Facts {
             ("large", [kib, path @ ..]) => {
                 self.largest.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
             }
-            ("reach", [to, how]) => {
-                let how = match *how {
+            ("reach", [to, result]) => {
+                let result = match *result {
                     "open" => Reach::Open,
                     "refused" => Reach::Refused,
                     "timeout" => Reach::Timeout,
                     _ => Reach::Unreachable,
                 };
-                self.reach.extend(to.parse().ok().map(|to: IpAddr| (to, how)));
+                self.reach.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
             }
             ("lists", _) => self.has_lists = true,
             ("dpkg", _) => self.dpkg_broken = true,
@@ -323,11 +316,11 @@ impl Facts {
                 let dir = PathBuf::from(dir.join(" "));
                 self.elsewhere = Some(Elsewhere { dir, data: Data::in_log(log) });
             }
-            _ => self.obstacles.take(key, words),
+            _ => self.obstacles.take(key, fields),
         }
     }
 
-    /// A fresh machine, as `plan` assumes it.
+    /// Returns the facts of a fresh machine, for planning without a survey.
     #[must_use]
     pub fn assumed(release: Release) -> Self {
         let (_, number) = release.title().split_once(' ').unwrap_or_default();
@@ -341,7 +334,7 @@ impl Facts {
         }
     }
 
-    /// Adds the etcd that the node should have.
+    /// Sets the desired etcd version and settings.
     #[must_use]
     pub fn wanting(mut self, etcd: &Arc<Etcd>) -> Self {
         self.etcd = Arc::clone(etcd);
@@ -350,8 +343,8 @@ impl Facts {
         self
     }
 
-    /// Gives the settings that quorate chose the names that they have in that version. A member that
-    /// already runs it with the old names is not restarted for that; it gets a warning.
+    /// Renames the settings that quorate chose to their spelling in `version`. A member that
+    /// already runs that version with the old names gets a warning instead of a restart.
     pub(crate) fn follow_renames(&mut self, version: Option<EtcdVersion>) {
         let Some(renamed) = version.and_then(|version| kubeadm::renamed(&self.etcd, version))
         else {
@@ -362,7 +355,8 @@ impl Facts {
         }
     }
 
-    /// Where others call the running etcd. It may have moved since, or its settings may have changed.
+    /// The peer address that the running etcd advertises. The machine or its settings may have
+    /// changed since it started.
     #[must_use]
     pub fn called_at(&self) -> Option<Address> {
         Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
@@ -382,7 +376,8 @@ impl Facts {
             || self.process.as_ref().is_some_and(Process::is_foreign)
     }
 
-    /// Whether etcd has reported that it is ready. Only quorate's unit tells; any other etcd may be.
+    /// Whether etcd may be ready. Only quorate's unit reports readiness, so any other etcd is
+    /// assumed to be.
     #[must_use]
     pub fn may_be_ready(&self) -> bool {
         let is_other = |process: &Process| process.unit.as_deref() != Some(process::UNIT);
@@ -390,13 +385,15 @@ impl Facts {
             || self.process.as_ref().is_some_and(is_other)
     }
 
-    /// Whether etcd has ended by itself. A unit that tries again is never `failed`.
+    /// Whether etcd exited with an error. Uses `Result`, because an auto-restarting unit is never
+    /// `failed`.
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.process.is_none() && self.unit.get("Result").is_some_and(|result| result != "success")
     }
 
-    /// The owner of the data. A running etcd knows better than a directory that may have been deleted.
+    /// The IDs of the node's member. Prefers the running etcd, since its directory may have been
+    /// deleted.
     #[must_use]
     pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
         let running = self.running.as_ref().map(|running| (running.id, running.cluster));
@@ -406,8 +403,8 @@ impl Facts {
         })
     }
 
-    /// The upstream release that the node has or gets; `None`: the distribution's package. A member
-    /// of the cluster keeps what it has.
+    /// The upstream release that the node has or will get, or `None` for the distribution's
+    /// package. An existing member keeps its installation.
     #[must_use]
     pub fn release(&self, cluster: &Cluster) -> Option<EtcdVersion> {
         if let Some(stage) = &self.stage {
@@ -420,7 +417,7 @@ impl Facts {
         self.etcd.version.or(self.upstream)
     }
 
-    /// The facts after a step.
+    /// Predicts the facts after `step` has run.
     #[must_use]
     pub fn after(mut self, step: Step) -> Self {
         if step == Step::Install {
@@ -435,7 +432,7 @@ impl Facts {
         self
     }
 
-    /// Whether a file is at that path.
+    /// Whether the survey found a file at `path`. An env file without settings does not count.
     #[must_use]
     pub fn has_file(&self, path: &str) -> bool {
         if path == env_file::PATH { self.has_settings() } else { self.files.contains_key(path) }
@@ -447,7 +444,7 @@ impl Facts {
         !self.settings_lines.is_empty()
     }
 
-    /// `Debian 12`.
+    /// The operating system's display name, such as `Debian 12`.
     #[must_use]
     pub fn system(&self) -> String {
         let name = match self.os.as_str() {
@@ -465,7 +462,7 @@ impl Facts {
         matches!(state, Some("active" | "activating" | "reloading"))
     }
 
-    /// Whether etcd runs, but answers no client: it is starting, hangs, or finds no quorum.
+    /// Whether etcd is running but not responding: it is starting, hung, or has no quorum.
     #[must_use]
     pub fn is_silent(&self) -> bool {
         self.process.is_some() && self.running.is_none() && !self.is_stranded()
@@ -511,7 +508,7 @@ impl Facts {
 }
 
 impl Data {
-    /// Whose it is, from the first bytes of its log in hexadecimal.
+    /// Parses the owner from the hex-encoded start of the WAL.
     fn in_log(hex: &str) -> Self {
         wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Of(member, cluster))
     }

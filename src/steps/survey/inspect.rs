@@ -1,4 +1,4 @@
-//! The second read-only script, for a node that has etcd or data. What it reads depends on the survey.
+//! A read-only follow-up to the survey, for nodes that already have etcd or its data.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -64,8 +64,8 @@ pub fn script(
     let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
     let files =
         [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
-    let pem = |(setting, usual): (&str, &str)| {
-        let path = foreign.and_then(|process| process.setting(setting)).unwrap_or(usual);
+    let pem = |(setting, default_path): (&str, &str)| {
+        let path = foreign.and_then(|process| process.setting(setting)).unwrap_or(default_path);
         format!("pem {setting} {}", quote(path))
     };
     let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
@@ -98,26 +98,29 @@ pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>
 impl Inspection {
     #[must_use]
     pub fn read(output: &str) -> Self {
-        let mut read = Self::default();
+        let mut inspection = Self::default();
         for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
             match (key, rest.split_once(' ')) {
                 ("pem", Some((setting, part))) => {
-                    let pem = read.pem.entry(setting.to_owned()).or_default();
+                    let pem = inspection.pem.entry(setting.to_owned()).or_default();
                     pem.extend(decode_block(part).into_iter().flatten());
                 }
                 ("rejected", Some((flag, message))) => {
-                    read.rejected
+                    inspection
+                        .rejected
                         .insert(flag.trim_start_matches('-').to_owned(), message.to_owned());
                 }
-                ("ca", _) => read.ca_changed = true,
-                ("revision", _) => read.revision = rest.parse().ok(),
+                ("ca", _) => inspection.ca_changed = true,
+                ("revision", _) => inspection.revision = rest.parse().ok(),
                 // Free pages may still have earlier versions.
-                ("data-version", _) => read.data_version = read.data_version.max(rest.parse().ok()),
-                ("v2", _) => read.has_v2_keys = Some(rest == "found"),
-                ("failure", _) => read.failures.push(rest.to_owned()),
+                ("data-version", _) => {
+                    inspection.data_version = inspection.data_version.max(rest.parse().ok())
+                }
+                ("v2", _) => inspection.has_v2_keys = Some(rest == "found"),
+                ("failure", _) => inspection.failures.push(rest.to_owned()),
                 _ => {}
             }
         }
-        read
+        inspection
     }
 }

@@ -1,5 +1,5 @@
-//! Asks etcd with etcdctl on a node: the node's own if it refuses this computer's certificate, and members
-//! whose nodes are not surveyed.
+//! Queries etcd by running etcdctl on a node. Used when the node's etcd rejects this computer's
+//! certificate, and for members whose nodes are not surveyed.
 
 use std::time::Duration;
 
@@ -21,21 +21,21 @@ use crate::{
     },
 };
 
-/// Labels the answers of the node's own etcd. Those of others are labeled with their address.
+/// The output label for the node's own etcd. Other members are labeled with their address.
 pub const OWN: &str = "own";
 
 fn script(facts: &Facts, calls: &str) -> Script {
-    let own = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
-    let own = own.unwrap_or_else(|| tarball::path(facts.upstream, "etcdctl"));
+    let etcdctl = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
+    let etcdctl = etcdctl.unwrap_or_else(|| tarball::path(facts.upstream, "etcdctl"));
     let text = format!(
         "{}etcdctl={}\n[ -x \"$etcdctl\" ] || etcdctl=etcdctl\n{calls}",
         include_str!("local_etcd.sh"),
-        quote(&own),
+        quote(&etcdctl),
     );
     Script::new(text).within(Duration::from_secs(30))
 }
 
-/// Asks the node's etcd with its own settings and files.
+/// Builds a script that queries the node's etcd, using that process's URLs and certificates.
 #[must_use]
 pub fn own(facts: &Facts, process: &Process) -> Script {
     let urls = process.setting("ETCD_LISTEN_CLIENT_URLS");
@@ -58,7 +58,8 @@ pub fn own(facts: &Facts, process: &Process) -> Script {
     script(facts, &format!("is_local {url} && ask {OWN} \"$etcdctl\" --endpoints {url} {tls}\n"))
 }
 
-/// Asks all of them at once, since each may be down. A tunnel without an answer would block the connection.
+/// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH
+/// tunnel to an unresponsive host would block the connection.
 #[must_use]
 pub fn others(facts: &Facts, addresses: &[Address]) -> Script {
     let [cert, key] = client_pair(&facts.etcd);
@@ -72,7 +73,7 @@ pub fn others(facts: &Facts, addresses: &[Address]) -> Script {
     script(facts, &(addresses.iter().map(ask).collect::<String>() + "wait\n"))
 }
 
-/// The answers with that label; `None` if that etcd gave none.
+/// Parses the output lines with `label`. Returns `None` if that member did not respond.
 #[must_use]
 pub fn read(output: &str, label: &str) -> Option<Running> {
     let line = |key: &str| {
@@ -91,7 +92,7 @@ pub fn read(output: &str, label: &str) -> Option<Running> {
 }
 
 impl Running {
-    /// `status` is etcd's answer from which `seen` was made.
+    /// `status` is the response that `seen` was parsed from.
     #[must_use]
     pub fn new(seen: &MemberSeen, status: &Value, access: Access) -> Self {
         Self {

@@ -14,9 +14,9 @@ pub const UNIT: &str = "etcd.service";
 pub struct Process {
     pub pid: u32,
     pub executable: String,
-    /// `None`: no systemd service started it. It may be a container.
+    /// The systemd service that started the process; `None` for a container, for example.
     pub unit: Option<String>,
-    /// By variable name: `ETCD_NAME`.
+    /// Keyed by variable name, such as `ETCD_NAME`.
     pub settings: BTreeMap<String, String>,
     /// Flags or a configuration file override settings that quorate writes.
     pub ignores_env_file: bool,
@@ -53,8 +53,9 @@ impl Process {
         self.settings.clear();
         self.ignores_env_file = true;
         // Aliases can expand without limit, and nesting is parsed by recursion.
-        let is_tame = text.matches('&').count() < 4 && text.matches(['[', '{']).count() < 200;
-        let documents = is_tame.then(|| YamlLoader::load_from_str(text).ok()).flatten();
+        let is_safe_to_parse =
+            text.matches('&').count() < 4 && text.matches(['[', '{']).count() < 200;
+        let documents = is_safe_to_parse.then(|| YamlLoader::load_from_str(text).ok()).flatten();
         match documents.as_deref() {
             Some([table @ Yaml::Hash(_), ..]) => self.read_table("", table),
             _ => drop(self.unreadable.insert(path)),
@@ -92,7 +93,7 @@ impl Process {
         self.settings.get(variable).map(String::as_str)
     }
 
-    /// Whether someone else's unit, program or configuration started it.
+    /// Whether the process uses a unit, binary or configuration that quorate does not manage.
     #[must_use]
     pub fn is_foreign(&self) -> bool {
         let is_known =
@@ -116,12 +117,12 @@ fn flags<'a>(args: impl Iterator<Item = &'a str>) -> BTreeMap<String, String> {
     flags
 }
 
-/// A value as its flag takes it: lists are separated by commas.
+/// Converts a YAML value to flag syntax, joining lists with commas.
 fn scalar(value: &Yaml) -> Option<String> {
     match value {
         Yaml::String(text) | Yaml::Real(text) => Some(text.clone()),
         Yaml::Integer(number) => Some(number.to_string()),
-        Yaml::Boolean(truth) => Some(truth.to_string()),
+        Yaml::Boolean(flag) => Some(flag.to_string()),
         Yaml::Null => Some(String::new()),
         Yaml::Array(items) => Some(items.iter().map(scalar).collect::<Option<Vec<_>>>()?.join(",")),
         _ => None,

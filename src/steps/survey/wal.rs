@@ -1,10 +1,9 @@
-//! Whose an etcd data directory is, read from the first bytes of its log: a stopped member cannot
-//! be asked.
+//! Parses the start of etcd's write-ahead log (WAL), to identify the data of a stopped member.
 
 use crate::cluster::{ClusterId, MemberId};
 
-/// Holds where a data directory has nobody's data: an etcd that was turned away at its start leaves
-/// no log, no snapshot and an empty database of four pages. `dir` is quoted.
+/// Returns a shell condition that is true if `dir` has no member's data. An etcd that was rejected
+/// at startup leaves no WAL, no snapshot and an empty four-page database. `dir` must be quoted.
 #[must_use]
 pub fn nobodys(dir: &str) -> String {
     format!(
@@ -13,10 +12,10 @@ pub fn nobodys(dir: &str) -> String {
     )
 }
 
-/// Whose log it is, from the first 256 bytes of its first file in hexadecimal.
+/// Parses the member and cluster IDs from the hex-encoded first 256 bytes of the WAL.
 #[must_use]
 pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
-    let digits = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
+    let digits = |offset: usize| u8::from_str_radix(hex.get(offset..offset + 2)?, 16).ok();
     let bytes: Vec<u8> = (0..hex.len() / 2).map_while(|i| digits(i * 2)).collect();
     let mut log = Log(&bytes);
     let (_, data) = log.by_ref().find(|(kind, _)| *kind == METADATA)?;
@@ -24,27 +23,27 @@ pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
     Some((MemberId(number(&ids, 1)?), ClusterId(number(&ids, 2)?)))
 }
 
-/// Whether clients have ever written to the cluster, from the beginning of a member's log. `None`:
-/// that does not show, because the log goes on.
+/// Whether a client has ever written to the cluster, judging by the start of the WAL. Returns
+/// `None` if `bytes` has no client write but ends before the log does.
 ///
-/// A cluster that was never ready has only members and elections in it.
+/// The log of a cluster that was never ready contains only membership changes and elections.
 #[must_use]
 pub fn written_to(bytes: &[u8]) -> Option<bool> {
     let mut log = Log(bytes);
     if log.by_ref().filter(|(kind, _)| *kind == ENTRY).any(|(_, entry)| by_client(entry)) {
         return Some(true);
     }
-    // After the last record the file is empty: it is made with its full size.
+    // WAL files are preallocated, so zeros follow the last record.
     log.0.iter().take(8).all(|byte| *byte == 0).then_some(false).filter(|_| log.0.len() >= 8)
 }
 
-/// Types of records (etcd `server/storage/wal/wal.go`).
+/// Record types (etcd `server/storage/wal/wal.go`).
 const METADATA: u64 = 1;
 const ENTRY: u64 = 2;
 
-/// Frames of an 8-byte little-endian length (its top byte tells the padding) and a protobuf record
-/// `{1: type, 3: data}` (etcd `server/storage/wal/{encoder,wal}.go`). Ends at the first that is not
-/// whole.
+/// Iterates over WAL records, stopping at the first incomplete one. Each frame is an 8-byte
+/// little-endian length, whose top byte encodes the padding, and a protobuf record `{1: type, 3:
+/// data}` (etcd `server/storage/wal/{encoder,wal}.go`).
 struct Log<'a>(&'a [u8]);
 
 impl<'a> Iterator for Log<'a> {
@@ -61,23 +60,23 @@ impl<'a> Iterator for Log<'a> {
     }
 }
 
-/// Whether an entry `{1: type, 4: data}` is a client's write. What the members write themselves is a
-/// change of members, an empty entry, or a request `{2: "PUT", 3: "/0/…"}`; from 3.6 on it has
-/// fields of its own (etcd `api/etcdserverpb/raft_internal.proto`).
+/// Whether an entry `{1: type, 4: data}` is a client write. Internal entries are membership
+/// changes, empty entries, or requests `{2: "PUT", 3: "/0/…"}`, which have dedicated fields since
+/// 3.6 (etcd `api/etcdserverpb/raft_internal.proto`).
 fn by_client(entry: &[u8]) -> bool {
     /// The request's ID and header, cluster version, member attributes, downgrade.
     const OWN: [u64; 5] = [1, 100, 1300, 1301, 1302];
     let entry = protobuf(entry);
-    // From 3.7 on, a field that is 0 is left out.
+    // Since 3.7, fields with the value 0 are omitted.
     if number(&entry, 1).unwrap_or_default() != 0 {
         return false;
     }
     let request = protobuf(bytes_of(&entry, 4).unwrap_or_default());
-    let about_members =
+    let is_membership =
         |request: &[(u64, Field<'_>)]| bytes_of(request, 3).is_some_and(|p| p.starts_with(b"/0/"));
     let wrapped = bytes_of(&request, 2).map(protobuf).unwrap_or_default();
-    !about_members(&request)
-        && !about_members(&wrapped)
+    !is_membership(&request)
+        && !is_membership(&wrapped)
         && request.iter().any(|(tag, _)| !OWN.contains(tag))
 }
 
@@ -95,13 +94,13 @@ fn bytes_of<'a>(fields: &[(u64, Field<'a>)], tag: u64) -> Option<&'a [u8]> {
     })
 }
 
-/// The hexadecimal digits that the log of any member of that cluster has in its first 256 bytes.
+/// Hex-encodes the cluster ID as it appears in the first 256 bytes of every member's WAL.
 #[must_use]
 pub fn cluster_id_hex(cluster: ClusterId) -> String {
     std::iter::once(2 << 3).chain(varint_of(cluster.0)).map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// The same for one of its members.
+/// Like [`cluster_id_hex`], preceded by the member ID.
 #[must_use]
 pub fn ids_hex(member: MemberId, cluster: ClusterId) -> String {
     let id = std::iter::once(1 << 3).chain(varint_of(member.0));
@@ -111,13 +110,13 @@ pub fn ids_hex(member: MemberId, cluster: ClusterId) -> String {
 fn varint_of(mut n: u64) -> Vec<u8> {
     let mut bytes = Vec::new();
     loop {
-        let seven = n.to_le_bytes()[0] & 0x7f;
+        let low_bits = n.to_le_bytes()[0] & 0x7f;
         n >>= 7;
         if n == 0 {
-            bytes.push(seven);
+            bytes.push(low_bits);
             return bytes;
         }
-        bytes.push(seven | 0x80);
+        bytes.push(low_bits | 0x80);
     }
 }
 
@@ -126,7 +125,7 @@ enum Field<'a> {
     Bytes(&'a [u8]),
 }
 
-/// The fields of a protobuf message, as far as it can be read (protobuf.dev, encoding).
+/// Decodes a protobuf message, stopping at the first unreadable field (protobuf.dev, "Encoding").
 fn protobuf(mut bytes: &[u8]) -> Vec<(u64, Field<'_>)> {
     let mut fields = Vec::new();
     while let Some(key) = varint(&mut bytes) {
@@ -165,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_an_etcd_leaves_that_was_turned_away_is_nobodys_data() {
+    fn leftovers_of_a_rejected_etcd_are_not_member_data() {
         let dir = tempfile::tempdir().unwrap();
         let member = dir.path().join("member");
         let nobodys = || {
@@ -175,7 +174,7 @@ mod tests {
         fs::create_dir_all(member.join("snap")).unwrap();
         fs::write(member.join("snap/db"), vec![0; 16384]).unwrap();
         assert!(nobodys());
-        // A log that is elsewhere, or was removed: the database has something in it.
+        // A non-empty database counts as data, even if the WAL was moved or deleted.
         fs::write(member.join("snap/db"), vec![0; 20480]).unwrap();
         assert!(!nobodys());
         fs::write(member.join("snap/db"), vec![0; 16384]).unwrap();
@@ -186,10 +185,10 @@ mod tests {
         assert!(!nobodys());
     }
 
-    /// Logs of a real member, in three moments: alone of three, with a quorum, and after a client's
-    /// write.
+    /// Each sample has three recordings of a WAL: before a quorum, with a quorum, and after a
+    /// client write.
     #[test]
-    fn a_cluster_that_nobody_has_used_is_told_from_one_with_content() {
+    fn detects_client_writes_in_each_version() {
         let samples = [
             include_str!("../samples/wal-3.3.txt"),
             include_str!("../samples/wal-3.4.txt"),
@@ -202,14 +201,13 @@ mod tests {
                 sample.lines().map(|log| openssl::base64::decode_block(log).unwrap()).collect();
             let written: Vec<_> = logs.iter().map(|log| written_to(log)).collect();
             assert_eq!(written, [Some(false), Some(false), Some(true)]);
-            // A log that goes on may have anything in it.
+            // A truncated log is inconclusive.
             assert_eq!(written_to(&logs[0][..logs[0].len() - 60]), None);
         }
         assert_eq!(written_to(b""), None);
     }
 
-    /// What Debian's package leaves when it has started etcd alone: every such directory has these
-    /// two IDs.
+    /// The standalone etcd that Debian's package starts always has these two IDs.
     #[test]
     fn reads_the_ids_of_a_lone_member() {
         let crc = [4, 0, 0, 0, 0, 0, 0, 0x84, 0x08, 0x04, 0x10, 0x00, 0, 0, 0, 0];

@@ -1,4 +1,4 @@
-//! Answers of real machines: a fresh Debian 12, and the same one as a member.
+//! The samples were recorded on a Debian 12 machine, before and after it became a member.
 
 use super::*;
 use crate::{
@@ -9,54 +9,54 @@ use crate::{
 const FRESH: &str = include_str!("../../samples/survey-fresh.txt");
 const RUNNING: &str = include_str!("../../samples/survey-running.txt");
 
-/// The cluster that the samples' machines are of.
+/// The cluster that the samples were recorded from.
 fn theirs() -> Cluster {
-    let mut c = lab();
-    c.token = "lsn-0".parse().unwrap();
-    for (m, last) in c.members.iter_mut().zip(32..) {
-        m.address = format!("198.19.40.{last}").parse().unwrap();
+    let mut cluster = lab();
+    cluster.token = "lsn-0".parse().unwrap();
+    for (member, last) in cluster.members.iter_mut().zip(32..) {
+        member.address = format!("198.19.40.{last}").parse().unwrap();
     }
-    c
+    cluster
 }
 
 #[test]
 fn reads_a_fresh_machine() {
-    let f = Facts::read(FRESH, 1_795_391_364_000).unwrap();
-    assert_eq!((f.system().as_str(), f.hostname.as_str()), ("Debian 12", "icc-etcd-1"));
-    assert_eq!((f.ahead_ms, f.arch.as_str()), (298, "x86_64"));
-    assert_eq!(f.addresses, ["198.19.40.32".parse::<IpAddr>().unwrap()]);
-    assert_eq!(f.disk, Some((73_597_312, "overlay".to_owned())));
-    assert_eq!(f.reach.len(), 4);
-    assert!(f.reach.values().all(|how| *how == Reach::Refused));
-    assert_eq!((f.installed, f.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
+    let facts = Facts::read(FRESH, 1_795_391_364_000).unwrap();
+    assert_eq!((facts.system().as_str(), facts.hostname.as_str()), ("Debian 12", "icc-etcd-1"));
+    assert_eq!((facts.ahead_ms, facts.arch.as_str()), (298, "x86_64"));
+    assert_eq!(facts.addresses, ["198.19.40.32".parse::<IpAddr>().unwrap()]);
+    assert_eq!(facts.disk, Some((73_597_312, "overlay".to_owned())));
+    assert_eq!(facts.reach.len(), 4);
+    assert!(facts.reach.values().all(|result| *result == Reach::Refused));
+    assert_eq!((facts.installed, facts.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
     // apt knows the name `etcd` and has no candidate for it.
-    assert!(f.has_lists && !f.dpkg_broken && !f.offers_etcd);
-    assert_eq!((f.lock.clone(), f.listeners.clone(), f.data), (None, Vec::new(), None));
-    assert!(f.files.is_empty() && !f.has_settings() && !f.etcd_runs());
+    assert!(facts.has_lists && !facts.dpkg_broken && !facts.offers_etcd);
+    assert_eq!((facts.lock.clone(), facts.listeners.clone(), facts.data), (None, Vec::new(), None));
+    assert!(facts.files.is_empty() && !facts.has_settings() && !facts.etcd_runs());
 }
 
 #[test]
 fn reads_a_running_member() {
-    let f = Facts::read(RUNNING, 0).unwrap();
-    let c = theirs();
-    let m = c.members.first().unwrap();
-    assert_eq!(f.installed, Some(EtcdVersion::new(3, 4, 23)));
-    assert!(f.etcd_runs());
-    assert_eq!(f.listeners, [(427, "etcd".to_owned())]);
-    assert_eq!(f.files.len(), 4);
-    assert_eq!(f.settings_lines.len(), 17);
-    assert!(!env_file::differs(&c, m, &f));
-    assert!(f.ours.contains(crate::steps::configure::etcdctl_profile::PROFILE));
-    assert_eq!(f.foreign_data(&c), None);
-    // The same machine, had the cluster another token.
-    assert!(matches!(f.foreign_data(&lab()), Some(Data::Of(..))));
-    // With data, another token is no difference; without, it is.
-    assert!(env_file::differs(&lab(), m, &Facts { data: None, ..f.clone() }));
+    let facts = Facts::read(RUNNING, 0).unwrap();
+    let cluster = theirs();
+    let member = cluster.members.first().unwrap();
+    assert_eq!(facts.installed, Some(EtcdVersion::new(3, 4, 23)));
+    assert!(facts.etcd_runs());
+    assert_eq!(facts.listeners, [(427, "etcd".to_owned())]);
+    assert_eq!(facts.files.len(), 4);
+    assert_eq!(facts.settings_lines.len(), 17);
+    assert!(!env_file::differs(&cluster, member, &facts));
+    assert!(facts.ours.contains(crate::steps::configure::etcdctl_profile::PROFILE));
+    assert_eq!(facts.foreign_data(&cluster), None);
+    // A different token gives a different cluster ID, so the data is foreign.
+    assert!(matches!(facts.foreign_data(&lab()), Some(Data::Of(..))));
+    // A changed token matters only if the node has no data.
+    assert!(env_file::differs(&lab(), member, &Facts { data: None, ..facts.clone() }));
 }
 
-/// After `kill -9` of apt and dpkg: the programs are there, the packages are not.
+/// After `kill -9` of apt and dpkg, the binaries exist but the packages are not installed.
 #[test]
-fn an_interrupted_install_is_no_install() {
+fn an_interrupted_install_does_not_count_as_installed() {
     let facts = &Facts::read(include_str!("../../samples/survey-interrupted.txt"), 0).unwrap();
     assert!(facts.dpkg_broken);
     assert_eq!((facts.installed, facts.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
@@ -69,7 +69,7 @@ fn an_interrupted_install_is_no_install() {
 }
 
 #[test]
-fn an_answer_that_is_not_whole_is_none() {
+fn rejects_truncated_and_unexpected_output() {
     let whole: Vec<_> = RUNNING.lines().collect();
     for end in 1..whole.len() {
         let cut = whole.iter().take(end).copied().collect::<Vec<_>>().join("\n");
@@ -81,24 +81,24 @@ fn an_answer_that_is_not_whole_is_none() {
 }
 
 #[test]
-fn hostile_lines_are_facts_of_nothing() {
+fn ignores_malformed_lines() {
     let text = "survey 1\nclock x\naddress \ndisk -1 x\nreach a b\nlock x y\nport\nfile\n\
                 data zz\noffer etcd\nunit\npackage etcd-server installed x\n\
                 survey ends\n";
-    let f = Facts::read(text, 0).unwrap();
+    let facts = Facts::read(text, 0).unwrap();
     let nothing = Facts { data: Some(Data::Unknown), ..Facts::default() };
-    assert_eq!(f, nothing);
+    assert_eq!(facts, nothing);
 }
 
 #[test]
-fn a_full_disk_says_where_its_space_went() {
+fn parses_the_usage_of_a_full_disk() {
     let text = "survey 1\ndisk 0 ext4\ncached 2048\nlarge 9216 /srv/old films\nsurvey ends\n";
-    let f = Facts::read(text, 0).unwrap();
-    assert_eq!((f.apt_cache, f.largest), (2048, vec![(9216, "/srv/old films".to_owned())]));
+    let facts = Facts::read(text, 0).unwrap();
+    assert_eq!((facts.apt_cache, facts.largest), (2048, vec![(9216, "/srv/old films".to_owned())]));
 }
 
 #[test]
 fn a_host_name_is_compared_without_its_domain() {
-    let f = Facts::read("survey 1\nhostname icc-etcd-1.example.org\nsurvey ends\n", 0).unwrap();
-    assert_eq!(f.hostname, "icc-etcd-1");
+    let facts = Facts::read("survey 1\nhostname icc-etcd-1.example.org\nsurvey ends\n", 0).unwrap();
+    assert_eq!(facts.hostname, "icc-etcd-1");
 }
