@@ -1,8 +1,8 @@
-//! Step 6: what each member is asked, and what its answers prove.
+//! Step 6: the requests that verify each member, and the parsers for their responses.
 //!
-//! `member list` and `endpoint health` alone prove nothing: the first shows members as started that
-//! never ran, the second leaves them out. So every member is asked by name, and compared with what
-//! it must be.
+//! `member list` and `endpoint health` are not enough: the first shows members that never ran as
+//! started, and the second omits them. So each member is queried directly and compared with the
+//! plan.
 
 mod findings;
 mod membership;
@@ -27,53 +27,54 @@ pub use self::{
     question::{Question, larger_than_a_packet},
 };
 
-/// The one key that a run writes.
+/// The key used for the test write.
 pub const KEY: &str = "quorate/proof";
-/// Among a member's errors: etcd has users of its own, and the member's certificate is none that may
-/// read the key.
+/// A marker in [`MemberSeen::errors`]: etcd's authentication denies the member's certificate access
+/// to the test key.
 pub const USERS: &str = "authentication is enabled";
-/// Likewise: it answers `etcdctl` alone. That is no fault, but a drill needs the gateway.
+/// A marker in [`MemberSeen::errors`]: only `etcdctl` works. That is healthy, but rules out a
+/// drill.
 pub const NO_GATEWAY: &str = "the JSON gateway is not available";
-/// It was asked with its node's own certificate: the cluster does not accept the new CA yet.
+/// A marker in [`MemberSeen::errors`]: the cluster does not trust the new CA yet, so the node's own
+/// certificate was used.
 pub const OLD_CA: &str = "the cluster still uses another CA";
 
-/// What a person does who asks by hand: a value of theirs, which only a quorum can keep. It proves
-/// nothing of the others, so it is never the program's own.
+/// The manual version of this step: the user writes a value, which needs a quorum. It does not
+/// check the other members, so automatic runs never use it.
 #[must_use]
 pub fn by_hand() -> Task {
-    let holds = format!(
+    let probe = format!(
         ". {PROFILE}\n\
          value=$(etcdctl get {KEY} --print-value-only) || exit 1\n\
          [ -n \"$value\" ] || {{ echo '{KEY} is not set yet'; exit 1; }}\n"
     );
     let change = format!(". {PROFILE}\netcdctl put {KEY} by-hand\n");
     let title = "Write a value through this member";
-    Task::new(Step::Verify, "written", title, Script::new(holds), Script::new(change))
+    Task::new(Step::Verify, "written", title, Script::new(probe), Script::new(change))
 }
 
 /// A request to etcd's JSON gateway: path and body.
 pub type ApiRequest = (String, String);
 
-/// Who are you, who leads?
+/// Requests the member's IDs, version and leader.
 #[must_use]
 pub fn status(version: EtcdVersion) -> ApiRequest {
     (format!("{}/maintenance/status", version.gateway()), "{}".to_owned())
 }
 
-/// Whom do you know?
 #[must_use]
 pub fn member_list(version: EtcdVersion) -> ApiRequest {
     (format!("{}/cluster/member/list", version.gateway()), "{}".to_owned())
 }
 
-/// A linearizable read of the key: it is answered by a quorum.
+/// Requests a linearizable read of the test key, which needs a quorum.
 #[must_use]
 pub fn read(version: EtcdVersion) -> ApiRequest {
     let body = format!(r#"{{"key":"{}"}}"#, encode_block(KEY.as_bytes()));
     (format!("{}/kv/range", version.gateway()), body)
 }
 
-/// A write of the key.
+/// Requests a write of `value` to the test key.
 #[must_use]
 pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
     let (key, value) = (encode_block(KEY.as_bytes()), encode_block(value.as_bytes()));
@@ -81,22 +82,22 @@ pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
     (format!("{}/kv/put", version.gateway()), body)
 }
 
-/// Whether a read's answer holds that value.
+/// Whether the response to [`read`] contains `value`.
 #[must_use]
-pub fn holds_value(answer: &Value, value: &str) -> bool {
-    let read = answer.pointer("/kvs/0/value").and_then(Value::as_str);
+pub fn holds_value(response: &Value, value: &str) -> bool {
+    let read = response.pointer("/kvs/0/value").and_then(Value::as_str);
     read == Some(encode_block(value.as_bytes()).as_str())
 }
 
-/// Whether that [`status`] names a leader.
+/// Whether the response to [`status`] names a leader.
 #[must_use]
 pub fn has_leader(status: &Value) -> bool {
     number(status.get("leader")) != 0
 }
 
-/// A member from its answers to [`status`] and [`member_list`]; `None` if they are none.
+/// Parses the responses to [`status`] and [`member_list`]. Returns `None` if either is malformed.
 ///
-/// The gateway writes 64-bit numbers as strings and leaves out what is zero.
+/// The gateway encodes 64-bit numbers as strings and omits zero values.
 #[must_use]
 pub fn member(node: &MemberName, status: &Value, list: &Value) -> Option<MemberSeen> {
     let leader = number(status.get("leader"));
@@ -115,20 +116,20 @@ pub fn member(node: &MemberName, status: &Value, list: &Value) -> Option<MemberS
     })
 }
 
-/// The revision in the answer to [`status`].
+/// Extracts the revision from the response to [`status`].
 #[must_use]
 pub fn revision(status: &Value) -> u64 {
     number(status.pointer("/header/revision"))
 }
 
-/// The last entry of the log in the answer to [`status`].
+/// Extracts the Raft log index from the response to [`status`].
 #[must_use]
 pub fn raft_index(status: &Value) -> u64 {
     number(status.get("raftIndex"))
 }
 
-/// How etcd's own authentication refuses a read. It does so only after a quorum has confirmed the request
-/// (`Range` in etcd's `v3_server.go`).
+/// The errors with which etcd's authentication denies a read. They are returned only after a quorum
+/// has confirmed the request (`Range` in etcd's `v3_server.go`).
 pub const DENIALS: [&str; 3] =
     ["etcdserver: permission denied", "user name is empty", "user name not found"];
 
@@ -137,7 +138,7 @@ pub fn is_denial(error: &str) -> bool {
     DENIALS.iter().any(|denial| error.contains(denial))
 }
 
-/// The members in the answer to [`member_list`], or in etcdctl's own JSON.
+/// Parses the response to [`member_list`], or etcdctl's JSON output.
 #[must_use]
 pub fn known_members(list: &Value) -> Vec<KnownMember> {
     list.get("members").and_then(Value::as_array).into_iter().flatten().map(known).collect()
@@ -145,7 +146,7 @@ pub fn known_members(list: &Value) -> Vec<KnownMember> {
 
 fn known(member: &Value) -> KnownMember {
     KnownMember {
-        // In lower case on the peer port.
+        // The peer API spells the field in lowercase.
         id: MemberId(number(member.get("ID").or_else(|| member.get("id")))),
         name: member.get("name").and_then(Value::as_str).unwrap_or_default().to_owned(),
         peer_urls: texts(member.get("peerURLs")),
@@ -167,16 +168,16 @@ fn texts(value: Option<&Value>) -> Vec<String> {
     all.filter_map(Value::as_str).map(str::to_owned).collect()
 }
 
-/// What `/members` on the peer port says, as a client's member list.
+/// Wraps the response of the peer API's `/members` so that it parses as a member list.
 #[must_use]
 pub fn of_peers(members: &Value) -> Value {
     json!({ "members": members })
 }
 
-/// The active alarms, as 3.4 and later list them among the errors of a [`status`].
+/// Formats an alarm list the way etcd 3.4 and later report alarms in the errors of a [`status`].
 #[must_use]
-pub fn alarms(answer: &Value) -> Vec<String> {
-    let all = answer.get("alarms").and_then(Value::as_array).into_iter().flatten();
+pub fn alarms(response: &Value) -> Vec<String> {
+    let all = response.get("alarms").and_then(Value::as_array).into_iter().flatten();
     all.map(|alarm| {
         let kind = alarm.get("alarm").and_then(Value::as_str).unwrap_or_default();
         format!("memberID:{} alarm:{kind}", number(alarm.get("memberID")))
@@ -184,35 +185,39 @@ pub fn alarms(answer: &Value) -> Vec<String> {
     .collect()
 }
 
-/// Whether a [`status`] has the alarms: its errors were added in 3.4.
+/// Whether [`status`] includes alarms. Its `errors` field was added in 3.4.
 #[must_use]
 pub fn status_has_alarms(version: EtcdVersion) -> bool {
     version >= EtcdVersion::new(3, 4, 0)
 }
 
-/// Of etcd's own histogram of log writes: the edge under which 99 of 100 lie, in microseconds, and
-/// how many there were.
+/// Parses etcd's WAL fsync histogram. Returns the upper bound of the 99th percentile's bucket in
+/// microseconds, and the number of samples.
 #[must_use]
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "counts and seconds")]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "small and non-negative"
+)]
 pub fn fsync(metrics: &str) -> Option<(u64, u64)> {
     const BUCKET: &str = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"";
-    // Counts are floats: from a million on, they look like 1.234567e+06.
+    // Counts are floats, printed like 1.234567e+06 from a million up.
     let buckets: Vec<(f64, f64)> = metrics
         .lines()
         .filter_map(|line| {
-            let (edge, count) = line.strip_prefix(BUCKET)?.split_once("\"} ")?;
-            Some((edge.parse().ok()?, count.trim().parse().ok()?))
+            let (upper_bound, count) = line.strip_prefix(BUCKET)?.split_once("\"} ")?;
+            Some((upper_bound.parse().ok()?, count.trim().parse().ok()?))
         })
         .collect();
-    let of = buckets.last().map(|(_, count)| *count).filter(|count| *count > 0.0)?;
-    let wanted = of - (of / 100.0).floor();
-    let (edge, _) = buckets.iter().find(|(_, count)| *count >= wanted)?;
-    Some(((edge.min(3600.0) * 1e6) as u64, of as u64))
+    let total = buckets.last().map(|(_, count)| *count).filter(|count| *count > 0.0)?;
+    let p99_rank = total - (total / 100.0).floor();
+    let (upper_bound, _) = buckets.iter().find(|(_, count)| *count >= p99_rank)?;
+    Some(((upper_bound.min(3600.0) * 1e6) as u64, total as u64))
 }
 
-/// The largest database that the member accepts, in bytes.
+/// Parses the backend quota, in bytes, from etcd's metrics.
 #[must_use]
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a count")]
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole byte count")]
 pub fn quota(metrics: &str) -> Option<u64> {
     let mut lines = metrics.lines();
     let bytes = lines.find_map(|line| line.strip_prefix("etcd_server_quota_backend_bytes "))?;

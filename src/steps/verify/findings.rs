@@ -1,6 +1,6 @@
-//! Whether what the members said proves that they are one cluster, the planned one.
+//! Checks that the members' responses describe one healthy cluster that matches the plan.
 //!
-//! It evaluates the folded events and nothing else, so that a replay comes to the same verdict.
+//! Only the run's events are used, so a replay reaches the same verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,25 +11,24 @@ use crate::{
     findings,
 };
 
-/// 99 of 100 log writes should take less (etcd's FAQ), in microseconds.
+/// The 99th percentile of WAL fsyncs should stay below this (etcd's FAQ).
 const FSYNC_LOOK_US: u64 = 10_000;
-/// Of fewer writes, "99 of 100" says nothing: a fresh member has written a dozen.
+/// A 99th percentile is meaningless with fewer samples. A new member has about a dozen.
 const FSYNC_ENOUGH: u64 = 100;
 
-/// What keeps the members from agreeing, or is to be looked at. Nothing of severity
-/// [`Severity::Stop`](crate::event::Severity::Stop) means: they agree.
+/// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
 #[must_use]
 pub fn findings(state: &RunState) -> Vec<Finding> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
-    let wanted: BTreeSet<_> = members().map(|node| node.plan.id).collect();
+    let planned_ids: BTreeSet<_> = members().map(|node| node.plan.id).collect();
     let mut found = Vec::new();
     for node in members() {
         let name = &node.plan.name;
-        if let Some(seen) = &node.member {
-            found.extend(membership::identity(name, seen, node.plan.id, started.cluster_id));
-            found.extend(membership::members(name, seen, &wanted));
-            found.extend(service(name, seen));
+        if let Some(status) = &node.member {
+            found.extend(membership::identity(name, status, node.plan.id, started.cluster_id));
+            found.extend(membership::members(name, status, &planned_ids));
+            found.extend(service(name, status));
         } else if !is_explained(state, name) {
             found.push(findings::found("no-answer/unexplained", Some(name), &[]));
         }
@@ -45,31 +44,31 @@ pub fn findings(state: &RunState) -> Vec<Finding> {
     found
 }
 
-/// Whether a finding already says why the member gave no answer.
+/// Whether an earlier finding explains why the member did not respond.
 fn is_explained(state: &RunState, name: &MemberName) -> bool {
     let explains = |f: &Finding| f.severity == Severity::Stop && f.node.as_ref() == Some(name);
     state.findings.iter().any(explains)
 }
 
-/// Whether the members told all that is asked. With etcd's own users they do not, and are healthy
-/// nevertheless.
+/// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
+/// that.
 #[must_use]
 pub fn sees_all(state: &RunState) -> bool {
     !says(state, USERS)
 }
 
-/// Whether the clients of a drill can read and write.
+/// Checks that a drill's clients can read and write.
 ///
 /// # Errors
-/// Why not, as a sentence.
+/// Returns a message for the user if they cannot.
 pub fn may_drill(state: &RunState) -> Result<(), String> {
     let reason = [USERS, NO_GATEWAY, OLD_CA].into_iter().find(|reason| says(state, reason));
     reason.map_or(Ok(()), |reason| Err(format!("A drill cannot read and write here: {reason}.")))
 }
 
-fn says(state: &RunState, words: &str) -> bool {
+fn says(state: &RunState, marker: &str) -> bool {
     let mut members = state.nodes.iter().filter_map(|n| n.member.as_ref());
-    members.any(|member| member.errors.iter().any(|error| error == words))
+    members.any(|member| member.errors.iter().any(|error| error == marker))
 }
 
 fn users(state: &RunState, found: &[Finding]) -> Option<Finding> {
@@ -80,16 +79,16 @@ fn users(state: &RunState, found: &[Finding]) -> Option<Finding> {
     Some(findings::found(if is_healthy { "etcd-users/healthy" } else { "etcd-users" }, None, &[]))
 }
 
-/// Whether it answers reads. A learner never does: it has no vote, and is up all the same.
-fn service(name: &MemberName, seen: &MemberSeen) -> Option<Finding> {
-    let learns = seen.knows.iter().any(|known| known.id == seen.id && known.learner);
-    (!seen.reads && !learns).then(|| findings::found("no-read", Some(name), &[]))
+/// Reports a failed linearizable read. Learners are exempt, because they never serve one.
+fn service(name: &MemberName, status: &MemberSeen) -> Option<Finding> {
+    let is_learner = status.knows.iter().any(|known| known.id == status.id && known.learner);
+    (!status.reads && !is_learner).then(|| findings::found("no-read", Some(name), &[]))
 }
 
-/// Each kind of alarm once. Every member lists the alarms of all.
+/// Returns one finding per kind of alarm, since every member reports the whole cluster's alarms.
 fn alarms(state: &RunState) -> Vec<Finding> {
     let members = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?)));
-    let errors = members.flat_map(|(name, seen)| seen.errors.iter().map(move |e| (name, e)));
+    let errors = members.flat_map(|(name, status)| status.errors.iter().map(move |e| (name, e)));
     let mut alarms: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for (node, kind) in errors.filter_map(|(name, e)| alarm(state, name, e)) {
         alarms.entry(kind).or_default().extend(node);
@@ -98,22 +97,22 @@ fn alarms(state: &RunState) -> Vec<Finding> {
     alarms.into_iter().map(|(kind, nodes)| raised(cluster, &nodes, &kind)).collect()
 }
 
-/// Whose alarm that is, and which. `memberID:12404899866249318547 alarm:NOSPACE`
+/// Parses the member and kind from an error such as `memberID:1240489986 alarm:NOSPACE`.
 fn alarm<'a>(
     state: &'a RunState,
-    told_by: &'a MemberName,
+    reporter: &'a MemberName,
     error: &str,
 ) -> Option<(Option<&'a MemberName>, String)> {
     let Some((id, kind)) = error.trim().strip_prefix("memberID:").and_then(|e| e.split_once(' '))
     else {
-        // "etcdserver: no leader" is no alarm, and has a finding of its own.
+        // "etcdserver: no leader" is not an alarm, and has its own finding.
         let other =
             ![USERS, NO_GATEWAY, OLD_CA].contains(&error) && !error.starts_with("etcdserver: ");
-        return other.then(|| (Some(told_by), error.to_owned()));
+        return other.then(|| (Some(reporter), error.to_owned()));
     };
     let id = MemberId(id.parse().ok()?);
     let ids = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?.id)));
-    let name = ids.into_iter().find(|(_, of)| *of == id).map(|(name, _)| name);
+    let name = ids.into_iter().find(|(_, member_id)| *member_id == id).map(|(name, _)| name);
     let kind = kind.trim().trim_start_matches("alarm:").to_owned();
     Some((name.or_else(|| state.name_of(id)), kind))
 }
@@ -130,25 +129,25 @@ fn raised(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Finding {
     findings::found(key, node, &[("members", &members), ("alarm", &kind), ("name", &cluster)])
 }
 
-/// Disks that are too slow, together: on practice machines it is one and the same disk.
+/// Reports all slow disks in one finding, because practice machines share a disk.
 fn slow_disks(state: &RunState) -> Option<Finding> {
     let slow: Vec<_> = state
         .nodes
         .iter()
         .filter_map(|n| {
-            let (us, of) = n.fsync?;
-            (us > FSYNC_LOOK_US && of >= FSYNC_ENOUGH).then_some((n.plan.name.as_str(), us))
+            let (us, samples) = n.fsync?;
+            (us > FSYNC_LOOK_US && samples >= FSYNC_ENOUGH).then_some((n.plan.name.as_str(), us))
         })
         .collect();
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
-    // The histogram's edges double: the true value lies in the upper bucket.
+    // Bucket bounds double, so half the upper bound is the lower bound.
     let ms = worst / 2;
     Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }
 
 fn leader(state: &RunState) -> Option<Finding> {
-    let seen = state.nodes.iter().filter_map(|n| n.member.as_ref());
-    let leaders: BTreeSet<_> = seen.map(|m| m.leader).collect();
+    let status = state.nodes.iter().filter_map(|n| n.member.as_ref());
+    let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();
     (leaders.len() > 1 || leaders.contains(&None)).then(|| findings::found("no-leader", None, &[]))
 }

@@ -1,4 +1,4 @@
-//! Whether a member is in the right cluster, and knows the right members.
+//! Checks a member's identity and member list against the plan.
 
 use std::collections::BTreeSet;
 
@@ -8,33 +8,33 @@ use crate::{
     findings::found,
 };
 
-/// Whether it is who it must be.
+/// Checks the member and cluster IDs.
 pub(super) fn identity(
     name: &MemberName,
-    seen: &MemberSeen,
+    status: &MemberSeen,
     id: MemberId,
     cluster: ClusterId,
 ) -> Option<Finding> {
-    if seen.cluster != cluster {
+    if status.cluster != cluster {
         return Some(found(
             "other-cluster",
             Some(name),
-            &[("actual", &seen.cluster), ("expected", &cluster)],
+            &[("actual", &status.cluster), ("expected", &cluster)],
         ));
     }
-    (seen.id != id)
-        .then(|| found("other-member", Some(name), &[("actual", &seen.id), ("expected", &id)]))
+    (status.id != id)
+        .then(|| found("other-member", Some(name), &[("actual", &status.id), ("expected", &id)]))
 }
 
-/// Whether it knows all members of the plan. Others may have been added since.
+/// Checks that the member lists every planned member. Extra ones may have been added since.
 pub(super) fn members(
     name: &MemberName,
-    seen: &MemberSeen,
-    wanted: &BTreeSet<MemberId>,
+    status: &MemberSeen,
+    planned_ids: &BTreeSet<MemberId>,
 ) -> Option<Finding> {
-    let known: BTreeSet<_> = seen.knows.iter().map(|k| k.id).collect();
-    let missing = wanted.difference(&known).count();
+    let known: BTreeSet<_> = status.knows.iter().map(|k| k.id).collect();
+    let missing = planned_ids.difference(&known).count();
     (missing > 0).then(|| {
-        found("other-members", Some(name), &[("missing", &missing), ("total", &wanted.len())])
+        found("other-members", Some(name), &[("missing", &missing), ("total", &planned_ids.len())])
     })
 }

@@ -1,4 +1,4 @@
-//! What broken paths between members have in common, said once.
+//! Reports failed connections between members, grouping those with a common cause.
 
 use std::{collections::BTreeSet, fmt};
 
@@ -13,16 +13,16 @@ use crate::{
 pub enum PathFault {
     /// The connection was refused: nothing listens there, or a firewall rejects it.
     Refused(u16),
-    /// Nothing came back at all.
+    /// The connection timed out.
     Silent(u16),
     /// Small packets get through, large ones do not.
     LargePackets(u16),
-    /// As a clause.
+    /// Any other error, as a lowercase clause.
     Other(String),
 }
 
 impl PathFault {
-    /// The fault of which this is the text.
+    /// The inverse of `Display`.
     fn read(text: &str) -> Self {
         let kinds = [Self::Refused, Self::Silent, Self::LargePackets];
         let known = [PEER_PORT, CLIENT_PORT].into_iter().flat_map(|port| kinds.map(|k| k(port)));
@@ -65,11 +65,11 @@ impl fmt::Display for PathFault {
     }
 }
 
-/// The findings of all broken paths to members that are up.
+/// Reports the failed connections to members that are up.
 pub(super) fn broken(state: &RunState) -> Vec<Finding> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
-    let all: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
-    let mut left: Vec<_> = all
+    let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
+    let mut ungrouped: Vec<_> = paths
         .iter()
         .filter(|path| up(&path.to))
         .filter_map(|path| Some((*path, PathFault::read(path.fault.as_ref()?))))
@@ -77,40 +77,40 @@ pub(super) fn broken(state: &RunState) -> Vec<Finding> {
     let mut found = Vec::new();
     for node in &state.nodes {
         let name = &node.plan.name;
-        let inward = common(&left, name, |path| &path.to, &all);
-        let outward = common(&left, name, |path| &path.from, &all);
-        let (key, fault) = match (inward, outward) {
+        let inbound = common(&ungrouped, name, |path| &path.to, &paths);
+        let outbound = common(&ungrouped, name, |path| &path.from, &paths);
+        let (key, fault) = match (inbound, outbound) {
             (Some(fault), Some(same)) if fault == same => ("path/isolated", fault),
             (Some(fault), _) => ("path/inbound", fault),
             (None, Some(fault)) => ("path/outbound", fault),
             (None, None) => continue,
         };
         let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
-        left.retain(|(path, other)| !(concerns(path) && *other == fault));
+        ungrouped.retain(|(path, other)| !(concerns(path) && *other == fault));
         found.push(fault.finding(key, name, &[("target", name)]));
     }
-    found.extend(left.into_iter().map(|(path, fault)| one(path, &fault)));
+    found.extend(ungrouped.into_iter().map(|(path, fault)| one(path, &fault)));
     found
 }
 
-/// The one fault of all paths that have this member at that end, if there are several.
+/// Returns the fault shared by all paths whose `end` is `name`, if there are at least two.
 fn common(
     broken: &[(&PathSeen, PathFault)],
     name: &MemberName,
     end: impl Fn(&PathSeen) -> &MemberName,
-    all: &[&PathSeen],
+    paths: &[&PathSeen],
 ) -> Option<PathFault> {
     let faults: Vec<_> =
         broken.iter().filter(|(path, _)| end(path) == name).map(|(_, fault)| fault).collect();
-    let calls = all.iter().filter(|path| end(path) == name).count();
+    let attempts = paths.iter().filter(|path| end(path) == name).count();
     let kinds: BTreeSet<_> = faults.iter().collect();
-    (faults.len() > 1 && faults.len() == calls && kinds.len() == 1)
+    (faults.len() > 1 && faults.len() == attempts && kinds.len() == 1)
         .then(|| faults.first().map(|fault| (*fault).clone()))?
 }
 
 fn one(path: &PathSeen, fault: &PathFault) -> Finding {
     let PathSeen { from, to, address, .. } = path;
-    let clients = [PathFault::Refused, PathFault::Silent].map(|kind| kind(CLIENT_PORT));
-    let key = if clients.contains(fault) { "path/client-port" } else { "path" };
+    let client_port_faults = [PathFault::Refused, PathFault::Silent].map(|kind| kind(CLIENT_PORT));
+    let key = if client_port_faults.contains(fault) { "path/client-port" } else { "path" };
     fault.finding(key, from, &[("target", to), ("address", address)])
 }

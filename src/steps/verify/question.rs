@@ -1,27 +1,24 @@
-//! What a member is asked, as a request to its JSON gateway and as an `etcdctl` command.
+//! Queries that can be sent through the JSON gateway or through `etcdctl`.
 
 use std::net::SocketAddr;
 
 use super::{ApiRequest, KEY, member_list, read, status, write};
 use crate::cluster::{Address, CLIENT_PORT, EtcdVersion};
 
-/// A question to a member.
+/// A verification query, independent of the transport.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Question<'a> {
-    /// Who are you, who leads?
     Status,
-    /// Whom do you know?
     Members,
-    /// A read of the key that needs a quorum.
+    /// A linearizable read of the test key.
     Read,
-    /// A write of the key.
+    /// Writes this value to the test key.
     Write(&'a str),
-    /// Which alarms are active?
     Alarms,
 }
 
 impl Question<'_> {
-    /// For the JSON gateway.
+    /// Builds the request for the JSON gateway.
     #[must_use]
     pub fn request(self, version: EtcdVersion) -> ApiRequest {
         match self {
@@ -36,12 +33,12 @@ impl Question<'_> {
         }
     }
 
-    /// For a shell on the member's node: with that certificate and key, and without the variables
-    /// that a login sets.
+    /// Builds the `etcdctl` command to run on the member's node. The environment is cleared so that
+    /// variables from the login profile do not apply.
     #[must_use]
     pub fn etcdctl(self, address: Address, [cert, key]: [&str; 2]) -> String {
         let endpoint = SocketAddr::new(address.ip(), CLIENT_PORT);
-        let words = match self {
+        let args = match self {
             Self::Status => "endpoint status".to_owned(),
             Self::Members => "member list".to_owned(),
             Self::Read => format!("get {KEY}"),
@@ -51,12 +48,12 @@ impl Question<'_> {
         format!(
             "env -i PATH=\"$PATH\" ETCDCTL_API=3 etcdctl -w json --endpoints=https://{endpoint} \
              --cacert=/etc/etcd/ca.pem --cert={cert} \
-             --key={key} {words}\n"
+             --key={key} {args}\n"
         )
     }
 }
 
-/// The proof's value, too long for one packet: a network may drop the large ones alone.
+/// Pads the test value beyond one packet, to detect networks that drop only large packets.
 #[must_use]
 pub fn larger_than_a_packet(value: &str) -> String {
     format!("{value} {}", "-".repeat(2_000))

@@ -1,4 +1,4 @@
-//! Answers of real members, 3.3, 3.4 and 3.5.
+//! The samples are responses recorded from etcd 3.3, 3.4 and 3.5.
 
 use super::*;
 use crate::{
@@ -24,21 +24,21 @@ fn of_33() -> MemberSeen {
 }
 
 #[test]
-fn reads_what_a_member_says_in_each_version() {
-    let of_34 = seen(
+fn parses_member_status_in_each_version() {
+    let sample_34 = seen(
         "icc-etcd-1",
         include_str!("../samples/status-3.4.json"),
         include_str!("../samples/members-3.4.json"),
     );
-    let of_35 = seen(
+    let sample_35 = seen(
         "icc-etcd-1",
         include_str!("../samples/status-3.5.json"),
         include_str!("../samples/members-3.5.json"),
     );
     for (seen, version, leader, term) in [
         (of_33(), EtcdVersion::new(3, 3, 25), 14_313_290_518_205_403_311, 3),
-        (of_34, EtcdVersion::new(3, 4, 23), 1_972_240_618_127_434_569, 3),
-        (of_35, EtcdVersion::new(3, 5, 16), 16_162_059_394_143_708_497, 2),
+        (sample_34, EtcdVersion::new(3, 4, 23), 1_972_240_618_127_434_569, 3),
+        (sample_35, EtcdVersion::new(3, 5, 16), 16_162_059_394_143_708_497, 2),
     ] {
         assert_eq!(seen.cluster, ClusterId(10_085_171_802_885_242_649));
         assert_eq!(seen.id, MemberId(17_449_035_675_666_204_720));
@@ -53,7 +53,7 @@ fn reads_what_a_member_says_in_each_version() {
 }
 
 #[test]
-fn what_is_left_out_is_zero() {
+fn omitted_fields_default_to_zero() {
     let status = r#"{"header":{"cluster_id":"1"},"version":"3.4.23","errors":["NOSPACE"]}"#;
     let members = r#"{"members":[{"peerURLs":["https://a:2380"],"isLearner":true}]}"#;
     let seen = seen("n", status, members);
@@ -68,7 +68,7 @@ fn what_is_left_out_is_zero() {
 }
 
 #[test]
-fn asks_where_each_version_answers() {
+fn uses_the_gateway_path_of_each_version() {
     let (old, new) = (EtcdVersion::new(3, 3, 25), EtcdVersion::new(3, 4, 23));
     assert_eq!(status(EtcdVersion::new(3, 2, 26)).0, "/v3alpha/maintenance/status");
     assert_eq!(status(old).0, "/v3beta/maintenance/status");
@@ -82,8 +82,9 @@ fn asks_where_each_version_answers() {
 }
 
 #[test]
-fn reads_how_long_a_disk_takes() {
-    // Of 12 writes one took between 16 and 32 ms; of 11 none more than 16.
+fn parses_the_fsync_histogram() {
+    // In the 3.3 sample, one of 12 fsyncs took 16 to 32 ms. In the 3.5 sample, all 11 took at most
+    // 16.
     assert_eq!(fsync(include_str!("../samples/metrics-3.3.txt")), Some((32_000, 12)));
     assert_eq!(fsync(include_str!("../samples/metrics-3.5.txt")), Some((16_000, 11)));
     let bucket = |edge: &str, count: u32| {
@@ -91,7 +92,7 @@ fn reads_how_long_a_disk_takes() {
     };
     let rare = bucket("0.001", 990) + &bucket("0.002", 999) + &bucket("+Inf", 1000);
     assert_eq!(fsync(&rare), Some((1_000, 1000)));
-    // From a million on, counts have an exponent.
+    // Counts of a million or more have an exponent.
     let many = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.016\"} 1.2e+06\n\
                 etcd_disk_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} 1.234567e+06\n";
     assert_eq!(fsync(&(bucket("0.001", 999_999) + many)), Some((3_600_000_000, 1_234_567)));
@@ -100,13 +101,13 @@ fn reads_how_long_a_disk_takes() {
 }
 
 #[test]
-fn reads_how_large_the_database_may_become() {
+fn parses_the_backend_quota() {
     let metrics = "# TYPE etcd_server_quota_backend_bytes gauge\n\
                    etcd_server_quota_backend_bytes 2.147483648e+09\n";
     assert_eq!((quota(metrics), quota("404 page not found")), (Some(2_147_483_648), None));
 }
 
-/// The state after five members said what the sample's members would say, each changed a bit.
+/// Builds the run state from the five sample members, applying `change` to each response.
 fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
     let sample = of_33();
     let mut plans = Vec::new();
@@ -133,10 +134,10 @@ fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
     };
     let mut state = RunState::default();
     state.apply(0, &RunEvent::RunStarted(started));
-    for (at, plan) in plans.iter().enumerate() {
+    for (index, plan) in plans.iter().enumerate() {
         let mut seen =
             MemberSeen { node: plan.name.clone(), id: plan.id, reads: true, ..sample.clone() };
-        change(at, &mut seen);
+        change(index, &mut seen);
         if seen.term > 0 {
             state.apply(1, &RunEvent::Seen { what: Observation::Member(seen) });
         }
@@ -145,7 +146,7 @@ fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
 }
 
 #[test]
-fn five_members_that_say_the_same_agree() {
+fn consistent_members_have_no_findings() {
     assert_eq!(findings(&state(|_, _| ())), []);
 }
 
@@ -153,7 +154,7 @@ fn five_members_that_say_the_same_agree() {
 fn one_member_that_differs_is_found() {
     type Fault = (&'static [&'static str], fn(&mut MemberSeen));
     let faults: &[Fault] = &[
-        // A term of zero: it gave no answer.
+        // The fixture treats term 0 as no response.
         (&["no-answer"], |m| m.term = 0),
         (&["other-cluster"], |m| m.cluster = ClusterId(1)),
         (&["other-member"], |m| m.id = MemberId(1)),
@@ -165,8 +166,8 @@ fn one_member_that_differs_is_found() {
         (&["no-leader"], |m| m.leader = Some(MemberId(1))),
     ];
     for (ids, change) in faults {
-        let state = state(|at, seen| {
-            if at == 2 {
+        let state = state(|index, seen| {
+            if index == 2 {
                 change(seen);
             }
         });
@@ -180,25 +181,25 @@ fn one_member_that_differs_is_found() {
 const NOSPACE: &str = "memberID:1 alarm:NOSPACE ";
 
 #[test]
-fn an_alarm_is_the_members_that_has_it_and_said_once() {
+fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
     let answer = json(r#"{"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
     assert_eq!(alarms(&answer), [NOSPACE.trim()]);
     assert_eq!(alarms(&json("{}")), [""; 0]);
     assert_eq!(Question::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");
-    let all_list_it = state(|at, seen| {
+    let alarmed = state(|index, seen| {
         let id = state(|_, _| ()).nodes[3].plan.id;
         seen.errors = vec![format!("memberID:{} alarm:NOSPACE ", id.0)];
-        if at == 0 {
+        if index == 0 {
             seen.errors.push("etcdserver: no leader".to_owned());
         }
     });
-    let found = findings(&all_list_it);
+    let found = findings(&alarmed);
     let [finding] = found.as_slice() else { panic!("{found:?}") };
-    assert_eq!(finding.node.as_ref(), Some(&all_list_it.nodes[3].plan.name));
+    assert_eq!(finding.node.as_ref(), Some(&alarmed.nodes[3].plan.name));
 }
 
 #[test]
-fn with_users_of_its_own_a_cluster_is_up() {
+fn authentication_is_only_a_warning_but_prevents_drills() {
     let with_users = state(|_, seen| seen.errors.push(USERS.to_owned()));
     assert!(may_drill(&with_users).is_err());
     let found = findings(&with_users);
@@ -211,8 +212,8 @@ fn with_users_of_its_own_a_cluster_is_up() {
 
 #[test]
 fn a_learner_needs_no_quorum_to_be_up() {
-    let learner = |at, seen: &mut MemberSeen| {
-        if at == 1 {
+    let learner = |index, seen: &mut MemberSeen| {
+        if index == 1 {
             seen.reads = false;
             let id = seen.id;
             seen.knows.iter_mut().filter(|known| known.id == id).for_each(|k| k.learner = true);
@@ -221,7 +222,7 @@ fn a_learner_needs_no_quorum_to_be_up() {
     assert_eq!(findings(&state(learner)), []);
 }
 
-/// What is said if these calls fail, each from one member to another.
+/// Returns the headlines when `broken(from, to)` gives the fault of each connection.
 fn said(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
     let mut state = state(|_, _| ());
     let plans: Vec<_> = state.nodes.iter().map(|node| node.plan.clone()).collect();
@@ -255,7 +256,7 @@ fn every_path_fault_has_a_finding() {
 }
 
 #[test]
-fn what_broken_paths_have_in_common_is_said_once() {
+fn paths_with_a_common_fault_are_grouped() {
     let names: Vec<_> = state(|_, _| ()).nodes.iter().map(|n| n.plan.name.to_string()).collect();
     let [first, second, third, ..] = names.as_slice() else { panic!("{names:?}") };
     let silent = || Some(PathFault::Silent(2380));
@@ -276,6 +277,6 @@ fn what_broken_paths_have_in_common_is_said_once() {
     let one = said(|from, to| if (from, to) == (0, 1) { silent() } else { None });
     assert!(one[0].starts_with(&format!("{first} cannot reach {second} (")), "{one:?}");
     let clients = |from, to| ((from, to) == (1, 2)).then_some(PathFault::Silent(2379));
-    let words = format!("{third} answers on port 2379 locally, but not from {second}: ");
-    assert!(said(clients)[0].starts_with(&words), "{:?}", said(clients));
+    let prefix = format!("{third} answers on port 2379 locally, but not from {second}: ");
+    assert!(said(clients)[0].starts_with(&prefix), "{:?}", said(clients));
 }
