@@ -1,6 +1,7 @@
-//! Common mistakes in steps that are done by hand, and what to say about them.
+//! Detects common mistakes in steps that the user performs manually.
 //!
-//! Pure. They are found in the output of the tasks' checks, and of one more read-only text.
+//! This module is pure. Its input is the output of the tasks' probes and of one extra read-only
+//! script.
 
 use std::fmt::Display;
 
@@ -11,31 +12,31 @@ use crate::{
     steps::{Script, configure::env_file},
 };
 
-/// Runs with the checks of the start: what systemd and etcd logged about the last attempt.
+/// Prints how long etcd has been starting, and the log of its latest start.
 const START: &str = include_str!("last_start.sh");
 
-/// The read-only text that runs with the checks of that step.
+/// Returns the extra read-only script to run with the probes of `step`.
 #[must_use]
 pub fn probe(step: Step) -> Option<Script> {
     (step == Step::Start).then(|| Script::new(START))
 }
 
-/// The mistakes in the output of the checks and of [`probe`], the most likely cause first.
+/// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.
 #[must_use]
 pub fn find(
     cluster: &Cluster,
     member: &Member,
     probes: &[String],
-    beside: &[String],
+    start_log: &[String],
 ) -> Vec<Finding> {
     let mut found = settings(cluster, member, probes);
     found.extend(older(member, probes));
-    let waits = beside.iter().find_map(|line| waiting(member, line));
-    let lines: Vec<_> = probes.iter().chain(beside).map(String::as_str).collect();
+    let waiting_finding = start_log.iter().find_map(|line| waiting(member, line));
+    let lines: Vec<_> = probes.iter().chain(start_log).map(String::as_str).collect();
     let known = findings::journal(&member.name, &lines).into_iter();
-    // Who waits for others gets no answer from them: that is no fault of its own.
-    found.extend(known.filter(|f| waits.is_none() || f.severity == Severity::Stop));
-    found.extend(waits);
+    // Warnings about unreachable peers are expected while the member waits for them to start.
+    found.extend(known.filter(|f| waiting_finding.is_none() || f.severity == Severity::Stop));
+    found.extend(waiting_finding);
     let mut seen = Vec::new();
     found.retain(|f| {
         let new = !seen.contains(&f.id);
@@ -50,7 +51,7 @@ fn waiting(member: &Member, line: &str) -> Option<Finding> {
     Some(finding("start-waits", member, &[("duration", &seconds)], line))
 }
 
-/// An etcd that was started before its settings were written, as Debian's package does.
+/// Detects an etcd that started before its settings were written, as happens with Debian's package.
 fn older(member: &Member, probes: &[String]) -> Option<Finding> {
     let line = probes.iter().find(|line| line.starts_with("runs with: "))?;
     Some(finding("runs-with-older-settings", member, &[], line))
@@ -58,16 +59,18 @@ fn older(member: &Member, probes: &[String]) -> Option<Finding> {
 
 /// Mistakes in the settings that etcd would report unclearly, or only once it starts.
 fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Finding> {
-    let right = env_file::settings(cluster, member);
+    let expected = env_file::settings(cluster, member);
     let mut found = Vec::new();
     for line in probes {
         let Some((key, value)) = line.strip_prefix("is:").and_then(|is| is.trim().split_once('='))
         else {
             continue;
         };
-        let Some((_, right)) = right.iter().find(|(known, _)| *known == key) else { continue };
-        let (id, actual) = if let Some(mark) = unfilled(value) {
-            ("template-not-filled", mark)
+        let Some((_, expected)) = expected.iter().find(|(known, _)| *known == key) else {
+            continue;
+        };
+        let (id, actual) = if let Some(placeholder) = unfilled(value) {
+            ("template-not-filled", placeholder)
         } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
             ("peer-url-without-port", url)
         } else if let Some(url) = urls(value).find(|url| url.starts_with("http://")) {
@@ -75,8 +78,12 @@ fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Findin
         } else {
             continue;
         };
-        let mut mistake =
-            finding(id, member, &[("key", &key), ("actual", &actual), ("expected", right)], line);
+        let mut mistake = finding(
+            id,
+            member,
+            &[("key", &key), ("actual", &actual), ("expected", expected)],
+            line,
+        );
         // The headline ends with a value to copy, so drop the final period.
         mistake.says.pop();
         found.push(mistake);
@@ -86,23 +93,24 @@ fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Findin
 
 /// A placeholder that nothing filled in: a template tag, a shell variable, or an empty value.
 fn unfilled(value: &str) -> Option<&str> {
-    if let Some(from) = value.find("<%") {
-        let mark = value.get(from..)?;
-        let end = mark.find("%>").map_or(mark.len(), |at| at + 2);
-        return mark.get(..end);
+    if let Some(start) = value.find("<%") {
+        let placeholder = value.get(start..)?;
+        let end = placeholder.find("%>").map_or(placeholder.len(), |index| index + 2);
+        return placeholder.get(..end);
     }
-    if let Some(from) = value.find('$') {
-        let mark = value.get(from..)?;
-        let word = |c: char| !(c.is_ascii_alphanumeric() || "${_}".contains(c));
-        return mark.get(..mark.find(word).unwrap_or(mark.len()));
+    if let Some(start) = value.find('$') {
+        let placeholder = value.get(start..)?;
+        let ends_name =
+            |cluster: char| !(cluster.is_ascii_alphanumeric() || "${_}".contains(cluster));
+        return placeholder.get(..placeholder.find(ends_name).unwrap_or(placeholder.len()));
     }
     value.contains("://:").then_some("://: (an address)")
 }
 
-/// The URLs of a value: `a=https://1:2,b=https://3:4`, or without names.
+/// Splits a URL list, with or without member names: `a=https://1:2,b=https://3:4`.
 fn urls(value: &str) -> impl Iterator<Item = &str> {
     value.split(',').filter_map(|part| {
-        let url = part.find("http").and_then(|at| part.get(at..))?;
+        let url = part.find("http").and_then(|index| part.get(index..))?;
         url.contains("://").then_some(url)
     })
 }
@@ -110,7 +118,9 @@ fn urls(value: &str) -> impl Iterator<Item = &str> {
 fn has_port(url: &str) -> bool {
     let host = url.split_once("://").map_or(url, |(_, rest)| rest);
     let port = host.rsplit_once(':').map(|(_, port)| port.trim_end_matches('/'));
-    port.is_some_and(|port| !port.is_empty() && port.chars().all(|c| c.is_ascii_digit()))
+    port.is_some_and(|port| {
+        !port.is_empty() && port.chars().all(|cluster| cluster.is_ascii_digit())
+    })
 }
 
 fn finding(id: &str, member: &Member, values: &[(&str, &dyn Display)], line: &str) -> Finding {
@@ -124,10 +134,10 @@ mod tests {
     use crate::cluster::file::tests::lab;
 
     #[test]
-    fn the_labs_own_slips_are_told_with_what_would_be_right() {
-        let c = lab();
-        let m = &c.members[0];
-        for (line, id, words) in [
+    fn lab_mistakes_are_reported_with_the_correct_value() {
+        let cluster = lab();
+        let member = &cluster.members[0];
+        for (line, id, fragment) in [
             (
                 "is:        ETCD_LISTEN_PEER_URLS=https://<%= $internal_ip %>:2380",
                 "template-not-filled",
@@ -152,23 +162,23 @@ mod tests {
                 "cannot read /etc/etcd/kubernetes-key.pem",
             ),
         ] {
-            let found = find(&c, m, &[line.to_owned()], &[]);
+            let found = find(&cluster, member, &[line.to_owned()], &[]);
             assert_eq!(found.iter().map(|f| f.id.as_str()).collect::<Vec<_>>(), [id], "{line}");
-            assert!(found[0].says.contains(words), "{}", found[0].says);
+            assert!(found[0].says.contains(fragment), "{}", found[0].says);
             assert!(!found[0].remedy.is_empty());
         }
-        let right = format!("is: ETCD_INITIAL_CLUSTER={}", c.initial_cluster());
-        assert_eq!(find(&c, m, &[right, "is: ETCD_X=$y".to_owned()], &[]), vec![]);
+        let expected = format!("is: ETCD_INITIAL_CLUSTER={}", cluster.initial_cluster());
+        assert_eq!(find(&cluster, member, &[expected, "is: ETCD_X=$y".to_owned()], &[]), vec![]);
     }
 
     #[test]
-    fn a_lonely_start_is_called_what_it_is() {
-        let c = lab();
-        let beside = [
+    fn waiting_for_a_quorum_hides_connection_warnings() {
+        let cluster = lab();
+        let start_log = [
             "starts since 14 s",
             r#"{"level":"warn","msg":"dial tcp 141.22.30.33:2380: connect: connection refused"}"#,
         ];
-        let found = find(&c, &c.members[0], &[], &beside.map(str::to_owned));
+        let found = find(&cluster, &cluster.members[0], &[], &start_log.map(str::to_owned));
         assert_eq!(found.len(), 1);
         assert!(found[0].says.ends_with("for 14 s. Not stuck: waiting for the others."));
     }

@@ -1,6 +1,6 @@
-//! How a failed node differs from the others, and which causes are ruled out.
+//! Compares a failed node with the others, to suggest some causes and rule out others.
 //!
-//! Pure. It reports only what the survey and [`resolves`] have really checked.
+//! This module is pure, and reports only what the survey and [`resolves`] actually checked.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -13,10 +13,10 @@ use crate::{
     },
 };
 
-/// A mirror with an IP address needs no name resolution.
+/// Prints nothing if the mirror is an IP address, which needs no name resolution.
 const RESOLVES: &str = include_str!("resolve_mirror.sh");
 
-/// A smaller clock difference does no harm, in milliseconds.
+/// Clock skew up to this limit is harmless.
 const CLOCK: u64 = 2000;
 
 /// Checks whether the node can resolve the name of its package mirror. Read-only.
@@ -25,7 +25,7 @@ pub fn resolves() -> Script {
     Script::new(RESOLVES).within(Duration::from_secs(15))
 }
 
-/// The answer. `None` if the mirror has no name.
+/// Parses the output of [`resolves`]. Returns `None` if the mirror has no host name.
 #[must_use]
 pub fn resolved(output: &str) -> Option<bool> {
     output.lines().find_map(|line| match line.split_once(' ')?.0 {
@@ -35,25 +35,25 @@ pub fn resolved(output: &str) -> Option<bool> {
     })
 }
 
-/// What only this node has, and what only this node is missing, one line each.
+/// Describes how `node` differs from all other nodes, one line per difference.
 #[must_use]
-pub fn unlike(all: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<String> {
-    let Some(own) = all.get(node) else { return Vec::new() };
-    let others = others(all, node);
-    // With only two nodes, either could be the odd one.
+pub fn unlike(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<String> {
+    let Some(own) = nodes.get(node) else { return Vec::new() };
+    let others = others(nodes, node);
+    // With only two nodes, either could be the outlier.
     if others.len() < 2 {
         return Vec::new();
     }
     let count = others.len();
     let mut lines = Vec::new();
     let first = others.first().map(|f| &f.alike).into_iter().flatten();
-    for what in first.filter(|what| !own.alike.contains(*what)) {
-        if others.iter().all(|f| f.alike.contains(what)) {
-            lines.push(format!("missing on {node}, but on the other {count}: {what}"));
+    for item in first.filter(|item| !own.alike.contains(*item)) {
+        if others.iter().all(|f| f.alike.contains(item)) {
+            lines.push(format!("missing on {node}, but on the other {count}: {item}"));
         }
     }
-    for what in own.alike.iter().filter(|what| !others.iter().any(|f| f.alike.contains(*what))) {
-        lines.push(format!("only on {node}: {what}"));
+    for item in own.alike.iter().filter(|item| !others.iter().any(|f| f.alike.contains(*item))) {
+        lines.push(format!("only on {node}: {item}"));
     }
     if let Some(theirs) = same(&others, Facts::system).filter(|theirs| *theirs != own.system()) {
         lines.push(format!("{node} has {}; the other {count} have {theirs}", own.system()));
@@ -63,10 +63,10 @@ pub fn unlike(all: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<Strin
         let ours = offer(own).map_or("none".to_owned(), |version| version.to_string());
         lines.push(format!("etcd in apt: {theirs} on the other {count}; {ours} on {node}"));
     }
-    let off = off(own, &others);
-    if off.unsigned_abs() > CLOCK {
-        let way = if off > 0 { "ahead of" } else { "behind" };
-        lines.push(format!("its clock is {} s {way} the others", off.unsigned_abs() / 1000));
+    let skew = off(own, &others);
+    if skew.unsigned_abs() > CLOCK {
+        let direction = if skew > 0 { "ahead of" } else { "behind" };
+        lines.push(format!("its clock is {} s {direction} the others", skew.unsigned_abs() / 1000));
     }
     if free(own) < DISK_LEAST && others.iter().all(|f| free(f) >= DISK_LEAST) {
         lines.push(format!("{} MB free; the other {count} have more", free(own) >> 10));
@@ -76,57 +76,56 @@ pub fn unlike(all: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<Strin
 
 /// An apt settings file that is the same on all other nodes, and missing on this one.
 #[must_use]
-pub fn missing_file(all: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Option<Missing> {
-    let own = all.get(node)?;
-    let others = others(all, node);
-    // As above: with only two nodes, either could be right.
+pub fn missing_file(nodes: &BTreeMap<MemberName, Facts>, node: &MemberName) -> Option<Missing> {
+    let own = nodes.get(node)?;
+    let others = others(nodes, node);
+    // With only two nodes, either could be right.
     let first = others.first().filter(|_| others.len() >= 2)?;
-    first.alike.iter().find_map(|what| {
-        let (path, sum) = what.strip_suffix(')')?.rsplit_once(" (")?;
-        let same = others.iter().all(|f| f.alike.contains(what));
+    first.alike.iter().find_map(|item| {
+        let (path, sum) = item.strip_suffix(')')?.rsplit_once(" (")?;
+        let same = others.iter().all(|f| f.alike.contains(item));
         let absent = !own.alike.iter().any(|o| o.starts_with(&format!("{path} (")));
         let missing = Missing::File { path: path.to_owned(), sum: sum.to_owned() };
         (peer_copy::settings_file(path) && same && absent).then_some(missing)
     })
 }
 
-/// What was checked on this node and is fine, in a few words each.
+/// Returns short labels for the checks that `node` passed.
 #[must_use]
 pub fn ruled_out(
-    all: &BTreeMap<MemberName, Facts>,
+    nodes: &BTreeMap<MemberName, Facts>,
     node: &MemberName,
     resolves: Option<bool>,
 ) -> Vec<String> {
-    let Some(own) = all.get(node) else { return Vec::new() };
-    let others = others(all, node);
-    let looked = [
+    let Some(own) = nodes.get(node) else { return Vec::new() };
+    let others = others(nodes, node);
+    let checks = [
         ("apt's lock", own.lock.is_none()),
         ("name resolution", resolves == Some(true)),
         ("disk", own.disk.is_some() && free(own) >= DISK_LEAST),
         ("package name", own.installed.or(own.offered).is_some()),
         ("clock", !others.is_empty() && off(own, &others).unsigned_abs() <= CLOCK),
     ];
-    looked.iter().filter(|(_, fine)| *fine).map(|(what, _)| (*what).to_owned()).collect()
+    checks.iter().filter(|(_, passed)| *passed).map(|(item, _)| (*item).to_owned()).collect()
 }
 
-fn others<'f>(all: &'f BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<&'f Facts> {
-    all.iter().filter(|(name, _)| *name != node).map(|(_, facts)| facts).collect()
+fn others<'f>(nodes: &'f BTreeMap<MemberName, Facts>, node: &MemberName) -> Vec<&'f Facts> {
+    nodes.iter().filter(|(name, _)| *name != node).map(|(_, facts)| facts).collect()
 }
 
-/// The common value, if there is one.
-fn same<T: PartialEq>(all: &[&Facts], of: impl Fn(&Facts) -> T) -> Option<T> {
-    let first = of(all.first()?);
-    all.iter().all(|f| of(f) == first).then_some(first)
+/// Returns the property's value if it is the same on all nodes.
+fn same<T: PartialEq>(nodes: &[&Facts], property: impl Fn(&Facts) -> T) -> Option<T> {
+    let first = property(nodes.first()?);
+    nodes.iter().all(|f| property(f) == first).then_some(first)
 }
 
-/// How far its clock is ahead of the others' median, in milliseconds.
+/// Returns how far the node's clock is ahead of the other nodes' median.
 fn off(own: &Facts, others: &[&Facts]) -> i64 {
     let mut clocks: Vec<_> = others.iter().map(|f| f.ahead_ms).collect();
     clocks.sort_unstable();
-    clocks.get(clocks.len() / 2).map_or(0, |middle| own.ahead_ms - middle)
+    clocks.get(clocks.len() / 2).map_or(0, |median| own.ahead_ms - median)
 }
 
-/// In KiB.
 fn free(facts: &Facts) -> u64 {
     facts.disk.as_ref().map_or(u64::MAX, |(free, _)| *free)
 }
@@ -136,20 +135,20 @@ mod tests {
     use super::*;
     use crate::cluster::Release;
 
-    fn five(mend: impl FnOnce(&mut Facts)) -> (BTreeMap<MemberName, Facts>, MemberName) {
+    fn five(change: impl FnOnce(&mut Facts)) -> (BTreeMap<MemberName, Facts>, MemberName) {
         let mut fact = Facts::assumed(Release::Bookworm);
         fact.disk = Some((4 << 20, "ext4".to_owned()));
         fact.alike.insert("nameserver 192.0.2.53".to_owned());
         fact.alike.insert("/etc/apt/apt.conf.d/95proxy (2f3a91bc)".to_owned());
         let name = |n| format!("icc-etcd-{n}").parse::<MemberName>().unwrap();
-        let mut all: BTreeMap<_, _> = (1..=5).map(|n| (name(n), fact.clone())).collect();
-        mend(all.get_mut(&name(4)).unwrap());
-        (all, name(4))
+        let mut nodes: BTreeMap<_, _> = (1..=5).map(|n| (name(n), fact.clone())).collect();
+        change(nodes.get_mut(&name(4)).unwrap());
+        (nodes, name(4))
     }
 
     #[test]
-    fn the_odd_one_is_told_by_what_it_lacks_and_by_what_it_alone_has() {
-        let (all, odd) = five(|f| {
+    fn lists_what_the_outlier_lacks_and_adds() {
+        let (nodes, outlier) = five(|f| {
             f.alike.remove("/etc/apt/apt.conf.d/95proxy (2f3a91bc)");
             f.alike.insert("deb http://mirror.example/ bookworm".to_owned());
             f.offered = None;
@@ -157,7 +156,7 @@ mod tests {
             f.os_version = "13".to_owned();
         });
         assert_eq!(
-            unlike(&all, &odd),
+            unlike(&nodes, &outlier),
             [
                 "missing on icc-etcd-4, but on the other 4: /etc/apt/apt.conf.d/95proxy (2f3a91bc)",
                 "only on icc-etcd-4: deb http://mirror.example/ bookworm",
@@ -166,49 +165,49 @@ mod tests {
                 "its clock is 12 s behind the others",
             ]
         );
-        assert_eq!(ruled_out(&all, &odd, None), ["apt's lock", "disk"]);
+        assert_eq!(ruled_out(&nodes, &outlier, None), ["apt's lock", "disk"]);
     }
 
     #[test]
-    fn nothing_is_told_of_machines_that_are_alike_and_nothing_ruled_out_unlooked() {
-        let (all, odd) = five(|_| ());
-        assert!(unlike(&all, &odd).is_empty());
-        let out = ruled_out(&all, &odd, Some(true)).join(" · ");
+    fn identical_nodes_have_no_differences_and_only_passed_checks_are_ruled_out() {
+        let (nodes, outlier) = five(|_| ());
+        assert!(unlike(&nodes, &outlier).is_empty());
+        let out = ruled_out(&nodes, &outlier, Some(true)).join(" · ");
         assert_eq!(out, "apt's lock · name resolution · disk · package name · clock");
-        assert!(!ruled_out(&all, &odd, Some(false)).contains(&"name resolution".to_owned()));
-        let two: BTreeMap<_, _> = all.into_iter().skip(3).collect();
-        assert!(unlike(&two, &odd).is_empty(), "of two nobody is the odd one");
+        assert!(!ruled_out(&nodes, &outlier, Some(false)).contains(&"name resolution".to_owned()));
+        let two: BTreeMap<_, _> = nodes.into_iter().skip(3).collect();
+        assert!(unlike(&two, &outlier).is_empty(), "two nodes have no outlier");
     }
 
     #[test]
-    fn a_file_is_lacked_where_all_others_have_the_same_one() {
+    fn a_file_is_missing_only_if_all_other_nodes_agree_on_it() {
         let proxy = "/etc/apt/apt.conf.d/95proxy (2f3a91bc)";
         let path = "/etc/apt/apt.conf.d/95proxy".to_owned();
         let missing = Missing::File { path, sum: "2f3a91bc".to_owned() };
-        let (mut all, odd) = five(|f| assert!(f.alike.remove(proxy)));
-        assert_eq!(missing_file(&all, &odd), Some(missing));
-        let of = |all: &mut BTreeMap<_, Facts>, n: usize, gone: bool| {
-            let facts = all.values_mut().nth(n).unwrap();
+        let (mut nodes, outlier) = five(|f| assert!(f.alike.remove(proxy)));
+        assert_eq!(missing_file(&nodes, &outlier), Some(missing));
+        let change_proxy_file = |nodes: &mut BTreeMap<_, Facts>, n: usize, gone: bool| {
+            let facts = nodes.values_mut().nth(n).unwrap();
             if gone {
                 facts.alike.remove(proxy);
             }
             facts.alike.insert("/etc/apt/apt.conf.d/95proxy (aaaaaaaa)".to_owned());
         };
         // If the node has another version of the file, that is for the user to decide.
-        let mut other = all.clone();
-        of(&mut other, 3, false);
-        assert_eq!(missing_file(&other, &odd), None);
-        // They differ among themselves.
-        of(&mut all, 0, true);
-        assert_eq!(missing_file(&all, &odd), None);
-        let (all, odd) = five(|_| ());
-        assert_eq!(missing_file(&all, &odd), None, "nothing is lacked");
-        let two: BTreeMap<_, _> = all.into_iter().skip(3).collect();
-        assert_eq!(missing_file(&two, &odd), None);
+        let mut other = nodes.clone();
+        change_proxy_file(&mut other, 3, false);
+        assert_eq!(missing_file(&other, &outlier), None);
+        // The other nodes disagree about the file's content.
+        change_proxy_file(&mut nodes, 0, true);
+        assert_eq!(missing_file(&nodes, &outlier), None);
+        let (nodes, outlier) = five(|_| ());
+        assert_eq!(missing_file(&nodes, &outlier), None, "no file is missing");
+        let two: BTreeMap<_, _> = nodes.into_iter().skip(3).collect();
+        assert_eq!(missing_file(&two, &outlier), None);
     }
 
     #[test]
-    fn only_a_name_is_resolved() {
+    fn parses_the_dns_check() {
         assert_eq!(resolved("resolves mirror.example\n"), Some(true));
         assert_eq!(resolved("unknown mirror.example\n"), Some(false));
         assert_eq!(resolved(""), None);

@@ -1,4 +1,4 @@
-//! Why a member is down, as its own machine says.
+//! Determines why a member is down, from systemd's state and etcd's log.
 
 use crate::{
     cluster::{Cluster, MemberName},
@@ -7,41 +7,41 @@ use crate::{
     steps::{Script, configure::data_dir},
 };
 
-/// The last lines of etcd's log, after the answers.
+/// Prints a separator line, then the end of etcd's log.
 const LOG: &str = "echo log\njournalctl -u etcd -n 60 --no-pager -o cat 2>/dev/null || :\n";
 
-/// A cause that was seen.
+/// The diagnosis of a member that is down.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WhyDown {
-    /// In a clause that does not name the member.
+    /// The cause, as a lowercase clause without the member's name.
     pub says: String,
-    /// Nothing is lost: etcd only has to be started.
+    /// Whether starting etcd is enough to bring the member back.
     pub can_start: bool,
     /// The end of etcd's log.
     pub log: Vec<String>,
 }
 
-/// Asks the node. Its answer reads with [`read`].
+/// Builds the read-only script whose output [`read`] parses.
 #[must_use]
 pub fn script(cluster: &Cluster) -> Script {
     let has_log = data_dir::has_log(cluster);
     Script::new(format!("{}{has_log} && echo data=here\n{LOG}", include_str!("why_down.sh")))
 }
 
-/// The cause, if the answer shows one.
+/// Parses the output of [`script`]. Returns `None` if etcd is running.
 #[must_use]
 pub fn read(node: &MemberName, output: &str) -> Option<WhyDown> {
-    let (answers, log) = output.split_once("\nlog\n").unwrap_or((output, ""));
-    let answer = |key: &str| {
-        answers.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).unwrap_or("")
+    let (properties, log) = output.split_once("\nlog\n").unwrap_or((output, ""));
+    let property = |key: &str| {
+        properties.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).unwrap_or("")
     };
-    let (state, result) = (answer("ActiveState"), answer("Result"));
-    let fails = state == "failed" || answer("SubState") == "auto-restart";
+    let (state, result) = (property("ActiveState"), property("Result"));
+    let has_failed = state == "failed" || property("SubState") == "auto-restart";
     let log: Vec<_> = log.lines().map(str::to_owned).collect();
-    let ago = answer("ended").parse().map(ago).unwrap_or_default();
-    let (says, can_start) = match (answer("data"), result) {
-        _ if !fails && state == "active" => return None,
-        _ if !fails && state == "activating" => {
+    let ago = property("ended").parse().map(ago).unwrap_or_default();
+    let (says, can_start) = match (property("data"), result) {
+        _ if !has_failed && state == "active" => return None,
+        _ if !has_failed && state == "activating" => {
             ("etcd is starting, and waits for the others".to_owned(), false)
         }
         ("", _) => ("its data is gone".to_owned(), false),
@@ -53,21 +53,23 @@ pub fn read(node: &MemberName, output: &str) -> Option<WhyDown> {
     Some(WhyDown { says, can_start, log })
 }
 
-/// What the log says, without the member's name at the beginning.
+/// Returns the headline of the first fatal finding in the log, rephrased without the member's name.
 fn known(node: &MemberName, log: &[String]) -> Option<String> {
     let lines: Vec<_> = log.iter().map(String::as_str).collect();
     let found = journal(node, &lines);
     let found = found.iter().find(|finding| finding.severity == Severity::Stop)?;
-    let says = found.says.trim_end_matches('.');
-    let of = format!(" of {node} ");
-    if let Some((what, is)) = says.strip_prefix("The ").and_then(|says| says.split_once(&of)) {
-        return Some(format!("its {what} {is}"));
+    let headline = found.says.trim_end_matches('.');
+    let possessive = format!(" of {node} ");
+    if let Some((subject, predicate)) =
+        headline.strip_prefix("The ").and_then(|headline| headline.split_once(&possessive))
+    {
+        return Some(format!("its {subject} {predicate}"));
     }
-    let says = says.replacen(&format!(" on {node}"), "", 1);
-    Some(says.strip_prefix(&format!("{node} ")).unwrap_or(&says).to_owned())
+    let headline = headline.replacen(&format!(" on {node}"), "", 1);
+    Some(headline.strip_prefix(&format!("{node} ")).unwrap_or(&headline).to_owned())
 }
 
-/// ` 12 minutes ago`.
+/// Formats an age with a leading space: ` 12 minutes ago`.
 fn ago(seconds: u64) -> String {
     let (count, unit) = match seconds {
         0..60 => return " just now".to_owned(),
@@ -82,15 +84,15 @@ fn ago(seconds: u64) -> String {
 mod tests {
     use super::*;
 
-    fn says(answer: &str) -> Option<(String, bool)> {
-        let why = read(&"icc-etcd-4".parse().unwrap(), answer)?;
+    fn says(output: &str) -> Option<(String, bool)> {
+        let why = read(&"icc-etcd-4".parse().unwrap(), output)?;
         Some((why.says, why.can_start))
     }
 
     #[test]
-    fn a_cause_is_named_only_if_it_was_seen() {
+    fn derives_the_cause_from_unit_state_and_log() {
         let log = "log\ninvalid value \"fast\" for ETCD_HEARTBEAT_INTERVAL: strconv\n";
-        for (answer, want, can_start) in [
+        for (output, want, can_start) in [
             (
                 "ActiveState=inactive\nSubState=dead\nResult=success\ndata=here\nlog\n",
                 "etcd is stopped; the data is still there",
@@ -129,7 +131,7 @@ mod tests {
                 false,
             ),
         ] {
-            assert_eq!(says(answer), Some((want.to_owned(), can_start)), "{answer}");
+            assert_eq!(says(output), Some((want.to_owned(), can_start)), "{output}");
         }
         assert_eq!(says("ActiveState=active\nResult=success\ndata=here\nlog\n"), None);
     }
