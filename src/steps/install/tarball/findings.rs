@@ -1,4 +1,4 @@
-//! What is known about the release before anything is changed.
+//! Preflight checks for installing an upstream release.
 
 use std::collections::BTreeMap;
 
@@ -10,31 +10,32 @@ use crate::{
     steps::{Facts, Material},
 };
 
-/// The findings about all nodes.
+/// Checks that every node can get the release it needs.
 #[must_use]
 pub fn findings(
     cluster: &Cluster,
-    materials: &BTreeMap<MemberName, Material>,
-    all: &BTreeMap<MemberName, Facts>,
+    files_by_node: &BTreeMap<MemberName, Material>,
+    facts_by_node: &BTreeMap<MemberName, Facts>,
 ) -> Vec<Finding> {
-    let nodes = all.iter().filter_map(|(name, f)| Some((name, materials.get(name)?, f)));
-    let each = nodes.filter_map(|(name, k, f)| archives(cluster, name, k, f));
-    each.chain(kept(cluster, all)).collect()
+    let nodes =
+        facts_by_node.iter().filter_map(|(name, f)| Some((name, files_by_node.get(name)?, f)));
+    let per_node = nodes.filter_map(|(name, files, f)| archives(cluster, name, files, f));
+    per_node.chain(kept(cluster, facts_by_node)).collect()
 }
 
-/// Whether there is an archive for a node that needs one.
+/// Reports a node whose archive is missing or cannot be downloaded.
 fn archives(
     cluster: &Cluster,
     name: &MemberName,
-    material: &Material,
+    files: &Material,
     facts: &Facts,
 ) -> Option<Finding> {
     let version = missing(cluster, facts)?;
     let Some((arch, _)) = ARCHITECTURES.iter().find(|(_, uname)| *uname == facts.arch) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
     };
-    match &material.etcd.source {
-        Source::Folder(folder) if !material.archives.contains_key(*arch) => {
+    match &files.etcd.source {
+        Source::Folder(folder) if !files.archives.contains_key(*arch) => {
             let file = archive(version, arch);
             let values: [(&str, &dyn std::fmt::Display); 2] =
                 [("file", &file), ("folder", &folder.display())];
@@ -42,15 +43,16 @@ fn archives(
         }
         Source::Folder(_) => None,
         Source::Upstream | Source::Mirror(_) => {
-            let said = facts.release_fault.as_deref()?;
-            journal(name, &[said]).into_iter().next()
+            let error = facts.release_fault.as_deref()?;
+            journal(name, &[error]).into_iter().next()
         }
     }
 }
 
-/// Members keep their release if the file names none.
-fn kept(cluster: &Cluster, all: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
-    let members = all.values().filter(|f| f.data.is_some() && f.foreign_data(cluster).is_none());
-    let has = members.filter(|f| f.etcd.version.is_none()).filter_map(|f| f.upstream).min()?;
-    Some(found("release-kept", None, &[("has", &has)]))
+/// Notes that members keep their upstream release when the cluster file has no version.
+fn kept(cluster: &Cluster, facts_by_node: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
+    let members =
+        facts_by_node.values().filter(|f| f.data.is_some() && f.foreign_data(cluster).is_none());
+    let version = members.filter(|f| f.etcd.version.is_none()).filter_map(|f| f.upstream).min()?;
+    Some(found("release-kept", None, &[("has", &version)]))
 }
