@@ -27,7 +27,7 @@ use crate::{
     },
 };
 
-/// One survey of all nodes, and what the planner makes of it.
+/// The facts of all nodes, with the assessment and plan derived from them.
 pub struct Overview {
     pub facts: BTreeMap<MemberName, Facts>,
     pub assessment: Assessment,
@@ -48,7 +48,7 @@ impl Overview {
         inputs(config, self.known.as_ref(), &self.assessment.file.digest)
     }
 
-    /// The finding for a reason of the planner.
+    /// Converts the planner's reason for stopping into a finding.
     #[must_use]
     pub fn explain(&self, config: &RunConfig, reason: Reason) -> Finding {
         let users = config.vault.materials().values().filter_map(tls::client_name);
@@ -72,17 +72,18 @@ impl Overview {
         finding
     }
 
-    /// Why the plan ends early, unless other findings say so. It stops the run if nothing can be done.
+    /// Explains why the plan ends early, unless another finding already does. The result is only a
+    /// warning if the plan can still make progress.
     fn left(&self, config: &RunConfig, found: &[Finding]) -> Option<Finding> {
         let reason = self.plan.left?;
-        let is_said = match reason {
+        let is_reported = match reason {
             Reason::NotAnswering { .. } | Reason::NotReached(_) => true,
             Reason::SomeoneElses { .. } => found.iter().any(|f| f.severity == Severity::Stop),
             Reason::Unclear(Some(_)) => self.assessment.existing.is_none() || !config.changes(),
             Reason::ConfirmCluster(_) | Reason::Disconnected => !config.changes(),
             _ => false,
         };
-        let finding = (!is_said).then(|| self.explain(config, reason))?;
+        let finding = (!is_reported).then(|| self.explain(config, reason))?;
         let stops =
             self.plan.refusal().is_some() && (config.changes() || finding.id != "cannot-change");
         Some(if stops { finding } else { finding.look() })
@@ -97,22 +98,22 @@ fn inputs<'a>(
     Inputs { cluster: &config.cluster, request: &config.request, known, digest, rules: Rules::ALL }
 }
 
-/// When the first certificate expires, and what keeps the run from beginning or needs attention.
+/// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
 #[must_use]
 pub fn before(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
     let Overview { facts, assessment, plan, .. } = overview;
     let bundles = bundles(config);
-    let ends = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
-    let ends = ends.map(|at_unix| Observation::CertificatesEnd { at_unix });
+    let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
+    let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
     let mut found =
         reconcile::findings(overview.inputs(config), assessment, facts, plan, config.changes());
     match config.intent {
-        Intent::Members => return (ends, Vec::new()),
-        // What is reset is this cluster; an etcd of another one is not to be stopped by the way.
+        Intent::Members => return (expiry, Vec::new()),
+        // A reset must not stop an etcd that belongs to another cluster.
         Intent::Reset => {
             found.extend(overview.left(config, &found));
             found.retain(|f| matches!(f.id.as_str(), "foreign-etcd" | "unknown-cluster"));
-            return (ends, found);
+            return (expiry, found);
         }
         Intent::Up | Intent::Check => {}
     }
@@ -126,25 +127,25 @@ pub fn before(config: &RunConfig, overview: &Overview) -> (Option<Observation>, 
         facts,
     ));
     found.extend(steps::across(&config.cluster, facts));
-    (ends, overview.left(config, &found).into_iter().chain(found).collect())
+    (expiry, overview.left(config, &found).into_iter().chain(found).collect())
 }
 
-/// The cluster that is already there, if its members or IDs are not those calculated from the file.
+/// Describes the existing cluster, if its members or IDs differ from those the file predicts.
 #[must_use]
 pub fn changed_since(config: &RunConfig, overview: &Overview) -> Option<Observation> {
     let existing = overview.assessment.existing.as_ref()?;
     let calculated = Identity::predict(&config.cluster);
-    let survivor = overview.plan.survivor().and_then(|at| config.cluster.members.get(at));
+    let survivor = overview.plan.survivor().and_then(|index| config.cluster.members.get(index));
     let removes =
         |id| overview.plan.changes.iter().any(|c| c.kind == Kind::Remove && c.about == Some(id));
     let members = config.cluster.members.iter().filter_map(|m| {
         let id = match existing.role(&m.name).entry() {
             _ if survivor.is_some_and(|survivor| survivor.name != m.name) => return None,
-            // It comes back as a new member.
+            // The node will rejoin with a new member ID.
             Some(id) if config.changes() && removes(id) => return None,
             Some(id) => id,
             None if existing.members.is_some() => return None,
-            // Without a quorum nobody says who is in it.
+            // Without a quorum, the member list is unknown.
             None => *calculated.members.get(&m.name)?,
         };
         Some(MemberPlan { name: m.name.clone(), address: m.address, id })
@@ -202,18 +203,17 @@ fn current_plan<T>(
     read(&text.with_changes(materials, &facts, &overview.assessment, overview.plan.clone()))
 }
 
-/// What is wrong with the certificates, by each node's own clock. What is the same for several
-/// members is said once.
+/// Checks each member's certificate against its node's clock, merging identical findings.
 fn certificates(
     config: &RunConfig,
     bundles: &[Read<'_>],
     facts: &BTreeMap<MemberName, Facts>,
 ) -> Vec<Finding> {
     let mut found: Vec<(Finding, Vec<&str>)> = Vec::new();
-    for read in bundles {
-        let name = &read.0.name;
-        let ahead = facts.get(name).map_or(0, |f| f.ahead_ms / 1000);
-        for finding in certificate(config, read, config.at_unix + ahead) {
+    for bundle in bundles {
+        let name = &bundle.0.name;
+        let skew_secs = facts.get(name).map_or(0, |f| f.ahead_ms / 1000);
+        for finding in certificate(config, bundle, config.at_unix + skew_secs) {
             let name = name.as_str();
             match found.iter_mut().find(|(known, _)| known.says == finding.says) {
                 Some((_, names)) => names.push(name),
@@ -226,19 +226,18 @@ fn certificates(
     found
         .into_iter()
         .map(|(finding, names)| {
-            let whose = match names.len() {
+            let owners = match names.len() {
                 n if n > 1 && n == config.cluster.members.len() => all(n, "member"),
                 _ => names.join(", "),
             };
-            let says = format!("The certificate for {whose}: {}.", finding.says);
+            let says = format!("The certificate for {owners}: {}.", finding.says);
             let node = finding.node.filter(|_| names.len() == 1);
             Finding { node, says, ..finding }
         })
         .collect()
 }
 
-/// What is wrong with the certificate with which the nodes connect, where clients have a CA of their
-/// own.
+/// Checks the nodes' client certificate, if clients have a separate CA.
 fn client_certificate(config: &RunConfig) -> Vec<Finding> {
     let first = config.cluster.members.first().map(|member| &member.name);
     let Some((name, (client, key))) = first.and_then(|n| Some((n, config.vault.client(n)?))) else {
@@ -255,15 +254,15 @@ fn client_certificate(config: &RunConfig) -> Vec<Finding> {
     found.into_iter().map(|f| Finding { node: None, cause: cause.to_owned(), ..f }).collect()
 }
 
-/// A member's certificate files, read, or why they cannot be.
+/// A member and the result of parsing its certificate files.
 type Read<'a> = (&'a Member, Result<Bundle, BadBundle>);
 
 fn bundles(config: &RunConfig) -> Vec<Read<'_>> {
-    let read = config.cluster.members.iter().filter_map(|member| {
+    let parsed = config.cluster.members.iter().filter_map(|member| {
         let (files, key) = config.vault.tls(&member.name)?;
         Some((member, Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key)))
     });
-    read.collect()
+    parsed.collect()
 }
 
 fn certificate(config: &RunConfig, (member, bundle): &Read<'_>, now_unix: i64) -> Vec<Finding> {
@@ -278,11 +277,11 @@ fn certificate(config: &RunConfig, (member, bundle): &Read<'_>, now_unix: i64) -
     rows.filter_map(|row| failures::certificate(name, row)).collect()
 }
 
-/// How the run ended, and what its proofs found wrong.
+/// Returns the findings of verification and the outcome of the run.
 #[must_use]
 pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
-    let asked = run.nodes.values().any(|progress| progress.proved);
-    let mut found = if asked { verify::findings(state) } else { Vec::new() };
+    let verified = run.nodes.values().any(|progress| progress.proved);
+    let mut found = if verified { verify::findings(state) } else { Vec::new() };
     if config.intent == Intent::Up && run.cleared && !run.reconciles {
         found.extend(reconcile::ignored_settings(
             run.nodes.values().filter_map(|node| node.facts.as_ref()),
@@ -290,39 +289,49 @@ pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Fi
     }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
-    let inside = run.nodes.iter().filter(|(name, _)| config.changes() || !run.is_outside(name));
-    let at_end = inside.map(|(_, progress)| progress).all(|progress| {
+    let participants =
+        run.nodes.iter().filter(|(name, _)| config.changes() || !run.is_outside(name));
+    let completed = participants.map(|(_, progress)| progress).all(|progress| {
         last.and_then(|step| progress.ended.get(step)).is_some_and(|o| went_well(config.intent, *o))
     });
-    // What was told while members were asked counts as much as what is judged from their answers.
-    let refuted = |f: &Finding| matches!(f.id.as_str(), "no-answer" | "restarted");
+    // Findings emitted while querying the members also fail verification.
+    let fails_verification = |f: &Finding| matches!(f.id.as_str(), "no-answer" | "restarted");
     let agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
-        && !state.findings.iter().any(refuted)
+        && !state.findings.iter().any(fails_verification)
         && !found.iter().any(|f| f.severity == Severity::Stop);
-    // With etcd's own users, a healthy cluster refuses to write for us.
-    let proved = state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::sees_all(state);
-    let note = |f: &Finding| matches!(f.id.as_str(), "etcd-users" | "release-kept");
-    let to_look_at = found.iter().chain(&state.findings).any(|f| !note(f));
+    // With authentication enabled, even a healthy cluster denies the test write.
+    let write_verified =
+        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::sees_all(state);
+    let is_informational = |f: &Finding| matches!(f.id.as_str(), "etcd-users" | "release-kept");
+    let has_warnings = found.iter().chain(&state.findings).any(|f| !is_informational(f));
     let differs = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Differs));
-    if differs && run.reconciles && agree && at_end {
-        let wrong = "a node differs from the file in a way that was not in the plan";
-        let right = format!("Run `quorate check {}` to see how.", config.cluster.name);
-        found.push(findings::found("cannot-change", None, &[("wrong", &wrong), ("right", &right)]));
+    if differs && run.reconciles && agree && completed {
+        let problem = "a node differs from the file in a way that was not in the plan";
+        let remedy = format!("Run `quorate check {}` to see how.", config.cluster.name);
+        found.push(findings::found(
+            "cannot-change",
+            None,
+            &[("wrong", &problem), ("right", &remedy)],
+        ));
     }
     let ended = match config.intent {
         _ if !run.cleared && config.changes() && !state.stopping => Ended::Refused,
         _ if run.came_second() => Ended::Refused,
         Intent::Up
-            if run.write_proof == WriteProof::Over && at_end && agree && proved && !differs =>
+            if run.write_proof == WriteProof::Over
+                && completed
+                && agree
+                && write_verified
+                && !differs =>
         {
             Ended::Well
         }
-        Intent::Reset if at_end => Ended::Well,
+        Intent::Reset if completed => Ended::Well,
         Intent::Up | Intent::Reset if stopped || state.stopping => Ended::Stopped,
         Intent::Up | Intent::Reset => Ended::Incomplete,
         Intent::Check | Intent::Members if stopped => Ended::Stopped,
-        Intent::Check | Intent::Members if !asked || !at_end || !agree => Ended::Incomplete,
-        Intent::Check if differs || to_look_at => Ended::WithFindings,
+        Intent::Check | Intent::Members if !verified || !completed || !agree => Ended::Incomplete,
+        Intent::Check if differs || has_warnings => Ended::WithFindings,
         Intent::Check | Intent::Members => Ended::Well,
     };
     (found, ended)

@@ -1,4 +1,4 @@
-//! A drill in a run that stays: who is stopped and brought back, and when it is over.
+//! Coordinates a failure drill: stops and restarts members while test clients read and write.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -23,36 +23,35 @@ use crate::{
     },
 };
 
-/// So many tenths of a second the clients work before the first member is stopped.
+/// The clients run for this many pulses (100 ms each) before the first member is stopped.
 const WARM: u64 = 10;
-/// How long whoever came back may take to catch up.
+/// How long a restarted member may take to catch up.
 const CATCH_UP: Duration = Duration::from_mins(1);
-/// How often a node that is lost meanwhile is called again.
+/// How often to retry starting a member after a failure or a lost connection.
 const TRIES: u32 = 10;
 
-/// A drill under way.
+/// The state of a running drill.
 pub(super) struct Drill {
     clients: Clients,
-    /// Is stopped when the clients are warm.
+    /// The member to stop once the clients have warmed up.
     wanted: Option<MemberName>,
     pulses: u64,
-    /// What is being done, and how often the way there was lost.
+    /// For each node with a job in progress: whether the job is a start, and its retry count.
     acting: BTreeMap<MemberName, (bool, u32)>,
-    /// Who is stopped.
     stopped: BTreeSet<MemberName>,
-    /// Who is brought back as soon as it is stopped.
+    /// Members to restart as soon as their stop completes.
     returning: BTreeSet<MemberName>,
-    /// Who is not yet where the others are.
+    /// Restarted members that have not caught up yet.
     behind: BTreeSet<MemberName>,
-    /// Who came back last: all is read back through it.
+    /// The member restarted last. The writes are read back through it.
     last: MemberName,
-    /// It shall end; by then whoever came back has caught up, or it ends without.
+    /// The deadline for members to catch up, set once the drill is asked to end.
     ending: Option<Instant>,
     proving: bool,
 }
 
 impl Coordinator {
-    /// What the person wants of the drill.
+    /// Handles a drill command from the user.
     pub(super) fn drill(&mut self, step: DrillStep) {
         match step {
             DrillStep::Stop { node, typed } => {
@@ -65,8 +64,8 @@ impl Coordinator {
         }
     }
 
-    fn drilled(&mut self, what: Drilled) {
-        self.tell(RunEvent::Drill { what });
+    fn drilled(&mut self, event: Drilled) {
+        self.tell(RunEvent::Drill { what: event });
     }
 
     fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
@@ -75,8 +74,8 @@ impl Coordinator {
         {
             return Err("A drill needs a healthy cluster.".to_owned());
         }
-        let all = self.config.cluster.members.len();
-        let gone = self.drill.as_ref().map_or(0, |d| {
+        let total = self.config.cluster.members.len();
+        let down = self.drill.as_ref().map_or(0, |d| {
             let stopping = d.acting.keys().filter(|n| !d.stopped.contains(n)).count();
             d.stopped.len() + stopping + usize::from(d.wanted.is_some())
         });
@@ -86,7 +85,7 @@ impl Coordinator {
         if busy || self.config.cluster.member(node).is_none() {
             return Err(format!("{node} is not running."));
         }
-        match may_stop(all, gone, self.config.practice) {
+        match may_stop(total, down, self.config.practice) {
             May::Safe => {}
             May::Typed if typed == Some(node.as_str()) => {}
             May::Typed => {
@@ -142,8 +141,8 @@ impl Coordinator {
     }
 
     fn cut_off(&mut self, node: &MemberName) {
-        let leads = self.state.drill.as_ref().and_then(|d| d.leads.as_ref());
-        let led = leads.is_some_and(|(leader, ..)| leader == node);
+        let leadership = self.state.drill.as_ref().and_then(|d| d.leads.as_ref());
+        let led = leadership.is_some_and(|(leader, ..)| leader == node);
         self.drilled(Drilled::Stopping { node: node.clone(), led });
         if let Some(drill) = &mut self.drill {
             drill.acting.insert(node.clone(), (false, 0));
@@ -151,11 +150,11 @@ impl Coordinator {
         self.send_drill(node, Job::Apply(Box::new(drill::stop())));
     }
 
-    /// Everybody who is stopped is started again, all at once: a quorum may need them all. Whoever is
-    /// being stopped follows.
+    /// Restarts all stopped members at once, since a quorum may need them all. Members that are
+    /// still stopping are restarted afterward.
     fn bring_back(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        let stopping = drill.acting.iter().filter(|(_, (starts, _))| !starts);
+        let stopping = drill.acting.iter().filter(|(_, (is_start, _))| !is_start);
         drill.returning.extend(stopping.map(|(node, _)| node.clone()));
         let idle = |n: &&MemberName| !drill.acting.contains_key(*n);
         let nodes: Vec<_> = drill.stopped.iter().filter(idle).cloned().collect();
@@ -164,12 +163,12 @@ impl Coordinator {
         }
     }
 
-    fn start_member(&mut self, node: &MemberName, losses: u32) {
+    fn start_member(&mut self, node: &MemberName, retries: u32) {
         let Some(drill) = &mut self.drill else { return };
-        drill.acting.insert(node.clone(), (true, losses));
+        drill.acting.insert(node.clone(), (true, retries));
         drill.behind.insert(node.clone());
         drill.returning.remove(node);
-        let first = losses == 0;
+        let first = retries == 0;
         if first {
             self.drilled(Drilled::Starting { node: node.clone() });
             self.send_drill(node, Job::Apply(Box::new(drill::start())));
@@ -183,58 +182,59 @@ impl Coordinator {
 
     fn send_drill(&self, node: &MemberName, job: Job) {
         if let Some((worker, _)) = self.workers.get(node) {
-            // A worker that has ended is a bug of ours; the node's timer remains.
+            // Sending fails only if the worker died. The node's timer still restarts etcd.
             let _ = worker.send(job);
         }
     }
 
-    /// Whether that report was about the drill.
-    pub(super) fn drill_done(&mut self, node: &MemberName, done: &Done) -> bool {
-        let Some((starts, losses)) = self.drill.as_ref().and_then(|d| d.acting.get(node).copied())
+    /// Handles a job's result. Returns `false` if the job was not part of the drill.
+    pub(super) fn drill_done(&mut self, node: &MemberName, result: &Done) -> bool {
+        let Some((is_start, retries)) =
+            self.drill.as_ref().and_then(|d| d.acting.get(node).copied())
         else {
             return false;
         };
-        match done {
+        match result {
             Done::Surveyed(_) => {
                 self.send_drill(node, Job::Apply(Box::new(drill::start())));
                 return true;
             }
-            Done::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) if starts => {
+            Done::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) if is_start => {
                 self.is_back(node, false);
             }
             Done::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) => {
-                let mut returns = false;
+                let mut should_restart = false;
                 if let Some(drill) = &mut self.drill {
                     drill.acting.remove(node);
                     drill.stopped.insert(node.clone());
                     drill.last = node.clone();
-                    returns = drill.returning.contains(node);
+                    should_restart = drill.returning.contains(node);
                 }
                 self.drilled(Drilled::Stopped { node: node.clone() });
-                if returns {
+                if should_restart {
                     self.start_member(node, 0);
                 }
             }
             Done::Applied(TaskOutcome::Failed { error, .. }) => {
-                let what = if starts { "started" } else { "stopped" };
-                let says = format!("{node} could not be {what}: {error}.");
+                let action = if is_start { "started" } else { "stopped" };
+                let says = format!("{node} could not be {action}: {error}.");
                 self.drilled(Drilled::Failed { says });
-                self.after_failure(node, starts, losses);
+                self.after_failure(node, is_start, retries);
             }
             _ => {
                 let says = format!("{node} cannot be reached; its timer restarts it.");
                 self.drilled(Drilled::Failed { says });
-                self.after_failure(node, starts, losses);
+                self.after_failure(node, is_start, retries);
             }
         }
         self.drill_goes_on();
         true
     }
 
-    /// What began to stop is brought back; what does not come back is tried again, and left to its
-    /// timer in the end.
-    fn after_failure(&mut self, node: &MemberName, starts: bool, losses: u32) {
-        if starts && losses >= TRIES {
+    /// Restarts the member after a failed stop or start. Once the retries run out, the node's timer
+    /// has to restart it.
+    fn after_failure(&mut self, node: &MemberName, is_start: bool, retries: u32) {
+        if is_start && retries >= TRIES {
             if let Some(drill) = &mut self.drill {
                 drill.acting.remove(node);
                 drill.stopped.remove(node);
@@ -244,7 +244,7 @@ impl Coordinator {
         if let Some(drill) = &mut self.drill {
             drill.stopped.insert(node.clone());
         }
-        self.start_member(node, losses + 1);
+        self.start_member(node, retries + 1);
     }
 
     fn is_back(&mut self, node: &MemberName, by_timer: bool) {
@@ -256,10 +256,10 @@ impl Coordinator {
         self.drilled(Drilled::Back { node: node.clone(), by_timer });
     }
 
-    /// Takes in what the clients see.
-    pub(super) fn drill_saw(&mut self, what: &Drilled) {
+    /// Handles an event from the drill's clients.
+    pub(super) fn drill_saw(&mut self, event: &Drilled) {
         let Some(drill) = &mut self.drill else { return };
-        match what {
+        match event {
             Drilled::Pulse(pulse) => {
                 drill.pulses += u64::from(pulse.written > 0 || drill.pulses > 0);
                 if drill.pulses >= WARM
@@ -270,8 +270,9 @@ impl Coordinator {
                 }
             }
             Drilled::Member { node, up: true, .. } => {
-                let alone = drill.stopped.contains(node) && !drill.acting.contains_key(node);
-                if alone {
+                let restarted_by_timer =
+                    drill.stopped.contains(node) && !drill.acting.contains_key(node);
+                if restarted_by_timer {
                     drill.behind.insert(node.clone());
                     let node = node.clone();
                     self.is_back(&node, true);
@@ -285,7 +286,7 @@ impl Coordinator {
         self.drill_goes_on();
     }
 
-    /// Ends it: everybody is brought back first.
+    /// Begins ending the drill by restarting all stopped members.
     pub(super) fn end_drill(&mut self) {
         let Some(drill) = &mut self.drill else { return };
         drill.wanted = None;
@@ -296,18 +297,18 @@ impl Coordinator {
 
     fn drill_goes_on(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        let Some(until) = drill.ending else { return };
+        let Some(deadline) = drill.ending else { return };
         let all_back = drill.acting.is_empty() && drill.stopped.is_empty();
-        let same = drill.behind.is_empty() || Instant::now() > until;
-        if drill.proving && Instant::now() > until + CATCH_UP {
+        let caught_up = drill.behind.is_empty() || Instant::now() > deadline;
+        if drill.proving && Instant::now() > deadline + CATCH_UP {
             let says = "The writes could not be checked: no member can be reached.".to_owned();
             self.drilled(Drilled::Failed { says });
             return self.drill_over();
         }
         if all_back && drill.pulses == 0 {
-            // No client got as far as a write: there is nothing to read back.
+            // No write succeeded, so there is nothing to read back.
             self.drill_over();
-        } else if all_back && same && !drill.proving {
+        } else if all_back && caught_up && !drill.proving {
             drill.proving = true;
             drill.clients.finish(drill.last.clone());
         }
@@ -337,7 +338,7 @@ mod tests {
         ssh::Cancel,
     };
 
-    /// Lets nobody in.
+    /// Fails every connection attempt.
     struct Closed;
 
     impl Connector for Closed {
@@ -352,57 +353,57 @@ mod tests {
         }
     }
 
-    /// A coordinator whose cluster is up, what it tells, and what its threads report.
+    /// Returns a coordinator with a healthy cluster, and the receivers for its events and messages.
     fn with_running_cluster() -> (Coordinator, mpsc::Receiver<Stamped>, mpsc::Receiver<Message>) {
         let dir = tempfile::tempdir().unwrap();
-        let (events, told) = mpsc::channel();
+        let (events, emitted) = mpsc::channel();
         let mut coordinator = Coordinator::new(fake_host::config(dir.path()), events);
         let (reports, reported) = mpsc::sync_channel(64);
         coordinator.verdict = Some(Ended::Well);
         coordinator.connect = Some(Arc::new(Closed));
         coordinator.inbox = Some(reports);
-        (coordinator, told, reported)
+        (coordinator, emitted, reported)
     }
 
     #[test]
-    fn whoever_is_still_being_stopped_is_brought_back_too() {
-        let (mut coordinator, told, _reported) = with_running_cluster();
+    fn members_that_are_still_stopping_are_restarted_too() {
+        let (mut coordinator, emitted, _reported) = with_running_cluster();
         let nodes = ["icc-etcd-1", "icc-etcd-2"].map(|name| name.parse::<MemberName>().unwrap());
-        let done = Done::Applied(TaskOutcome::Changed);
+        let result = Done::Applied(TaskOutcome::Changed);
         for node in &nodes {
             coordinator.drill(DrillStep::Stop { node: node.clone(), typed: None });
             coordinator.drill.as_mut().unwrap().pulses = WARM;
         }
         coordinator.drill_saw(&Drilled::Pulse(Pulse { written: 1, ..Pulse::default() }));
-        coordinator.drill_done(&nodes[0], &done);
+        coordinator.drill_done(&nodes[0], &result);
         let starting = || -> Vec<_> {
             let started = |stamped: Stamped| match stamped.event {
                 RunEvent::Drill { what: Drilled::Starting { node } } => Some(node),
                 _ => None,
             };
-            told.try_iter().filter_map(started).collect()
+            emitted.try_iter().filter_map(started).collect()
         };
         assert_eq!(starting(), [] as [MemberName; 0]);
         coordinator.drill(DrillStep::Back);
         assert_eq!(starting(), nodes[..1]);
-        coordinator.drill_done(&nodes[1], &done);
+        coordinator.drill_done(&nodes[1], &result);
         assert_eq!(starting(), nodes[1..]);
         coordinator.drill_over();
     }
 
     #[test]
-    fn a_drill_whose_clients_are_let_in_nowhere_says_so_and_can_be_ended() {
-        let (mut coordinator, told, reported) = with_running_cluster();
+    fn a_drill_reports_connection_failures_and_can_still_end() {
+        let (mut coordinator, emitted, reported) = with_running_cluster();
         let node = "icc-etcd-1".parse().unwrap();
         coordinator.drill(DrillStep::Stop { node, typed: None });
-        let said = reported.iter().find_map(|report| match report {
+        let message = reported.iter().find_map(|report| match report {
             Message::Event(RunEvent::Drill { what: Drilled::Failed { says } }) => Some(says),
             _ => None,
         });
-        assert!(said.unwrap().contains("cannot connect to icc-etcd-"));
+        assert!(message.unwrap().contains("cannot connect to icc-etcd-"));
         coordinator.drill(DrillStep::End);
         let over = |event| matches!(event, RunEvent::Drill { what: Drilled::Ended });
-        assert!(told.try_iter().any(|stamped| over(stamped.event)));
+        assert!(emitted.try_iter().any(|stamped| over(stamped.event)));
         assert!(coordinator.drill.is_none());
     }
 }

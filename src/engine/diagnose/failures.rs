@@ -1,5 +1,4 @@
-//! What a run itself finds wrong: the name, words and remedy of each finding. What it means for the
-//! cluster is in the catalogue, with the other findings.
+//! Maps the engine's errors to findings in the catalog.
 
 use crate::{
     cluster::MemberName,
@@ -74,8 +73,8 @@ pub(crate) fn unusable(node: &MemberName, reason: &str) -> Finding {
 }
 
 /// Converts a failed certificate check to a finding, keeping the wording of `certs inspect`.
-pub(crate) fn certificate(node: &MemberName, row: Requirement) -> Option<Finding> {
-    let id = match row.check {
+pub(crate) fn certificate(node: &MemberName, requirement: Requirement) -> Option<Finding> {
+    let id = match requirement.check {
         Check::Chain => "certificate-chain",
         Check::Key => "certificate-key",
         Check::Dates => "certificate-dates",
@@ -83,16 +82,16 @@ pub(crate) fn certificate(node: &MemberName, row: Requirement) -> Option<Finding
         Check::Server | Check::Client => "certificate-usage",
         Check::Strength => "certificate-weak",
     };
-    let remedy = row.remedy.unwrap_or_default();
-    let finding = Finding { remedy, ..certificate_finding(id, node, row.says) };
-    match row.verdict {
+    let remedy = requirement.remedy.unwrap_or_default();
+    let finding = Finding { remedy, ..certificate_finding(id, node, requirement.says) };
+    match requirement.verdict {
         Verdict::Ok => None,
         Verdict::Look => Some(finding.look()),
         Verdict::Wrong => Some(finding),
     }
 }
 
-/// The member's files cannot be read; why is a clause.
+/// The member's certificate files cannot be parsed. `reason` is a lowercase clause.
 pub(crate) fn unreadable(node: &MemberName, reason: String) -> Finding {
     certificate_finding("certificate-unusable", node, reason)
 }
@@ -103,8 +102,8 @@ fn certificate_finding(id: &str, node: &MemberName, clause: String) -> Finding {
     Finding { says: clause, cause, ..found(id, Some(node), &[]) }
 }
 
-/// The member does not answer its clients; why is a clause. `unit` is what systemd says of its etcd,
-/// `log` its last lines.
+/// The member does not respond to clients. `unit` is systemd's `ActiveState` for etcd, and `log` is
+/// the end of its journal.
 pub(crate) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]) -> Finding {
     let key = match unit {
         "active" => "no-answer/active",
@@ -117,14 +116,13 @@ pub(crate) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]
     Finding { evidence, ..found(key, Some(node), &[("reason", &fault)]) }
 }
 
-/// The member does not answer its clients, because its certificate has expired; perhaps the one on this
-/// computer has, too.
-pub(crate) fn expired(node: &MemberName, here: bool) -> Finding {
-    let key = if here { "no-answer/expired/renew" } else { "no-answer/expired" };
+/// The member does not respond to clients because its certificate has expired.
+pub(crate) fn expired(node: &MemberName, local_copy_expired: bool) -> Finding {
+    let key = if local_copy_expired { "no-answer/expired/renew" } else { "no-answer/expired" };
     found(key, Some(node), &[])
 }
 
-/// The member's etcd no longer runs after the proof, or began to run during it: what its node said.
+/// etcd stopped or restarted during verification. `unit` is systemd's status output.
 pub(crate) fn restarted(node: &MemberName, unit: &str) -> Finding {
     let evidence = unit.lines().map(str::to_owned).collect();
     Finding { evidence, ..found("restarted", Some(node), &[]) }

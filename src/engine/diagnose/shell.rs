@@ -5,12 +5,12 @@
 
 use crate::{cluster::MemberName, event::Finding, findings, sanitize};
 
-/// Longest line that is read, in bytes.
+/// Longer lines are truncated.
 const LONGEST: usize = 1024;
-/// Of a flood only so many lines of each piece are read, the last ones.
+/// Only the last lines of each chunk are scanned, so that a flood of output stays cheap.
 const LINES: usize = 64;
 
-/// Reads the output of one shell.
+/// Scans the output of one shell incrementally.
 #[derive(Debug)]
 pub struct ShellDiagnosis {
     node: MemberName,
@@ -18,19 +18,18 @@ pub struct ShellDiagnosis {
 }
 
 impl ShellDiagnosis {
-    /// To a shell on that node.
     #[must_use]
     pub fn of(node: MemberName) -> Self {
         Self { node, partial: Vec::new() }
     }
 
-    /// Takes in more output, and returns the known mistakes in it.
+    /// Consumes a chunk of output, and returns the findings in the lines that it completes.
     pub fn read(&mut self, bytes: &[u8]) -> Vec<Finding> {
         let mut pieces = bytes.split(|byte| b"\r\n".contains(byte)).peekable();
         let mut lines = Vec::new();
         while let Some(piece) = pieces.next() {
-            let room = LONGEST.saturating_sub(self.partial.len());
-            self.partial.extend(piece.iter().take(room));
+            let available = LONGEST.saturating_sub(self.partial.len());
+            self.partial.extend(piece.iter().take(available));
             if pieces.peek().is_some() {
                 lines.push(std::mem::take(&mut self.partial));
             }
@@ -48,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_labs_own_lines_are_overheard_in_any_pieces() {
+    fn detects_errors_across_chunk_boundaries() {
         let apt = "root@n1:~# apt-get install etcd\r\nReading package lists... Done\r\n\
                    \x1b[1mE: \x1b[0mPackage 'etcd' has no installation candidate\r\n";
         for cut in 0..apt.len() {
@@ -58,27 +57,27 @@ mod tests {
             let ids: Vec<_> = found.iter().map(|f| f.id.as_str()).collect();
             assert_eq!(ids, ["no-candidate"], "{cut}");
         }
-        for (said, id) in [
+        for (output, id) in [
             ("Error: unknown flag: --ca-file\n", "etcdctl-other-api"),
             ("flag provided but not defined: -insecure-transport\n", "etcdctl-other-api"),
             ("open /etc/etcd/etcd.pem: no such file or directory\n", "file-missing"),
         ] {
-            let found = ShellDiagnosis::of("n1".parse().unwrap()).read(said.as_bytes());
-            assert_eq!(found.iter().map(|f| f.id.as_str()).collect::<Vec<_>>(), [id], "{said}");
+            let found = ShellDiagnosis::of("n1".parse().unwrap()).read(output.as_bytes());
+            assert_eq!(found.iter().map(|f| f.id.as_str()).collect::<Vec<_>>(), [id], "{output}");
         }
     }
 
     #[test]
-    fn promise_6_nothing_that_was_typed_comes_out() {
-        let said = "# apt-get install s3cret\nE: Unable to locate package s3cret\n\
+    fn promise_6_findings_contain_no_typed_input() {
+        let output = "# apt-get install s3cret\nE: Unable to locate package s3cret\n\
                     Error: unknown flag: --s3cret\nopen /tmp/s3cret: no such file or directory\n";
-        let found = ShellDiagnosis::of("n1".parse().unwrap()).read(said.as_bytes());
+        let found = ShellDiagnosis::of("n1".parse().unwrap()).read(output.as_bytes());
         assert_eq!(found.len(), 3, "{found:?}");
         assert!(!format!("{found:?}").contains("s3cret"), "{found:?}");
     }
 
     #[test]
-    fn a_flood_costs_little_and_is_not_kept() {
+    fn long_lines_are_truncated() {
         let mut shell = ShellDiagnosis::of("n1".parse().unwrap());
         assert!(shell.read(&vec![b'x'; 1_000_000]).is_empty());
         assert!(shell.partial.len() <= LONGEST);
