@@ -1,55 +1,40 @@
-//! Whether a member is in the right cluster, and knows the right members.
+//! Checks a member's identity and member list against the plan.
 
 use std::collections::BTreeSet;
 
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
     event::{Finding, observation::MemberSeen},
+    findings::found,
 };
 
-/// Whether it is who it must be.
+/// Checks the member and cluster IDs.
 pub(super) fn identity(
     name: &MemberName,
-    seen: &MemberSeen,
+    status: &MemberSeen,
     id: MemberId,
     cluster: ClusterId,
 ) -> Option<Finding> {
-    if seen.cluster != cluster {
-        return Some(Finding::stop(
+    if status.cluster != cluster {
+        return Some(found(
             "other-cluster",
             Some(name),
-            format!("{name} belongs to cluster {}, not to {cluster}.", seen.cluster),
-            "Two clusters run on these nodes.",
-            "Find out which one is in use before you change anything: etcdctl member list",
+            &[("actual", &status.cluster), ("expected", &cluster)],
         ));
     }
-    (seen.id != id).then(|| {
-        Finding::stop(
-            "other-member",
-            Some(name),
-            format!("{name} is member {}, not {id}.", seen.id),
-            "It runs with another address or on another member's data.",
-            "Compare /etc/default/etcd there with the plan.",
-        )
-    })
+    (status.id != id)
+        .then(|| found("other-member", Some(name), &[("actual", &status.id), ("expected", &id)]))
 }
 
-/// Whether it knows all members of the plan. Others may have been added since.
+/// Checks that the member lists every planned member. Extra ones may have been added since.
 pub(super) fn members(
     name: &MemberName,
-    seen: &MemberSeen,
-    wanted: &BTreeSet<MemberId>,
+    status: &MemberSeen,
+    planned_ids: &BTreeSet<MemberId>,
 ) -> Option<Finding> {
-    let known: BTreeSet<_> = seen.knows.iter().map(|k| k.id).collect();
-    let missing = wanted.difference(&known).count();
+    let known: BTreeSet<_> = status.knows.iter().map(|k| k.id).collect();
+    let missing = planned_ids.difference(&known).count();
     (missing > 0).then(|| {
-        let all = wanted.len();
-        Finding::stop(
-            "other-members",
-            Some(name),
-            format!("{name} does not know {missing} of the {all} members."),
-            "It may not have heard of a change yet, or it is cut off from the others.",
-            "Compare what each member says: etcdctl member list",
-        )
+        found("other-members", Some(name), &[("missing", &missing), ("total", &planned_ids.len())])
     })
 }

@@ -1,10 +1,11 @@
-//! What broken paths between members have in common, said once.
+//! Reports failed connections between members, grouping those with a common cause.
 
 use std::{collections::BTreeSet, fmt};
 
 use crate::{
     cluster::{CLIENT_PORT, MemberName, PEER_PORT},
     event::{Finding, RunState, observation::PathSeen},
+    findings,
 };
 
 /// Why a member cannot reach another. The run log keeps it as text.
@@ -12,16 +13,16 @@ use crate::{
 pub enum PathFault {
     /// The connection was refused: nothing listens there, or a firewall rejects it.
     Refused(u16),
-    /// Nothing came back at all.
+    /// The connection timed out.
     Silent(u16),
     /// Small packets get through, large ones do not.
     LargePackets(u16),
-    /// As a clause.
+    /// Any other error, as a lowercase clause.
     Other(String),
 }
 
 impl PathFault {
-    /// The fault of which this is the text.
+    /// The inverse of `Display`.
     fn read(text: &str) -> Self {
         let kinds = [Self::Refused, Self::Silent, Self::LargePackets];
         let known = [PEER_PORT, CLIENT_PORT].into_iter().flat_map(|port| kinds.map(|k| k(port)));
@@ -31,36 +32,23 @@ impl PathFault {
             .unwrap_or_else(|| Self::Other(text.to_owned()))
     }
 
-    fn cause(&self) -> &'static str {
-        match self {
-            Self::Refused(_) => {
-                "Nothing listens at that address, or a firewall rejects the connection."
-            }
-            Self::Silent(_) => "Packets are dropped: not even a refusal came back.",
-            Self::LargePackets(_) => "Packets of the usual size are lost on the way.",
-            Self::Other(_) => {
-                "Members show each other their certificates, in both directions. The other way \
-                 round may still work."
-            }
-        }
-    }
-
-    fn remedy(&self, to: &str) -> String {
-        match self {
-            Self::Refused(_) => {
-                format!("On {to}: ss -ltn shows who listens, nft list ruleset the firewall.")
-            }
-            Self::Silent(port) => {
-                format!("Let port {port} through the firewall; on {to}: nft list ruleset")
-            }
-            Self::LargePackets(_) => {
-                "Check the MTU of every interface on the way, tunnels included: ip link".to_owned()
-            }
-            Self::Other(_) => {
-                "Compare the certificates' names with the addresses: quorate certs inspect"
-                    .to_owned()
-            }
-        }
+    /// Builds the finding. `key` selects the headline, and the fault selects the cause and remedy.
+    fn finding(
+        &self,
+        key: &str,
+        node: &MemberName,
+        values: &[(&str, &dyn fmt::Display)],
+    ) -> Finding {
+        let mut values = values.to_vec();
+        values.push(("fault", self));
+        let (variant, port) = match self {
+            Self::Refused(port) => ("refused", port),
+            Self::Silent(port) => ("timeout", port),
+            Self::LargePackets(port) => ("mtu", port),
+            Self::Other(_) => return findings::found(key, Some(node), &values),
+        };
+        values.push(("port", port));
+        findings::found(&format!("{key}/{variant}"), Some(node), &values)
     }
 }
 
@@ -77,11 +65,11 @@ impl fmt::Display for PathFault {
     }
 }
 
-/// The findings of all broken paths to members that are up.
+/// Reports the failed connections to members that are up.
 pub(super) fn broken(state: &RunState) -> Vec<Finding> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
-    let all: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
-    let mut left: Vec<_> = all
+    let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
+    let mut ungrouped: Vec<_> = paths
         .iter()
         .filter(|path| up(&path.to))
         .filter_map(|path| Some((*path, PathFault::read(path.fault.as_ref()?))))
@@ -89,49 +77,40 @@ pub(super) fn broken(state: &RunState) -> Vec<Finding> {
     let mut found = Vec::new();
     for node in &state.nodes {
         let name = &node.plan.name;
-        let inward = common(&left, name, |path| &path.to, &all);
-        let outward = common(&left, name, |path| &path.from, &all);
-        let (says, fault) = match (inward, outward) {
-            (Some(fault), Some(same)) if fault == same => {
-                (format!("{name} and the other members cannot reach each other: {fault}."), fault)
-            }
-            (Some(fault), _) => (format!("No other member can reach {name}: {fault}."), fault),
-            (None, Some(fault)) => {
-                (format!("{name} cannot reach any other member: {fault}."), fault)
-            }
+        let inbound = common(&ungrouped, name, |path| &path.to, &paths);
+        let outbound = common(&ungrouped, name, |path| &path.from, &paths);
+        let (key, fault) = match (inbound, outbound) {
+            (Some(fault), Some(same)) if fault == same => ("path/isolated", fault),
+            (Some(fault), _) => ("path/inbound", fault),
+            (None, Some(fault)) => ("path/outbound", fault),
             (None, None) => continue,
         };
         let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
-        left.retain(|(path, other)| !(concerns(path) && *other == fault));
-        let remedy = fault.remedy(name.as_str());
-        found.push(Finding::stop("path", Some(name), says, fault.cause(), remedy));
+        ungrouped.retain(|(path, other)| !(concerns(path) && *other == fault));
+        found.push(fault.finding(key, name, &[("target", name)]));
     }
-    found.extend(left.into_iter().map(|(path, fault)| one(path, &fault)));
+    found.extend(ungrouped.into_iter().map(|(path, fault)| one(path, &fault)));
     found
 }
 
-/// The one fault of all paths that have this member at that end, if there are several.
+/// Returns the fault shared by all paths whose `end` is `name`, if there are at least two.
 fn common(
     broken: &[(&PathSeen, PathFault)],
     name: &MemberName,
     end: impl Fn(&PathSeen) -> &MemberName,
-    all: &[&PathSeen],
+    paths: &[&PathSeen],
 ) -> Option<PathFault> {
     let faults: Vec<_> =
         broken.iter().filter(|(path, _)| end(path) == name).map(|(_, fault)| fault).collect();
-    let calls = all.iter().filter(|path| end(path) == name).count();
+    let attempts = paths.iter().filter(|path| end(path) == name).count();
     let kinds: BTreeSet<_> = faults.iter().collect();
-    (faults.len() > 1 && faults.len() == calls && kinds.len() == 1)
+    (faults.len() > 1 && faults.len() == attempts && kinds.len() == 1)
         .then(|| faults.first().map(|fault| (*fault).clone()))?
 }
 
 fn one(path: &PathSeen, fault: &PathFault) -> Finding {
     let PathSeen { from, to, address, .. } = path;
-    let clients = [PathFault::Refused, PathFault::Silent].map(|kind| kind(CLIENT_PORT));
-    let says = if clients.contains(fault) {
-        format!("{to} answers on port {CLIENT_PORT} locally, but not from {from}: {fault}.")
-    } else {
-        format!("{from} cannot reach {to} ({address}): {fault}.")
-    };
-    Finding::stop("path", Some(from), says, fault.cause(), fault.remedy(to.as_str()))
+    let client_port_faults = [PathFault::Refused, PathFault::Silent].map(|kind| kind(CLIENT_PORT));
+    let key = if client_port_faults.contains(fault) { "path/client-port" } else { "path" };
+    fault.finding(key, from, &[("target", to), ("address", address)])
 }
