@@ -3,11 +3,10 @@
 
 mod heard;
 mod keys;
-pub(crate) mod login;
+mod login;
 mod pasted;
 pub(crate) mod secrets;
 mod selection;
-pub(crate) mod status;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -17,8 +16,6 @@ pub(crate) use self::{
     login::{edited, named},
     pasted::paste,
     secrets::edit,
-    selection::step,
-    status::still_for,
 };
 pub use self::{
     keys::{Key, Row, member_called, rows, to_go, twins},

@@ -1,5 +1,6 @@
 //! The page for SSH access: host keys, passwords and passphrases.
 
+pub(crate) mod status;
 pub(crate) mod view;
 
 use crate::{
@@ -8,8 +9,7 @@ use crate::{
         About, Choice, Context, Dialog, Effect, Exit, KeyHint, Open, Page,
         answers::{
             access::{
-                At, compared, edit, edited, leave, login, paste, rows, secrets, status, step,
-                still_for, to_go, try_again, typing,
+                At, compared, edit, edited, leave, paste, rows, secrets, to_go, try_again, typing,
             },
             nodes,
             nodes::Tried,
@@ -81,8 +81,9 @@ impl Page for Access {
                 }
                 _ => "Kept in memory only: never written to disk, logged or recorded.".to_owned(),
             },
-            At::Login => login::status_line(cx),
-            At::Row(_) => status::marked(cx).map_or_else(String::new, |row| row.says(cx)),
+            At::Login => status::login_status(cx),
+            At::Row(_) => status::selected_row(cx)
+                .map_or_else(String::new, |row| status::row_status(&row, cx)),
             At::Continue => {
                 let all = nodes::members(&cx.nodes.form).unwrap_or_default();
                 let at = |gate: fn(&Tried) -> bool| {
@@ -181,7 +182,7 @@ impl Page for Access {
     }
 
     fn still_for(&self, cx: &Context) -> Option<Duration> {
-        still_for(cx)
+        status::still_for(cx)
     }
 }
 
@@ -209,4 +210,20 @@ fn enter(cx: &mut Context) -> Vec<Effect> {
 fn to_show<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKey> {
     let row = rows(cx).into_iter().find(|row| row.name == name)?;
     row.key.filter(|key| key.to_show()).map(|key| &key.seen)
+}
+
+/// Selects the next item if `forward`, otherwise the previous one.
+fn step(cx: &mut Context, on: bool) {
+    let mut stops: Vec<_> = rows(cx).into_iter().map(|row| At::Row(row.name)).collect();
+    stops.push(At::Login);
+    if !cx.access.secrets.is_empty() {
+        stops.push(At::Secret);
+    }
+    stops.push(At::Continue);
+    let here = stops.iter().position(|at| *at == cx.access.at).unwrap_or_default();
+    let next = if on { here + 1 } else { here.saturating_sub(1) };
+    if let Some(at) = stops.into_iter().nth(next) {
+        cx.access.at = at;
+    }
+    cx.access.moved = true;
 }

@@ -2,7 +2,7 @@
 
 use std::{net::IpAddr, time::Duration};
 
-use super::{PastedKey, kind, status::ago};
+use super::{PastedKey, kind};
 use crate::{
     cluster::{Address, MemberName},
     screen::{
@@ -72,39 +72,6 @@ pub struct Row<'a> {
     pub key: Option<&'a Key>,
     /// The login result.
     pub tried: Option<&'a Tried>,
-}
-
-impl Row<'_> {
-    /// How long ago the host showed its key; `None` if the status line does not mention it.
-    pub(super) fn age(&self, cx: &Context) -> Option<Duration> {
-        let key = self.key.filter(|key| key.open() && !key.differs())?;
-        Some(cx.now.saturating_sub(key.shown))
-    }
-
-    /// The status line for this row.
-    pub(crate) fn says(&self, cx: &Context) -> String {
-        let name = &self.name;
-        let out = matches!(self.tried, Some(Tried::Out { .. }));
-        match self.key.map(|key| (key, &key.seen.standing)) {
-            Some((key, _)) if key.differs() => {
-                format!("The key of {name} is not what you pasted. Nothing is sent to it.")
-            }
-            Some((key, _)) if key.open() => {
-                let ago = ago(self.age(cx).unwrap_or_default());
-                format!("{name} showed this key {ago}. Nothing secret has been sent to it.")
-            }
-            Some((_, Standing::Changed { .. })) => {
-                format!("The key of {name} has CHANGED. Nothing is sent to it. Enter shows both.")
-            }
-            Some((_, Standing::Revoked(_))) => format!("The key of {name} is revoked."),
-            _ if out => format!("Cannot log in to {name}; its row shows why. r tries again."),
-            Some((_, Standing::Known(at))) => {
-                format!("The key of {name} is known: {}.", cx.place(at))
-            }
-            Some(_) => format!("You accepted the key of {name}. It is saved as ssh does it."),
-            None => format!("{name} has not shown its key yet."),
-        }
-    }
 }
 
 /// The table's rows: jump hosts first, then the members.

@@ -88,16 +88,6 @@ pub fn refused(cx: &Context) -> bool {
     tried().any(refuses) && !tried().any(|tried| *tried == Tried::Trying)
 }
 
-pub(crate) fn status_line(cx: &Context) -> String {
-    if cx.access.form.editing() {
-        "Enter tries it on all machines; Esc undoes it.".to_owned()
-    } else if refused(cx) {
-        "Login refused? Type another user, for all machines.".to_owned()
-    } else {
-        "One user for all machines. Left empty, ssh decides. Type to change it.".to_owned()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use crate::screen::Model;

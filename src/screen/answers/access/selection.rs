@@ -33,19 +33,3 @@ pub(super) fn focus(cx: &mut Context) {
         None => At::Continue,
     };
 }
-
-/// Selects the next item if `on`, otherwise the previous one.
-pub(crate) fn step(cx: &mut Context, on: bool) {
-    let mut stops: Vec<_> = rows(cx).into_iter().map(|row| At::Row(row.name)).collect();
-    stops.push(At::Login);
-    if !cx.access.secrets.is_empty() {
-        stops.push(At::Secret);
-    }
-    stops.push(At::Continue);
-    let here = stops.iter().position(|at| *at == cx.access.at).unwrap_or_default();
-    let next = if on { here + 1 } else { here.saturating_sub(1) };
-    if let Some(at) = stops.into_iter().nth(next) {
-        cx.access.at = at;
-    }
-    cx.access.moved = true;
-}

@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::*;
 use crate::{
-    screen::{Context, Model, Msg, update},
+    screen::{Choice, Context, Model, Msg, pages::access::status::row_status, status_line, update},
     ssh::{
         connect::With,
         host_keys::Place,
@@ -184,7 +184,7 @@ fn promise_a_changed_key_is_never_accepted() {
     assert_eq!(model.access.at, At::Row("n2".to_owned()));
     press(&mut model, KeyCode::Enter);
     let dialog = model.dialogs.front().unwrap();
-    assert_eq!(dialog.choices(), [crate::screen::Choice::NotYet]);
+    assert_eq!(dialog.choices(), [Choice::NotYet]);
     assert!(yes(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(!model.access.keys.values().any(|key| key.accepted));
 }
@@ -253,7 +253,7 @@ fn a_login_that_failed_before_the_page_opened_is_retried_once() {
     assert!(matches!(effects.as_slice(), [Effect::Try { .. }]));
     assert!(update(&mut model, Msg::Tried { address: address(1), tried: out() }).is_empty());
     let row = rows(&model).into_iter().find(|row| row.name == "n1").unwrap();
-    assert_eq!(row.says(&model), "Cannot log in to n1; its row shows why. r tries again.");
+    assert_eq!(row_status(&row, &model), "Cannot log in to n1; its row shows why. r tries again.");
     model.access.at = At::Continue;
     let again = press(&mut model, KeyCode::Char('r'));
     assert!(matches!(again.as_slice(), [Effect::Try { .. }]), "r tries it again");
@@ -335,7 +335,7 @@ fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
     let mut model = asking();
     let says = |model: &mut Model, ms| {
         update(model, Msg::Tick(std::time::Duration::from_millis(ms)));
-        (crate::screen::status_line(model), model.still_for().map(|still| still.as_millis()))
+        (status_line(model), model.still_for().map(|still| still.as_millis()))
     };
     for (ms, ago, still) in [
         (400, "just now", 600),
