@@ -3,7 +3,10 @@
 
 use std::time::Instant;
 
-use quorate::practice::{self, Options};
+use quorate::{
+    cluster::Release,
+    practice::{self, Options},
+};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut options = Options::default();
@@ -14,8 +17,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             Some(("subnet", value)) => options.subnet = Some(value.parse()?),
             Some(("machines", value)) => options.machines = Some(value.parse()?),
             Some(("release", value)) => {
-                let of = |r: &quorate::cluster::Release| r.code_name() == value;
-                options.release = quorate::cluster::Release::ALL.into_iter().find(of);
+                let of = |r: &Release| r.code_name() == value;
+                options.release = Release::ALL.into_iter().find(of);
             }
             _ => words.push(word),
         }

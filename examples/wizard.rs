@@ -11,6 +11,7 @@ use quorate::{
     cluster::{Cluster, Member, MemberName, file},
     engine::{ConnectFailure, Connection, Connector},
     event::Finding,
+    practice,
     screen::{
         Context, Model, Msg, PageId,
         answers::{
@@ -80,9 +81,9 @@ fn main() -> io::Result<()> {
     let ways = tui::WizardServices {
         connect: Arc::new(NoMachines),
         questions,
-        asked: std::sync::Arc::default(),
+        asked: Arc::default(),
         look: Box::new(|tell| {
-            tell(Msg::Checked(quorate::practice::check(&quorate::practice::Options::default())));
+            tell(Msg::Checked(practice::check(&practice::Options::default())));
         }),
         files: Arc::clone(&files) as Arc<_>,
     };

@@ -10,7 +10,13 @@ use std::{
 
 use jiff::tz::Offset;
 
-use super::{Dialog, Effect, Order, PageId, live, pages, replay};
+use super::{
+    Dialog, Effect, Order, PageId,
+    answers::{access, certificates, etcd, nodes},
+    live,
+    pages::welcome::Chosen,
+    replay,
+};
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{Ended, Intent, RunState, Step, state::NodeState},
@@ -143,13 +149,13 @@ pub struct Context {
     /// A message in the status line, until the next key.
     pub said: Option<String>,
     /// What the user chose to do next.
-    pub chosen: Option<pages::welcome::Chosen>,
-    pub nodes: super::answers::nodes::State,
+    pub chosen: Option<Chosen>,
+    pub nodes: nodes::State,
     /// SSH keys and passwords.
-    pub access: super::answers::access::State,
-    pub certificates: super::answers::certificates::State,
+    pub access: access::State,
+    pub certificates: certificates::State,
     /// Name, token and data directory.
-    pub etcd: super::answers::etcd::State,
+    pub etcd: etcd::State,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
     /// The size of the window, in columns and rows.

@@ -1,12 +1,12 @@
 //! Questions in a box of at most 60×12 cells, with a safe answer preselected.
 
 mod choice;
-mod typed;
+mod text_input;
 
 use tui_input::Input;
 
 pub use self::choice::Choice;
-pub(crate) use self::typed::{compare, edit};
+pub(crate) use self::text_input::{compare, edit};
 use super::{
     DrillStep, Effect, Exit, Model, Order,
     input::{key_hints::KeyHint, keymap::Command},

@@ -7,8 +7,8 @@ use std::{
 
 use super::{
     Context, PageId, Pages, StepStatus,
-    input::{form::LetterKeys, key_hints::key_hints, keymap::Command},
-    live,
+    input::{form::LetterKeys, keymap::Command},
+    key_hints, live,
     page::Page,
 };
 use crate::event::Step;

@@ -11,7 +11,10 @@ use super::{
         form::{Form, LetterKeys},
         keymap::Command,
     },
-    navigation::{breadcrumbs, breadcrumbs::StepStatus, wizard},
+    navigation::{
+        breadcrumbs::{self, StepStatus},
+        wizard,
+    },
     widgets::{layout::Parts, log, row_writer::RowWriter, theme::Theme},
 };
 use crate::event::Step;

@@ -6,14 +6,13 @@ use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
 use super::{
-    Dialog, Effect, Exit, Keep, Model, Msg, Order, Overlay, PageId, dialog,
+    Dialog, Effect, Exit, Keep, Model, Msg, Open, Order, Overlay, PageId,
+    answers::{access, certificates, etcd, nodes},
+    dialog,
     input::keymap::{Command, command_for},
-    pages, replay, run_events, status_line,
+    live, navigation, pages, replay, run_events, status_line,
 };
-use crate::{
-    event::{Looked, Step},
-    screen::{Open, live, navigation},
-};
+use crate::event::{Looked, Step, state::NodeState};
 
 /// How far Page Up and Page Down scroll, in lines.
 const PAGE: usize = 8;
@@ -90,27 +89,27 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Reported(how) => pages::cluster::reported(cx, how),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return paste(model, &text),
-        Msg::Tried { address, tried } => return super::answers::access::tried(cx, address, tried),
-        Msg::KeySeen(seen) => return super::answers::access::saw(cx, &seen),
+        Msg::Tried { address, tried } => return access::tried(cx, address, tried),
+        Msg::KeySeen(seen) => return access::saw(cx, &seen),
         Msg::Building { percent, doing } => pages.building.told(cx, percent, doing),
         Msg::Built(how) => pages.building.ended(how),
         Msg::Known(known) => pages.welcome.known(cx, known),
         Msg::Sorted { wanted, how } => {
-            super::answers::certificates::sorted(cx, *wanted, how.map(|looked| *looked));
+            certificates::sorted(cx, *wanted, how.map(|looked| *looked));
         }
         Msg::Completed { so_far, how } => {
             if pages.get(cx.page).form(cx).is_some_and(|form| form.complete(&so_far, &how.more)) {
                 cx.said = how.says;
             }
         }
-        Msg::Requested(how) => super::answers::certificates::requested(cx, how),
-        Msg::Saved(how) => return super::answers::etcd::saved(cx, how),
+        Msg::Requested(how) => certificates::requested(cx, how),
+        Msg::Saved(how) => return etcd::saved(cx, how),
         Msg::Checked(checks) => return pages.welcome.checked(cx, checks),
-        Msg::Found { name, way } => return super::answers::nodes::found(cx, name, way),
+        Msg::Found { name, way } => return nodes::found(cx, name, way),
         Msg::Run(stamped) => return run_events::happened(model, &stamped),
         Msg::RunGone => return gone(model),
         Msg::Asked { id, ask } if cx.page == PageId::Access => {
-            return super::answers::access::asked(cx, id, ask);
+            return access::asked(cx, id, ask);
         }
         Msg::Asked { .. } if cx.page == PageId::Nodes => {
             // It was asked just before the user left the page for it.
@@ -325,7 +324,7 @@ fn handle_overlay(model: &mut Model, command: Command) -> bool {
         _ => return false,
     }
     // Nothing is longer than a node's log, so there is nothing to see beyond that.
-    model.scrolled = model.scrolled.min(crate::event::state::NodeState::LOG_LINES);
+    model.scrolled = model.scrolled.min(NodeState::LOG_LINES);
     true
 }
 

@@ -1,10 +1,10 @@
 //! Page 3: logging in to the machines. You compare all host keys in one go. Passwords are asked for
 //! once, and never sent before the keys are settled.
 
-mod heard;
+mod events;
 mod keys;
 mod login;
-mod pasted;
+mod pasted_keys;
 pub(crate) mod secrets;
 mod selection;
 
@@ -12,22 +12,19 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::selection::focus;
 pub(crate) use self::{
-    heard::{asked, compared, saw, tried},
+    events::{asked, compared, saw, tried},
     login::{edited, named},
-    pasted::paste,
+    pasted_keys::paste,
     secrets::edit,
 };
 pub use self::{
     keys::{Key, Row, member_called, rows, to_go, twins},
     login::refused,
-    pasted::{PastedKey, kind},
+    pasted_keys::{PastedKey, kind},
     secrets::typing,
     selection::At,
 };
-use super::{
-    nodes,
-    nodes::{Gate, Tried},
-};
+use super::nodes::{self, Gate, Tried};
 use crate::{
     cluster::Address,
     screen::{

@@ -8,9 +8,9 @@ use super::{certificates, etcd::PURPOSE, nodes::COLUMNS};
 use crate::{
     cluster::MemberName,
     screen::{
-        Context, Effect,
+        Context, Effect, PageId,
         input::form::{Field, Form},
-        navigation::wizard::{PAGES, go_to},
+        navigation::wizard::{self, PAGES, go_to},
     },
 };
 
@@ -46,7 +46,7 @@ impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     #[must_use]
     pub fn of(cx: &Context) -> Option<Self> {
-        let done = crate::screen::navigation::wizard::place(cx.page).unwrap_or_default();
+        let done = wizard::place(cx.page).unwrap_or_default();
         let untouched = Context { etcd: cx.etcd.untouched(), ..Context::default() };
         let (draft, nothing) = (Self::taken(cx, done), Self::taken(&untouched, done));
         (draft != nothing).then_some(draft)
@@ -104,17 +104,11 @@ impl Draft {
         // No login has been tried yet, so Access may have nothing to ask: start one page earlier.
         let page = PAGES.get(self.done).or(PAGES.last()).map(|(page, _)| *page);
         let mut effects = page
-            .map(|page| {
-                if page == crate::screen::PageId::Access {
-                    crate::screen::PageId::Nodes
-                } else {
-                    page
-                }
-            })
+            .map(|page| if page == PageId::Access { PageId::Nodes } else { page })
             .map(|page| go_to(cx, page))
             .unwrap_or_default();
         // On every other page, too: a certificate folder that is not read would count as none.
-        if cx.page != crate::screen::PageId::Certificates {
+        if cx.page != PageId::Certificates {
             effects.extend(certificates::opened(cx));
         }
         effects
@@ -124,7 +118,7 @@ impl Draft {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::screen::{Model, PageId, answers::certificates::source};
+    use crate::screen::{Model, answers::certificates::source};
 
     #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {

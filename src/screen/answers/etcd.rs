@@ -15,8 +15,7 @@ use super::{
     nodes,
 };
 use crate::{
-    cluster,
-    cluster::{Cluster, Identity, Login, Member, file::DATA_DIR},
+    cluster::{self, Cluster, Identity, Login, Member, file::DATA_DIR},
     screen::{
         Context, Dialog, Effect, Exit,
         input::form::{Field, Form},

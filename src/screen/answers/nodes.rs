@@ -1,22 +1,22 @@
 //! Page 2: the members. Logins are tried while you type. If an address has an obvious typo, Enter
 //! corrects it.
 
-mod pasted;
+mod login;
+mod paste;
 mod rows;
-mod tried;
 
 use std::collections::BTreeMap;
 
 use self::rows::proposed;
-pub(crate) use self::{
-    pasted::with_user,
-    rows::row,
-    tried::{found, try_again, try_rows},
-};
 pub use self::{
-    pasted::{Pasted, read_pasted},
+    login::{Gate, SshRoute, Tried},
+    paste::{Pasted, read_pasted},
     rows::{COLUMNS, Wrong, count, member, members, rows},
-    tried::{Gate, SshRoute, Tried},
+};
+pub(crate) use self::{
+    login::{found, try_again, try_rows},
+    paste::with_user,
+    rows::row,
 };
 use crate::{
     cluster::{Address, MemberName},

@@ -3,7 +3,13 @@
 //! Pages with nothing to ask are skipped and shown as done. Going back never loses an answer.
 
 use super::breadcrumbs::StepStatus;
-use crate::screen::{Context, Effect, OpenedFrom, PageId};
+use crate::screen::{
+    Context, Effect, OpenedFrom, PageId,
+    answers::{
+        access, certificates, etcd,
+        nodes::{self, Tried},
+    },
+};
 
 /// The pages between Welcome and Review, in order, with their names in row 2 of the screen.
 pub(crate) const PAGES: &[(PageId, &str)] = &[
@@ -21,7 +27,7 @@ pub(crate) fn is_open(cx: &Context) -> bool {
 
 /// Whether the page has something to ask. If not, the wizard skips it.
 fn asks(cx: &Context, page: PageId) -> bool {
-    page != PageId::Access || crate::screen::answers::access::asks(cx)
+    page != PageId::Access || access::asks(cx)
 }
 
 /// The page's index in `PAGES`.
@@ -32,12 +38,12 @@ pub(crate) fn place(page: PageId) -> Option<usize> {
 pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
     cx.page = page;
     if page == PageId::Access {
-        return crate::screen::answers::access::open(cx);
+        return access::open(cx);
     }
     // Logins are tried as soon as there are rows; rows already tried are skipped.
-    let mut effects = crate::screen::answers::nodes::try_rows(cx);
+    let mut effects = nodes::try_rows(cx);
     if page == PageId::Certificates {
-        effects.extend(crate::screen::answers::certificates::opened(cx));
+        effects.extend(certificates::opened(cx));
     }
     effects
 }
@@ -48,7 +54,7 @@ pub(crate) fn go_on(cx: &mut Context) -> Vec<Effect> {
     let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
     match after.find(|page| asks(cx, *page)) {
         Some(page) => go_to(cx, page),
-        None => crate::screen::answers::etcd::made(cx),
+        None => etcd::made(cx),
     }
 }
 
@@ -57,7 +63,7 @@ pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
     let to = place(cx.page).unwrap_or_default();
     let mut before = PAGES.iter().take(to).rev().map(|(page, _)| *page);
     match before.find(|page| asks(cx, *page)) {
-        Some(PageId::Access) => return crate::screen::answers::access::open(cx),
+        Some(PageId::Access) => return access::open(cx),
         Some(page) => cx.page = page,
         None => cx.page = PageId::Welcome,
     }
@@ -70,11 +76,7 @@ pub(crate) fn stations(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let all: Vec<_> = PAGES.iter().copied().chain(after).collect();
     let here = all.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
     // Until one login has worked, nobody knows whether the Access page has anything to ask.
-    let tried = cx
-        .nodes
-        .tried
-        .values()
-        .any(|t| matches!(t, crate::screen::answers::nodes::Tried::In { .. }));
+    let tried = cx.nodes.tried.values().any(|t| matches!(t, Tried::In { .. }));
     let status = |at: usize, page: PageId| match StepStatus::at(at, here) {
         StepStatus::Ahead if tried && !asks(cx, page) => StepStatus::Done,
         status => status,

@@ -3,6 +3,11 @@
 pub(crate) mod status;
 pub(crate) mod view;
 
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
 use crate::{
     event::words::number,
     screen::{
@@ -11,8 +16,7 @@ use crate::{
             access::{
                 At, compared, edit, edited, leave, paste, rows, secrets, to_go, try_again, typing,
             },
-            nodes,
-            nodes::Tried,
+            nodes::{self, Tried},
         },
         input::{
             form::{Form, LetterKeys},
@@ -22,9 +26,6 @@ use crate::{
     },
     ssh::prompt::{PresentedHostKey, Prompt},
 };
-use ratatui::buffer::Buffer;
-use std::time::Duration;
-use tui_input::InputRequest;
 
 /// Has no state of its own: the wizard's answers are in [`Context`].
 #[derive(Debug, Default)]

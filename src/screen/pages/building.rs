@@ -4,12 +4,13 @@ pub(crate) mod view;
 
 use std::time::Duration;
 
+use ratatui::buffer::Buffer;
+
 use crate::screen::{
     BottomPane, Context, Effect, Exit, Page, StepStatus,
     input::{key_hints::KeyHint, keymap::Command},
     widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
 };
-use ratatui::buffer::Buffer;
 
 /// Progress of the build, and the example members to switch on and off meanwhile.
 #[derive(Clone, Debug, PartialEq, Eq)]

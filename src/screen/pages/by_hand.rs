@@ -8,6 +8,8 @@ pub(crate) mod view;
 use std::fmt;
 
 pub use self::keys::{bytes_of, pasted};
+use ratatui::buffer::Buffer;
+
 use super::PageId;
 use crate::{
     cluster::MemberName,
@@ -23,7 +25,6 @@ use crate::{
     },
     steps::training::{checklist::checklist_item, lesson::lesson},
 };
-use ratatui::buffer::Buffer;
 
 /// Rows of the page body in an 80×24 terminal.
 const BODY: u16 = 19;

@@ -1,7 +1,9 @@
 //! The page for certificates: your own from a folder, or new ones that quorate creates.
 
-mod keys;
+mod actions;
 pub(crate) mod view;
+
+use ratatui::buffer::Buffer;
 
 use crate::{
     event::words::number,
@@ -15,7 +17,6 @@ use crate::{
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
-use ratatui::buffer::Buffer;
 
 /// Has no state of its own: the wizard's answers are in [`Context`].
 #[derive(Debug, Default)]
@@ -123,7 +124,7 @@ impl Page for Certificates {
             Command::Down | Command::Right | Command::Next => {
                 state.place = (state.place + 1).min(places.len().saturating_sub(1));
             }
-            Command::Enter => return keys::enter(cx, here),
+            Command::Enter => return actions::enter(cx, here),
             _ => {}
         }
         // Letter keys type text only in the folder field.
@@ -160,6 +161,6 @@ impl Page for Certificates {
     }
 
     fn pasted(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-        Some(keys::paste(cx, text))
+        Some(actions::paste(cx, text))
     }
 }

@@ -6,6 +6,8 @@ pub(crate) mod view;
 
 use std::path::PathBuf;
 
+use ratatui::buffer::Buffer;
+
 use self::failure::Trouble;
 use crate::{
     event::{Intent, RunState, Step, words::number},
@@ -13,12 +15,10 @@ use crate::{
         About, BottomPane, Choice, Context, Dialog, Effect, Exit, Keep, Open, Overlay, Page,
         PageId, Watch,
         input::{key_hints::KeyHint, keymap::Command},
-        live,
-        live::{Health, Status},
+        live::{self, Health, Status},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
-use ratatui::buffer::Buffer;
 
 pub use self::choices::{Next, choices, needs_repair};
 use self::choices::{can_drill, certificates_end_soon, in_a_row};

@@ -2,6 +2,8 @@
 
 pub(crate) mod view;
 
+use ratatui::buffer::Buffer;
+
 use super::PageId;
 use crate::{
     cluster::MemberName,
@@ -16,7 +18,6 @@ use crate::{
         lesson::lesson,
     },
 };
-use ratatui::buffer::Buffer;
 
 /// State of the drill page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -2,6 +2,9 @@
 
 pub(crate) mod view;
 
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
 use crate::{
     cluster::Identity,
     screen::{
@@ -17,8 +20,6 @@ use crate::{
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
-use ratatui::buffer::Buffer;
-use tui_input::InputRequest;
 
 /// Has no state of its own: the wizard's answers are in [`Context`].
 #[derive(Debug, Default)]

@@ -2,6 +2,8 @@
 
 pub(crate) mod view;
 
+use ratatui::buffer::Buffer;
+
 use super::PageId;
 use crate::{
     event::{Intent, Severity},
@@ -13,7 +15,6 @@ use crate::{
         },
     },
 };
-use ratatui::buffer::Buffer;
 
 /// State of the review page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,6 +2,8 @@
 
 pub(crate) mod view;
 
+use ratatui::buffer::Buffer;
+
 use super::PageId;
 use crate::{
     event::{Step, state::Link},
@@ -14,7 +16,6 @@ use crate::{
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
-use ratatui::buffer::Buffer;
 
 /// Has no state of its own: the run is in [`Context`].
 #[derive(Debug, Default)]

@@ -4,11 +4,12 @@ pub(crate) mod view;
 
 use std::cmp::Reverse;
 
+use ratatui::buffer::Buffer;
+
 use crate::{
     cluster::ClusterName,
     pki::Verdict,
-    practice,
-    practice::Check,
+    practice::{self, Check},
     screen::{
         About, Choice, Context, Dialog, Effect, Exit, Open, Page, StepStatus,
         answers::draft::Draft,
@@ -16,7 +17,6 @@ use crate::{
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
-use ratatui::buffer::Buffer;
 
 /// State of the welcome page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

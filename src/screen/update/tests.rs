@@ -4,9 +4,12 @@ use crossterm::event::{KeyCode, KeyModifiers};
 
 use super::*;
 use crate::{
-    cluster::{MemberName, Secret},
-    event::{Ended, Intent, RunEvent, RunStarted, Stamped, Step, StepOutcome, step::By},
-    screen::{Capabilities, Context, RunMode},
+    cluster::{ClusterId, MemberId, MemberName, Secret},
+    event::{
+        Ended, Intent, MemberPlan, RunEvent, RunStarted, Stamped, Step, StepOutcome, TaskId,
+        TaskPlan, step::By,
+    },
+    screen::{Capabilities, Context, RunMode, input::keymap::key_of, key_hints},
     ssh::prompt::{Prompt, Reply},
 };
 
@@ -25,10 +28,10 @@ fn ctrl_c(model: &mut Model) -> Vec<Effect> {
 /// A run of two nodes, checked and ready to start.
 fn ready(setting: RunMode) -> Model {
     let mut model = Model::from(Context { setting, ..Context::default() });
-    let members = ["n1", "n2"].map(|name| crate::event::MemberPlan {
+    let members = ["n1", "n2"].map(|name| MemberPlan {
         name: name.parse().unwrap(),
         address: format!("192.0.2.{}", &name[1..]).parse().unwrap(),
-        id: crate::cluster::MemberId(1),
+        id: MemberId(1),
     });
     let started = RunStarted {
         format: 1,
@@ -37,7 +40,7 @@ fn ready(setting: RunMode) -> Model {
         intent: Intent::Up,
         practice: false,
         cluster: "c".parse().unwrap(),
-        cluster_id: crate::cluster::ClusterId(2),
+        cluster_id: ClusterId(2),
         token: None,
         members: members.to_vec(),
         steps: Step::BOOTSTRAP.to_vec(),
@@ -46,7 +49,7 @@ fn ready(setting: RunMode) -> Model {
     event(&mut model, 0, RunEvent::RunStarted(started));
     for node in ["n1", "n2"] {
         let node = node.parse().unwrap();
-        let outcome = crate::event::StepOutcome::Done;
+        let outcome = StepOutcome::Done;
         let ended = RunEvent::StepEnded {
             node,
             step: Step::Preflight,
@@ -276,14 +279,14 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     let mut model = running();
     model.can.by_hand = true;
     let (node, step): (MemberName, _) = ("n1".parse().unwrap(), Step::Install);
-    let task = crate::event::TaskPlan {
-        id: crate::event::TaskId::new(step, "packages"),
+    let task = TaskPlan {
+        id: TaskId::new(step, "packages"),
         title: "Install etcd-server".to_owned(),
         holds: String::new(),
         change: String::new(),
         undo: None,
     };
-    let (by, outcome) = (By::Quorate, crate::event::StepOutcome::Failed);
+    let (by, outcome) = (By::Quorate, StepOutcome::Failed);
     for what in [
         RunEvent::StepStarted { node: node.clone(), step },
         RunEvent::Planned { node: node.clone(), step, tasks: vec![task] },
@@ -340,7 +343,7 @@ fn u_undoes_a_step_after_confirmation() {
     let ended = |node: &str| RunEvent::StepEnded {
         node: node.parse().unwrap(),
         step: Step::Certificates,
-        outcome: crate::event::StepOutcome::Done,
+        outcome: StepOutcome::Done,
         took_ms: 1,
         by: By::Person,
     };
@@ -373,12 +376,9 @@ fn every_hint_has_a_key_on_every_page() {
         PageId::Cluster,
     ] {
         model.page = page;
-        for offer in crate::screen::key_hints(&model) {
+        for offer in key_hints(&model) {
             for command in offer.commands {
-                assert!(
-                    crate::screen::input::keymap::key_of(*command).is_some(),
-                    "{page:?} {command:?}"
-                );
+                assert!(key_of(*command).is_some(), "{page:?} {command:?}");
             }
         }
     }

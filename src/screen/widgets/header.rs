@@ -14,10 +14,7 @@ use crate::{
         Model, Overlay, PageId, RunMode, StepStatus,
         answers::{etcd, nodes},
         navigation::wizard,
-        pages::{
-            cluster,
-            cluster::{Proof, proof},
-        },
+        pages::cluster::{self, Proof, proof},
     },
 };
 

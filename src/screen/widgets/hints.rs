@@ -6,17 +6,12 @@ use ratatui::{
 };
 
 use super::{header::cells, layout::Parts, row_writer::RowWriter, text, theme::Theme};
-use crate::screen::{
-    KeyHint, Model,
-    input::{key_hints, keymap::Command},
-    status_line,
-};
+use crate::screen::{KeyHint, Model, input::keymap::Command, key_hints, status_line};
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let width = usize::from(parts.says.width);
     RowWriter::new(parts.says, buf).put(1, text::fit(&status_line(model), width.saturating_sub(2)));
-    let key_hints: Vec<_> =
-        key_hints::key_hints(model).into_iter().filter(|o| !o.word.is_empty()).collect();
+    let key_hints: Vec<_> = key_hints(model).into_iter().filter(|o| !o.word.is_empty()).collect();
     let ends = [Command::Back, Command::Help, Command::Quit];
     // Always in this order, and at the right end.
     let ending = |command: &Command| key_hints.iter().find(|o| o.commands.contains(command));

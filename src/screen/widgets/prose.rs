@@ -87,6 +87,7 @@ fn push(spans: &mut Vec<Span<'static>>, piece: &mut String, marked: bool) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{event::Step, steps::training::lesson::lesson};
 
     #[test]
     fn emphasis_becomes_bold_without_its_marks() {
@@ -104,8 +105,8 @@ mod tests {
 
     #[test]
     fn every_lesson_can_be_shown_at_any_width() {
-        for step in crate::event::Step::BOOTSTRAP {
-            for block in crate::steps::training::lesson::lesson(step).more {
+        for step in Step::BOOTSTRAP {
+            for block in lesson(step).more {
                 for cells in 0..60 {
                     assert!(!lines(&block, cells).is_empty());
                 }

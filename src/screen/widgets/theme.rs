@@ -1,10 +1,11 @@
 //! Styles by role. Pages name roles; only this file names colors.
 
-use crate::{pki::Verdict, screen::StepStatus};
 use ratatui::{
     style::{Color, Modifier, Style},
     text::Span,
 };
+
+use crate::{pki::Verdict, screen::StepStatus};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Theme {

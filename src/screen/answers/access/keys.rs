@@ -7,7 +7,7 @@ use crate::{
     cluster::{Address, MemberName},
     screen::{
         Context, Effect,
-        answers::{nodes, nodes::Tried},
+        answers::nodes::{self, Tried},
     },
     ssh::prompt::{PresentedHostKey, Reply, Standing},
 };

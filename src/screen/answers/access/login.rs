@@ -7,10 +7,7 @@ use crate::{
     cluster::Login,
     screen::{
         Context, Effect, PageId,
-        answers::{
-            nodes,
-            nodes::{Gate, Tried},
-        },
+        answers::nodes::{self, Gate, Tried},
     },
     ssh::prompt::{Prompt, Reply},
 };
@@ -90,13 +87,13 @@ pub fn refused(cx: &Context) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::screen::Model;
+
     use crossterm::event::{KeyCode, KeyEvent};
 
     use super::*;
     use crate::screen::{
-        Msg,
-        answers::{access::At, draft::Draft},
+        Model, Msg,
+        answers::{access::At, draft::Draft, etcd},
         update,
     };
 
@@ -152,7 +149,7 @@ mod tests {
         assert!(matches!(effects.first(), Some(Effect::StopTrying)), "before anything is tried");
         assert_eq!(tries(&effects), [Some("debian"), Some("debian")]);
         assert_eq!(model.access.user(), "debian");
-        let cluster = crate::screen::answers::etcd::cluster(&model).unwrap();
+        let cluster = etcd::cluster(&model).unwrap();
         assert_eq!(cluster.login.user.as_deref(), Some("debian"));
         // The user is saved with the answers.
         let mut again = Model::default();

@@ -9,7 +9,7 @@ use tui_input::InputRequest;
 use super::{At, Key, rows, selection::focus};
 use crate::{
     cluster::Secret,
-    screen::{Context, Effect, answers::nodes::Tried},
+    screen::{Asked, Context, Effect, answers::nodes::Tried},
     ssh::prompt::{Prompt, Reply},
 };
 
@@ -38,7 +38,7 @@ pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
     let Some(front) = cx.access.secrets.front() else { return Vec::new() };
     if let Some(says) = held_back(cx, &front.ask) {
         cx.said = Some(says);
-        let leads_on = |secret: &super::Asked| held_back(cx, &secret.ask).is_none();
+        let leads_on = |secret: &Asked| held_back(cx, &secret.ask).is_none();
         if let Some(at) = cx.access.secrets.iter().position(leads_on)
             && let Some(first) = cx.access.secrets.remove(at)
         {

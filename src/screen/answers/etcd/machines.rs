@@ -8,7 +8,7 @@ use crate::{
     pki::Verdict,
     screen::{
         Context,
-        answers::{nodes, nodes::Tried},
+        answers::nodes::{self, Tried},
     },
     steps::{Facts, preflight::cross_node, survey::facts::Data},
 };

@@ -10,10 +10,13 @@ use ratatui::{
 use tui_term::widget::{Cursor, PseudoTerminal};
 
 use crate::{
-    event::{Hint, Step, state::TaskState},
+    event::{
+        Hint, Step,
+        state::{NodeState, TaskState},
+    },
     screen::{
         Context,
-        pages::{by_hand, by_hand::ByHand},
+        pages::by_hand::{self, ByHand},
         widgets::{layout::Parts, prose, row_writer::RowWriter, text, theme::Theme},
     },
     steps::training::{
@@ -123,7 +126,7 @@ fn told(
         }
         (_, "ready") if task.plan.id.step == Step::Start && !task.holds => {
             let nodes = &cx.run.nodes;
-            let up = |n: &crate::event::state::NodeState| {
+            let up = |n: &NodeState| {
                 n.up() || waits.is_some() && Some(&n.plan.name) == page.node.as_ref()
             };
             let count = nodes.iter().filter(|n| up(n)).count();

@@ -9,11 +9,8 @@ use crate::{
     pki::{Verdict, sort::Column},
     screen::{
         Context,
-        answers::{
-            certificates,
-            certificates::{
-                At, CHECKS, Choice, Folder, FolderContents, at, count, looked, places, spoken, told,
-            },
+        answers::certificates::{
+            At, CHECKS, Choice, Folder, FolderContents, at, count, looked, places, spoken, told,
         },
         widgets::{
             buttons::buttons, field, header::cells, row_writer::RowWriter, text, theme::Theme,
@@ -227,7 +224,7 @@ fn words(cx: &Context, looked: &FolderContents, writer: &mut RowWriter<'_>) {
 
 /// The sidebar's title.
 pub(super) fn title(cx: &Context) -> String {
-    match (certificates::spoken(cx), certificates::at(cx)) {
+    match (spoken(cx), at(cx)) {
         (Some((column, _)), At::Row(row)) => {
             let check = CHECKS.get(row).map(|check| check.title()).unwrap_or_default();
             format!("{} · {check}", column.member)
@@ -241,7 +238,7 @@ pub(super) fn title(cx: &Context) -> String {
 pub(super) fn more(cx: &Context) -> Vec<String> {
     let why = "A member uses the same certificate to connect to the others (client) and to accept \
                their connections (server). Company templates for web servers lack the client part.";
-    let Some((column, _)) = certificates::spoken(cx) else {
+    let Some((column, _)) = spoken(cx) else {
         return vec![
             "Members show each other their certificates. On every connection, both sides check."
                 .to_owned(),
@@ -279,7 +276,7 @@ pub(super) fn more(cx: &Context) -> Vec<String> {
             "  Server AND Client Authentication".to_owned(),
         ]);
     }
-    if let Some(looked) = certificates::looked(cx).filter(|looked| !looked.troubles.is_empty()) {
+    if let Some(looked) = looked(cx).filter(|looked| !looked.troubles.is_empty()) {
         lines.extend([String::new(), "Other problems in this folder:".to_owned()]);
         lines.extend(looked.troubles.iter().map(|(file, says)| format!("{file} {says}.")));
     }

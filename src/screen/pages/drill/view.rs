@@ -1,6 +1,9 @@
 //! Draws reads and writes as bars, with the gap while there is no leader.
 
-use ratatui::text::{Line, Span};
+use ratatui::{
+    style::Style,
+    text::{Line, Span},
+};
 
 use crate::{
     event::{
@@ -78,7 +81,7 @@ fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
             text::capital(&number(may)),
             number(stopped)
         ),
-        ratatui::style::Style::new(),
+        Style::new(),
     );
 }
 

@@ -10,7 +10,6 @@ use crate::{
     screen::{
         Context,
         answers::{
-            etcd,
             etcd::{
                 Machine, PURPOSE, Purpose, SOURCE, Standing, machines, notes, predicted, purpose,
             },
@@ -155,7 +154,7 @@ fn row(machine: &Machine<'_>, name: usize, theme: &Theme) -> Line<'static> {
 
 /// Whether the selected field is about the release rather than the cluster.
 pub(super) fn about_releases(cx: &Context) -> bool {
-    matches!(cx.etcd.form.at, etcd::PURPOSE | etcd::SOURCE)
+    matches!(cx.etcd.form.at, PURPOSE | SOURCE)
 }
 
 /// Why Kubernetes needs a newer etcd than Debian has, and where to get it.

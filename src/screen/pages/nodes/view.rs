@@ -6,10 +6,7 @@ use crate::{
     event::words::number,
     screen::{
         Context,
-        answers::{
-            nodes,
-            nodes::{COLUMNS, Gate, Tried, Wrong, count, member, members, rows},
-        },
+        answers::nodes::{COLUMNS, Gate, Tried, Wrong, count, member, members, rows},
         widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
     },
 };
@@ -203,7 +200,7 @@ fn pointed_at(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 pub(super) fn this_row(cx: &Context) -> Vec<String> {
     let form = &cx.nodes.form;
     let mut lines = Vec::new();
-    match nodes::member(form, form.row()) {
+    match member(form, form.row()) {
         _ if form.on_button() => lines.push(
             "Every row needs a valid name and address. A machine that cannot be reached yet does not \
              keep you here: preflight checks all of them again."

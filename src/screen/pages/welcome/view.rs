@@ -9,8 +9,7 @@ use ratatui::{
 
 use crate::{
     pki::Verdict,
-    practice,
-    practice::Check,
+    practice::{self, Check},
     screen::{
         Context,
         navigation::wizard,

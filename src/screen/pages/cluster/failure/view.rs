@@ -1,7 +1,7 @@
 //! Draws a failed run, the most urgent question first: what is wrong, why, the evidence, what was
 //! changed, and whether it is safe to leave.
 
-use ratatui::text::Line;
+use ratatui::{style::Style, text::Line};
 
 use super::{Trouble, WayOut};
 use crate::{
@@ -15,7 +15,6 @@ use crate::{
     },
     steps::reconcile::operation::RECOVER,
 };
-use ratatui::style::Style;
 
 /// Maximum lines of evidence on the page; the log has all of it.
 const SEEN: usize = 4;

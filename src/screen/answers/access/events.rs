@@ -6,7 +6,7 @@ use crate::{
     cluster::Address,
     screen::{
         Context, Effect,
-        answers::{nodes, nodes::Tried},
+        answers::nodes::{self, Tried},
         dialog::{Asked, Typed},
         pages::PageId,
     },
