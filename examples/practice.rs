@@ -10,24 +10,29 @@ use quorate::{
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut options = Options::default();
-    let mut words = Vec::new();
-    for word in std::env::args().skip(1) {
-        match word.split_once('=') {
+    let mut args = Vec::new();
+    for arg in std::env::args().skip(1) {
+        match arg.split_once('=') {
             Some(("dir", value)) => options.dir = value.into(),
             Some(("subnet", value)) => options.subnet = Some(value.parse()?),
             Some(("machines", value)) => options.machines = Some(value.parse()?),
             Some(("release", value)) => {
-                let of = |r: &Release| r.code_name() == value;
-                options.release = Release::ALL.into_iter().find(of);
+                let has_name = |r: &Release| r.code_name() == value;
+                options.release = Release::ALL.into_iter().find(has_name);
             }
-            _ => words.push(word),
+            _ => args.push(arg),
         }
     }
-    let begin = Instant::now();
-    let mut show = |p: practice::Progress| {
-        println!("{:6.1} {:3} % {}", begin.elapsed().as_secs_f32(), p.percent, p.doing);
+    let started_at = Instant::now();
+    let mut show = |progress: practice::Progress| {
+        println!(
+            "{:6.1} {:3} % {}",
+            started_at.elapsed().as_secs_f32(),
+            progress.percent,
+            progress.doing
+        );
     };
-    match words.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
+    match args.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
         ["build"] => practice::build(&options, &mut show)?,
         ["up"] => println!("{:?}", practice::up(&options, &mut show)?),
         ["stop"] => practice::stop(&options)?,
@@ -36,6 +41,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         ["delete"] => println!("something was there: {}", practice::delete(&options)?),
         other => panic!("{other:?}: build, up, stop, status, new NODE or delete would be right"),
     }
-    println!("{:.2} s", begin.elapsed().as_secs_f32());
+    println!("{:.2} s", started_at.elapsed().as_secs_f32());
     Ok(())
 }

@@ -20,54 +20,54 @@ use quorate::{
 fn main() -> io::Result<ExitCode> {
     let mut arguments = std::env::args().skip(1);
     let log = arguments.next().unwrap_or_else(|| "tests/screens/healthy.ndjson".to_owned());
-    let then = arguments.next().unwrap_or_default();
+    let mode = arguments.next().unwrap_or_default();
     let log = std::fs::read_to_string(log)?;
     let log: Vec<Stamped> = log.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
     let practice =
         log.iter().any(|s| matches!(&s.event, RunEvent::RunStarted(started) if started.practice));
-    let setting = if practice { RunMode::Practice } else { RunMode::Live };
-    let (events, arriving) = channel();
-    let (orders, ordered) = channel();
+    let run_mode = if practice { RunMode::Practice } else { RunMode::Live };
+    let (events, event_rx) = channel();
+    let (commands, command_rx) = channel();
     let (_prompter, questions) = tui::prompter();
-    let play = then.clone();
+    let feed_mode = mode.clone();
     thread::Builder::new()
         .name("player".to_owned())
-        .spawn(move || feed(log, &events, &ordered, &play))?;
-    let look = tui::look(|name| std::env::var(name).ok());
-    let model = Model::from(Context { setting, look, ..Context::default() });
-    let link = tui::Link::new(arriving, orders, questions);
+        .spawn(move || feed(log, &events, &command_rx, &feed_mode))?;
+    let appearance = tui::look(|name| std::env::var(name).ok());
+    let model = Model::from(Context { setting: run_mode, look: appearance, ..Context::default() });
+    let link = tui::Link::new(event_rx, commands, questions);
     let outcome =
         tui::run_screen_with(&mut tui::Session::default(), model, link, |model, frame| {
-            assert!(then != "draw" || model.run.ended.is_none(), "as the test asked: draw");
+            assert!(mode != "draw" || model.run.ended.is_none(), "as the test asked: draw");
             view(model, frame);
         })?;
     Ok(ExitCode::from(u8::from(outcome.exit == Exit::Terminated)))
 }
 
 /// Sends each event when its time has come; an order to stop ends the run.
-fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, orders: &Receiver<Order>, then: &str) {
-    let began = Instant::now();
+fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<Order>, mode: &str) {
+    let started_at = Instant::now();
     for stamped in log {
         let last = matches!(stamped.event, RunEvent::RunEnded { .. });
-        let wait = Duration::from_millis(stamped.ms).saturating_sub(began.elapsed());
-        let ended = stopped(orders, wait)
-            || last && then == "hold" && stopped(orders, Duration::from_hours(1));
+        let wait = Duration::from_millis(stamped.ms).saturating_sub(started_at.elapsed());
+        let ended = stopped(commands, wait)
+            || last && mode == "hold" && stopped(commands, Duration::from_hours(1));
         if ended {
             let event = RunEvent::RunEnded { ended: Ended::Stopped };
             drop(events.send(Stamped { ms: stamped.ms, event }));
             return;
         }
-        assert!(!last || then != "worker", "as the test asked: worker");
+        assert!(!last || mode != "worker", "as the test asked: worker");
         if events.send(stamped).is_err() {
             return;
         }
     }
 }
 
-fn stopped(orders: &Receiver<Order>, wait: Duration) -> bool {
+fn stopped(commands: &Receiver<Order>, wait: Duration) -> bool {
     let until = Instant::now() + wait;
     loop {
-        match orders.recv_timeout(until.saturating_duration_since(Instant::now())) {
+        match commands.recv_timeout(until.saturating_duration_since(Instant::now())) {
             Ok(Order::Stop { .. }) | Err(RecvTimeoutError::Disconnected) => return true,
             Ok(_) => {}
             Err(RecvTimeoutError::Timeout) => return false,

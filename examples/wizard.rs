@@ -33,8 +33,8 @@ struct NoMachines;
 impl Connector for NoMachines {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         if member.address.to_string().ends_with(".33") {
-            let says = format!("{} is not reached.", member.name);
-            let finding = Finding::stop("not-reached", Some(&member.name), says, "", "");
+            let message = format!("{} is not reached.", member.name);
+            let finding = Finding::stop("not-reached", Some(&member.name), message, "", "");
             let reason = "no answer within 10 s".to_owned();
             return Err(Box::new(ConnectFailure { reason, again: true, finding }));
         }
@@ -49,8 +49,8 @@ impl Connector for NoMachines {
 struct InMemory(Mutex<String>);
 
 impl tui::Files for InMemory {
-    fn sort(&self, wanted: &Wanted) -> Option<Result<FolderContents, String>> {
-        Some(Err(format!("No folder {}.", wanted.folder)))
+    fn sort(&self, request: &Wanted) -> Option<Result<FolderContents, String>> {
+        Some(Err(format!("No folder {}.", request.folder)))
     }
 
     fn complete(&self, _: &str) -> Completion {
@@ -67,27 +67,28 @@ impl tui::Files for InMemory {
         Ok(folder.into())
     }
 
-    fn save(&self, made: &Made, _: bool) -> Result<PathBuf, NotSaved> {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = file::write(&made.cluster);
-        Ok(made.folder.clone().into())
+    fn save(&self, answers: &Made, _: bool) -> Result<PathBuf, NotSaved> {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = file::write(&answers.cluster);
+        Ok(answers.folder.clone().into())
     }
 }
 
 fn main() -> io::Result<()> {
     let (_prompter, questions) = tui::prompter();
-    let look = tui::look(|name| std::env::var(name).ok());
-    let model = Model::from(Context { page: PageId::Welcome, look, ..Context::default() });
+    let appearance = tui::look(|name| std::env::var(name).ok());
+    let model =
+        Model::from(Context { page: PageId::Welcome, look: appearance, ..Context::default() });
     let files = Arc::new(InMemory::default());
-    let ways = tui::WizardServices {
+    let services = tui::WizardServices {
         connect: Arc::new(NoMachines),
         questions,
         asked: Arc::default(),
-        look: Box::new(|tell| {
+        look: Box::new(|emit| {
             tell(Msg::Checked(practice::check(&practice::Options::default())));
         }),
         files: Arc::clone(&files) as Arc<_>,
     };
-    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, ways)?;
+    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, services)?;
     let text = files.0.lock().unwrap_or_else(PoisonError::into_inner);
     let words = match model.chosen.take() {
         Some(Chosen::Made(_)) => text.clone(),

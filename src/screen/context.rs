@@ -219,9 +219,10 @@ impl Context {
         if let Some(replay) = self.replay.as_ref().filter(|_| self.running()) {
             return self.run.ms.max(replay.run_ms());
         }
-        let began = self.run_began.filter(|_| self.running());
-        let passed = began.map_or(Duration::ZERO, |began| self.now.saturating_sub(began));
-        self.run.ms.max(u64::try_from(passed.as_millis()).unwrap_or(u64::MAX))
+        let started_at = self.run_began.filter(|_| self.running());
+        let elapsed =
+            started_at.map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
+        self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
     }
 
     #[must_use]
@@ -238,23 +239,24 @@ impl Context {
     /// A path with `~` for the user's home directory.
     #[must_use]
     pub fn path(&self, path: &Path) -> String {
-        let within = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
-        within.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
+        let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
+        relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
     }
 
     /// A line of a file, in words.
     #[must_use]
-    pub fn place(&self, at: &Place) -> String {
-        format!("{} line {}", self.path(&at.file), at.line)
+    pub fn place(&self, location: &Place) -> String {
+        format!("{} line {}", self.path(&location.file), location.line)
     }
 
     /// The oldest etcd version that the nodes run or will run.
     #[must_use]
     pub fn version(&self) -> Option<EtcdVersion> {
         let nodes = || self.run.nodes.iter();
-        let runs = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
-        let seen = || nodes().filter_map(|n| n.seen.as_ref());
-        runs.or_else(|| seen().filter_map(|seen| seen.installed.or(seen.offered)).min())
+        let running = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
+        let surveys = || nodes().filter_map(|n| n.seen.as_ref());
+        running
+            .or_else(|| surveys().filter_map(|surveys| surveys.installed.or(surveys.offered)).min())
     }
 
     /// The first step that not all nodes have finished.
@@ -280,9 +282,9 @@ impl Context {
     /// The time of day at that moment of the run, as `12:04:31`.
     #[must_use]
     pub fn clock(&self, ms: u64) -> Option<String> {
-        let began: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
-        let at = began.checked_add(Duration::from_millis(ms)).ok()?;
-        Some(self.offset.unwrap_or(Offset::UTC).to_datetime(at).strftime("%H:%M:%S").to_string())
+        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
+        let time = started_at.checked_add(Duration::from_millis(ms)).ok()?;
+        Some(self.offset.unwrap_or(Offset::UTC).to_datetime(time).strftime("%H:%M:%S").to_string())
     }
 
     /// The time of day when the run reached its verdict.
@@ -294,17 +296,21 @@ impl Context {
     /// Whether a certificate on this computer had expired when the run began.
     #[must_use]
     pub fn certificates_expired(&self) -> bool {
-        let began = self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
-        self.run.certificates_end.zip(began).is_some_and(|(end, began)| end <= began.as_second())
+        let started_at =
+            self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
+        self.run
+            .certificates_end
+            .zip(started_at)
+            .is_some_and(|(end, started_at)| end <= started_at.as_second())
     }
 
     /// The day the first certificate expires, and how many days after the run that is.
     #[must_use]
     pub fn certificates_end(&self) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
-        let began: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
-        let left = end.duration_since(began).as_hours().div_euclid(24);
+        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
+        let days_left = end.duration_since(started_at).as_hours().div_euclid(24);
         let day = self.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
-        Some((day.to_string(), left))
+        Some((day.to_string(), days_left))
     }
 }

@@ -148,15 +148,15 @@ impl Dialog {
 
     /// Only a new key can be accepted, not a changed or revoked one.
     #[must_use]
-    pub fn host_key(seen: PresentedHostKey) -> Self {
-        Self::Choose { about: About::Compare(Box::new(seen)), at: 0 }
+    pub fn host_key(presented: PresentedHostKey) -> Self {
+        Self::Choose { about: About::Compare(Box::new(presented)), at: 0 }
     }
 
     /// The host key to compare, if it asks about one.
     #[must_use]
     pub fn compares(&self) -> Option<&PresentedHostKey> {
         match self {
-            Self::Choose { about: About::Compare(seen), .. } => Some(seen),
+            Self::Choose { about: About::Compare(presented), .. } => Some(presented),
             _ => None,
         }
     }
@@ -168,8 +168,8 @@ impl Dialog {
 
     /// A question from a thread.
     #[must_use]
-    pub fn ask(id: u64, ask: Prompt) -> Self {
-        Self::Ask(Box::new(Asked { id, ask, typed: Typed::default(), at: 0 }))
+    pub fn ask(id: u64, prompt: Prompt) -> Self {
+        Self::Ask(Box::new(Asked { id, ask: prompt, typed: Typed::default(), at: 0 }))
     }
 
     /// The user confirms by typing the member's name.
@@ -196,7 +196,7 @@ impl Dialog {
         if let Self::Type { .. } = self {
             return true;
         }
-        matches!(self, Self::Ask(asked) if !matches!(asked.ask, Prompt::HostKey { .. }))
+        matches!(self, Self::Ask(pending) if !matches!(pending.ask, Prompt::HostKey { .. }))
     }
 
     /// The answers, the preselected one first.
@@ -206,7 +206,9 @@ impl Dialog {
             Self::Choose { about: About::Stop, .. } => {
                 &[Choice::GoOn, Choice::Stop, Choice::StopAtOnce]
             }
-            Self::Choose { about: About::Compare(seen), .. } if seen.standing != Standing::New => {
+            Self::Choose { about: About::Compare(presented), .. }
+                if presented.standing != Standing::New =>
+            {
                 &[Choice::NotYet]
             }
             Self::Choose { about: About::Break { drill }, .. } => match FAULTS {
@@ -234,8 +236,8 @@ impl Dialog {
     #[must_use]
     pub fn at(&self) -> usize {
         match self {
-            Self::Choose { at, .. } => *at,
-            Self::Ask(asked) => asked.at,
+            Self::Choose { at: selected, .. } => *selected,
+            Self::Ask(pending) => pending.at,
             Self::Type { .. } => 0,
         }
     }
@@ -243,10 +245,10 @@ impl Dialog {
     pub(crate) fn key_hints(&self) -> Vec<KeyHint> {
         let typed = match self {
             Self::Type { typed, .. } => Some(typed),
-            Self::Ask(asked) if self.typing() => Some(&asked.typed),
+            Self::Ask(pending) if self.typing() => Some(&pending.typed),
             _ => None,
         };
-        let word = match self {
+        let label = match self {
             // There is nothing to send yet.
             _ if typed.is_some_and(|typed| typed.0.value().is_empty()) => "",
             Self::Type { about: About::TakeBack, .. } => "undo everything",
@@ -255,7 +257,7 @@ impl Dialog {
             Self::Ask(_) if self.typing() => "continue",
             _ => self.choices().get(self.at()).map_or("close", |c| c.title()),
         };
-        let mut key_hints = vec![KeyHint::new(&[Command::Enter], word.to_lowercase())];
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], label.to_lowercase())];
         if self.choices().len() > 1 {
             let arrows = &[Command::Up, Command::Down, Command::Left, Command::Right];
             key_hints.push(KeyHint::new(arrows, "choose"));
@@ -271,15 +273,15 @@ impl Dialog {
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.front_mut() else { return Vec::new() };
     let last = dialog.choices().len().saturating_sub(1);
-    let mut only = 0;
-    let at = match dialog {
-        Dialog::Choose { at, .. } => at,
-        Dialog::Ask(asked) => &mut asked.at,
-        Dialog::Type { .. } => &mut only,
+    let mut unused = 0;
+    let selected = match dialog {
+        Dialog::Choose { at: selected, .. } => selected,
+        Dialog::Ask(pending) => &mut pending.at,
+        Dialog::Type { .. } => &mut unused,
     };
     match command {
-        Command::Up | Command::Left => *at = at.saturating_sub(1),
-        Command::Down | Command::Right => *at = (*at + 1).min(last),
+        Command::Up | Command::Left => *selected = selected.saturating_sub(1),
+        Command::Down | Command::Right => *selected = (*selected + 1).min(last),
         Command::Enter => return answer(model),
         Command::Back => return decline(model),
         Command::Interrupt => return interrupt(model),
@@ -309,7 +311,7 @@ pub(crate) fn stop(model: &Model) -> Vec<Effect> {
 
 fn decline(model: &mut Model) -> Vec<Effect> {
     match model.dialogs.pop_front() {
-        Some(Dialog::Ask(asked)) => vec![Effect::Reply { id: asked.id, reply: Reply::No }],
+        Some(Dialog::Ask(pending)) => vec![Effect::Reply { id: pending.id, reply: Reply::No }],
         Some(Dialog::Choose { about: About::Go, .. }) => answered(model, About::Go, Choice::NotYet),
         _ => Vec::new(),
     }
@@ -319,49 +321,51 @@ fn answer(model: &mut Model) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.pop_front() else { return Vec::new() };
     let choice = dialog.choices().get(dialog.at()).copied();
     match (dialog, choice) {
-        (Dialog::Type { about, name, typed }, _) => named(model, about, name, typed),
+        (Dialog::Type { about: kind, name, typed }, _) => named(model, kind, name, typed),
         (_, Some(Choice::Stop)) => {
             vec![Effect::Order(Order::Stop { at_once: false })]
         }
         (_, Some(Choice::StopAtOnce)) => {
             vec![Effect::Order(Order::Stop { at_once: true })]
         }
-        (Dialog::Ask(mut asked), choice) => {
+        (Dialog::Ask(mut pending), choice) => {
             let reply = match choice {
                 Some(Choice::Accept) => Reply::Yes,
-                Some(Choice::Give) => Reply::Secret(Secret::from(asked.typed.0.value_and_reset())),
+                Some(Choice::Give) => {
+                    Reply::Secret(Secret::from(pending.typed.0.value_and_reset()))
+                }
                 _ => Reply::No,
             };
-            vec![Effect::Reply { id: asked.id, reply }]
+            vec![Effect::Reply { id: pending.id, reply }]
         }
         (Dialog::Choose { about: About::Undo { node, step }, .. }, Some(Choice::TakeBack)) => {
             let node = model.run.nodes.get(node).map(|n| n.plan.name.clone());
             let undo = node.map(|node| Effect::Order(Order::Undo { node, step }));
             undo.into_iter().collect()
         }
-        (Dialog::Choose { about, .. }, choice) => {
-            answered(model, about, choice.unwrap_or(Choice::NotYet))
+        (Dialog::Choose { about: kind, .. }, choice) => {
+            answered(model, kind, choice.unwrap_or(Choice::NotYet))
         }
     }
 }
 
 /// Passes the answer to the page that asked.
-fn answered(model: &mut Model, about: About, choice: Choice) -> Vec<Effect> {
+fn answered(model: &mut Model, kind: About, choice: Choice) -> Vec<Effect> {
     let (page, cx) = model.front_mut();
-    page.answered(cx, about, choice)
+    page.answered(cx, kind, choice)
 }
 
 /// Checks a typed name; the dialog stays open until it is right.
-fn named(model: &mut Model, about: About, name: String, typed: Typed) -> Vec<Effect> {
-    if about == About::Mark {
+fn named(model: &mut Model, kind: About, name: String, typed: Typed) -> Vec<Effect> {
+    if kind == About::Mark {
         return marked(model, typed.0.value().trim());
     }
     if typed.0.value().trim() != name {
         model.said = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
-        model.dialogs.push_front(Dialog::Type { about, name, typed });
+        model.dialogs.push_front(Dialog::Type { about: kind, name, typed });
         return Vec::new();
     }
-    match about {
+    match kind {
         About::BeyondQuorum { node } => {
             vec![Effect::Order(Order::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
@@ -371,10 +375,10 @@ fn named(model: &mut Model, about: About, name: String, typed: Typed) -> Vec<Eff
 }
 
 /// Saves a bookmark in the log, where it becomes a chapter of the replay.
-fn marked(model: &mut Model, word: &str) -> Vec<Effect> {
-    if word.is_empty() {
+fn marked(model: &mut Model, name: &str) -> Vec<Effect> {
+    if name.is_empty() {
         return Vec::new();
     }
-    model.said = Some(format!("\"{word}\" is now a chapter of the replay."));
-    vec![Effect::Order(Order::Mark(word.to_owned()))]
+    model.said = Some(format!("\"{name}\" is now a chapter of the replay."));
+    vec![Effect::Order(Order::Mark(name.to_owned()))]
 }

@@ -44,9 +44,9 @@ impl From<&Finding> for Fault {
 #[must_use]
 pub fn faults(cx: &Context) -> Vec<Fault> {
     let run = &cx.run;
-    let stops =
+    let blockers =
         run.findings.iter().filter(|f| f.severity == Severity::Stop && f.id != "unfinished");
-    let mut faults: Vec<Fault> = stops.map(Fault::from).collect();
+    let mut faults: Vec<Fault> = blockers.map(Fault::from).collect();
     for node in &run.nodes {
         let name = &node.plan.name;
         if faults.iter().any(|f| f.node.as_ref() == Some(name)) {
@@ -104,7 +104,7 @@ pub fn changed(cx: &Context) -> String {
         let members: String = members.map(|line| format!("; {line}")).collect();
         return format!("{done} of {} planned changes{members}.", cx.changes.len());
     }
-    let all = run.nodes.len();
+    let total = run.nodes.len();
     let done = |step| run.changed(step).filter(|n| n.is_past(step)).count();
     let parts: Vec<_> = [
         (Step::Certificates, "certificates"),
@@ -113,23 +113,23 @@ pub fn changed(cx: &Context) -> String {
         (Step::Start, "etcd started"),
     ]
     .into_iter()
-    .map(|(step, what)| (done(step), what))
+    .map(|(step, label)| (done(step), label))
     .filter(|(count, _)| *count > 0)
-    .map(|(count, what)| format!("{what} on {count} of {all}"))
+    .map(|(count, label)| format!("{label} on {count} of {total}"))
     .collect();
-    let begun = Step::BOOTSTRAP.iter().any(|step| run.changed(*step).next().is_some());
+    let started = Step::BOOTSTRAP.iter().any(|step| run.changed(*step).next().is_some());
     let files = match parts.as_slice() {
-        [] if begun => "no step is complete".to_owned(),
+        [] if started => "no step is complete".to_owned(),
         [] => "nothing so far".to_owned(),
         parts => parts.join(", "),
     };
-    let before =
+    let had_etcd =
         run.nodes.iter().filter_map(|n| n.seen.as_ref()).any(|seen| !seen.there.is_empty());
     match run.nodes.iter().filter(|n| n.up()).count() {
         // An etcd from before this run may be running; this run cannot know.
-        0 if before => format!("{files}."),
+        0 if had_etcd => format!("{files}."),
         0 => format!("{files}. etcd is not running."),
-        n => format!("{files}. etcd is running on {n} of {all}."),
+        n => format!("{files}. etcd is running on {n} of {total}."),
     }
 }
 

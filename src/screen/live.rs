@@ -42,14 +42,14 @@ const ALONE: Duration = Duration::from_mins(1);
 
 /// Whether the current page shows the status.
 fn shows(cx: &Context) -> bool {
-    let over = cx.run.ended.is_some() && cx.replay.is_none();
-    cx.can.refresh && cx.page == PageId::Cluster && over && exists(cx)
+    let finished = cx.run.ended.is_some() && cx.replay.is_none();
+    cx.can.refresh && cx.page == PageId::Cluster && finished && exists(cx)
 }
 
 /// Whether there is a cluster to ask. Until the first setup is done, no answer is expected.
 fn exists(cx: &Context) -> bool {
-    let runs = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
-    cx.ended_well() || cx.serves || cx.run.nodes.iter().any(runs)
+    let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
+    cx.ended_well() || cx.serves || cx.run.nodes.iter().any(is_running)
 }
 
 /// Asks the members if it is time to.
@@ -68,11 +68,11 @@ pub(crate) fn still_for(cx: &Context) -> Option<Duration> {
 
 /// The run's verdict counts as the first answer.
 fn due_in(cx: &Context) -> Duration {
-    let judged = || {
+    let verdict_at = || {
         let after = Duration::from_millis(cx.run.judged_ms.unwrap_or_default());
-        cx.run_began.map(|began| began + after)
+        cx.run_began.map(|started_at| started_at + after)
     };
-    let last = cx.live.asked.or_else(judged);
+    let last = cx.live.asked.or_else(verdict_at);
     last.map_or(Duration::ZERO, |last| (last + EVERY).saturating_sub(cx.now))
 }
 
@@ -91,40 +91,42 @@ pub(crate) fn fault_shows(cx: &mut Context) {
 /// A fault is repaired once the cluster is healthy again.
 pub(crate) fn repaired(cx: &mut Context) -> Vec<Effect> {
     let healthy = status(cx).is_some_and(|status| status.health() == Health::Healthy);
-    let over = |broken: &mut Broken| healthy && broken.since.is_some();
-    let Some(Broken { mishap, since: Some(since), .. }) = cx.live.broken.take_if(over) else {
+    let is_repaired = |broken: &mut Broken| healthy && broken.since.is_some();
+    let Some(Broken { mishap: fault, since: Some(since), .. }) =
+        cx.live.broken.take_if(is_repaired)
+    else {
         return Vec::new();
     };
-    let took = cx.now.saturating_sub(since).as_secs();
-    cx.said = Some(format!("Repaired after {took} s. The fault was: {}.", mishap.title()));
-    vec![Effect::Order(Order::Mark(format!("Repaired after {took} s: {}", mishap.title())))]
+    let seconds = cx.now.saturating_sub(since).as_secs();
+    cx.said = Some(format!("Repaired after {seconds} s. The fault was: {}.", fault.title()));
+    vec![Effect::Order(Order::Mark(format!("Repaired after {seconds} s: {}", fault.title())))]
 }
 
 /// Breaks practice machines, but never the leader.
-pub(crate) fn damage(cx: &mut Context, mishap: Mishap) -> Vec<Effect> {
+pub(crate) fn damage(cx: &mut Context, fault: Mishap) -> Vec<Effect> {
     let leader = cx.run.leader().and_then(|id| cx.run.name_of(id)).cloned();
     let names = cx.run.nodes.iter().rev().map(|node| node.plan.name.clone());
-    let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(mishap.members());
+    let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.members());
     let nodes: Vec<_> = nodes.collect();
-    cx.live.broken = Some(Broken { mishap, nodes: nodes.clone(), since: None });
+    cx.live.broken = Some(Broken { mishap: fault, nodes: nodes.clone(), since: None });
     cx.said = Some("Something breaks now. It takes a moment to show.".to_owned());
-    let mark = Effect::Order(Order::Mark(format!("Fault: {}", mishap.title())));
-    vec![mark, Effect::Damage { mishap, nodes }]
+    let mark = Effect::Order(Order::Mark(format!("Fault: {}", fault.title())));
+    vec![mark, Effect::Damage { mishap: fault, nodes }]
 }
 
-pub(crate) fn damaged(cx: &mut Context, how: Result<(), String>) {
-    if let Err(why) = how {
-        (cx.live.broken, cx.said) = (None, Some(format!("Nothing was broken: {why}.")));
+pub(crate) fn damaged(cx: &mut Context, result: Result<(), String>) {
+    if let Err(error) = result {
+        (cx.live.broken, cx.said) = (None, Some(format!("Nothing was broken: {error}.")));
     }
 }
 
 /// Helps to find a fault that was caused on purpose.
 #[must_use]
 pub fn hint(cx: &Context) -> Option<String> {
-    let Broken { mishap, nodes, since } = cx.live.broken.as_ref()?;
-    let late = cx.now.saturating_sub((*since)?) >= ALONE;
-    Some(match nodes.first().filter(|_| late) {
-        Some(node) => format!("Hint: {}", mishap.hint(node)),
+    let Broken { mishap: fault, nodes, since } = cx.live.broken.as_ref()?;
+    let hint_due = cx.now.saturating_sub((*since)?) >= ALONE;
+    Some(match nodes.first().filter(|_| hint_due) {
+        Some(node) => format!("Hint: {}", fault.hint(node)),
         None => "Find out what is wrong: s opens a shell there. Repair does it for you.".to_owned(),
     })
 }
@@ -153,9 +155,9 @@ pub fn down(cx: &Context) -> Vec<&Asked> {
 /// Why it is down, unless you are still looking for the fault yourself.
 #[must_use]
 pub fn why<'a>(cx: &Context, member: &'a Asked) -> Option<&'a WhyDown> {
-    let alone =
+    let before_hint =
         |broken: &Broken| broken.since.is_none_or(|since| cx.now.saturating_sub(since) < ALONE);
-    member.why.as_ref().filter(|_| !cx.live.broken.as_ref().is_some_and(alone))
+    member.why.as_ref().filter(|_| !cx.live.broken.as_ref().is_some_and(before_hint))
 }
 
 /// The end of etcd's log on that member's machine, if it is down.
@@ -180,8 +182,8 @@ pub fn quota(cx: &Context) -> Option<u64> {
 /// When the last answer arrived, as `17:04:10`.
 #[must_use]
 pub fn at(cx: &Context) -> Option<String> {
-    let (at, _) = cx.live.last.as_ref()?;
-    let since = at.saturating_sub(cx.run_began?);
+    let (received_at, _) = cx.live.last.as_ref()?;
+    let since = received_at.saturating_sub(cx.run_began?);
     cx.clock(u64::try_from(since.as_millis()).ok()?)
 }
 

@@ -63,8 +63,8 @@ impl Model {
     /// The lesson that `w` shows, if any. From there, the arrow keys lead to the others.
     #[must_use]
     pub fn lesson(&self) -> Option<Step> {
-        let here = self.front().lesson(&self.cx)?;
-        Some(self.cx.lesson.unwrap_or(here))
+        let current = self.front().lesson(&self.cx)?;
+        Some(self.cx.lesson.unwrap_or(current))
     }
 
     /// How long the screen stays the same if nothing happens; `None` means forever.
@@ -76,8 +76,8 @@ impl Model {
         if self.page == PageId::Access {
             return self.front().still_for(&self.cx);
         }
-        if let Some(still) = live::still_for(&self.cx) {
-            return Some(still);
+        if let Some(delay) = live::still_for(&self.cx) {
+            return Some(delay);
         }
         self.running().then(|| {
             let into_second = self.run_ms() % 1000;

@@ -50,14 +50,14 @@ pub(crate) fn open(model: &mut Model, open: Open) -> Vec<Effect> {
             return Vec::new();
         }
         Open::Shell => {
-            let here = cx.step().unwrap_or(Step::Verify);
-            let node = cx.selected().map(|n| (n.plan.name.clone(), n.step.unwrap_or(here)));
+            let current = cx.step().unwrap_or(Step::Verify);
+            let node = cx.selected().map(|n| (n.plan.name.clone(), n.step.unwrap_or(current)));
             return node
                 .map(|(node, step)| model.pages.by_hand.open(cx, node, step))
                 .unwrap_or_default();
         }
-        Open::Drill { breaks } => {
-            model.pages.drill.breaks = breaks;
+        Open::Drill { breaks: breaks_quorum } => {
+            model.pages.drill.breaks = breaks_quorum;
             PageId::Drill
         }
     };

@@ -91,8 +91,8 @@ impl State {
     /// The current chapter, counted from 0. The first one begins a moment after the start.
     #[must_use]
     pub fn chapter(&self) -> Option<usize> {
-        let begun = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.at);
-        begun.or_else(|| (!self.chapters.is_empty()).then_some(0))
+        let starts = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.at);
+        starts.or_else(|| (!self.chapters.is_empty()).then_some(0))
     }
 
     /// How long the screen stays the same.
@@ -113,15 +113,15 @@ impl State {
 #[must_use]
 pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Model {
     let day = run.started.as_ref().and_then(|started| {
-        let at: jiff::Timestamp = started.at.parse().ok()?;
-        let at = model.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(at);
-        Some(at.strftime("%-d %b %H:%M").to_string())
+        let time: jiff::Timestamp = started.at.parse().ok()?;
+        let time = model.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time);
+        Some(time.strftime("%-d %b %H:%M").to_string())
     });
     model.setting = RunMode::Replay(day.unwrap_or_default());
     // The pages look as they did in the run, but their commands are not offered.
     model.can = run.started.as_ref().map(|s| Capabilities::of(s.intent)).unwrap_or_default();
-    let plays = playing.then_some((model.now, state.at));
-    model.replay = Some(State { plays, speed: state.speed.max(1), ..state });
+    let playing_since = playing.then_some((model.now, state.at));
+    model.replay = Some(State { plays: playing_since, speed: state.speed.max(1), ..state });
     model.run = run;
     follow(&mut model);
     model
@@ -130,8 +130,8 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
 /// Shows the page and the node that the recorded user saw, as far as the events tell.
 pub fn follow(model: &mut Model) {
     let run = &model.run;
-    let looked = run.looked.clone();
-    model.page = match (run.ended, &looked) {
+    let view = run.looked.clone();
+    model.page = match (run.ended, &view) {
         // The result of a drill stays visible until the run is over.
         _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !run.over) => PageId::Drill,
         (Some(_), _) => PageId::Cluster,
@@ -139,8 +139,8 @@ pub fn follow(model: &mut Model) {
         (None, Some(Looked { guided: true, .. })) => PageId::Guided,
         (None, _) => PageId::Run,
     };
-    model.pages.guided.step = looked.as_ref().map(|looked| looked.step);
-    show_by_hand(model, looked.as_ref());
+    model.pages.guided.step = view.as_ref().map(|view| view.step);
+    show_by_hand(model, view.as_ref());
     if model.page == PageId::Run && model.run.ready && is_reviewed(model) {
         model.page = PageId::Review;
         model.overlay = None;
@@ -151,17 +151,18 @@ pub fn follow(model: &mut Model) {
     if model.replay.as_ref().is_some_and(|replay| replay.own) {
         return;
     }
-    let at = looked.and_then(|at| model.run.nodes.iter().position(|n| n.plan.name == at.node));
-    model.node = at.unwrap_or_default();
+    let index =
+        view.and_then(|index| model.run.nodes.iter().position(|n| n.plan.name == index.node));
+    model.node = index.unwrap_or_default();
     if model.page == PageId::Cluster && !model.ended_well() {
         model.pages.cluster.trouble.select_node(&mut model.cx);
     }
 }
 
 /// Shows a step done by hand, and the hints that the user got for it.
-fn show_by_hand(model: &mut Model, looked: Option<&Looked>) {
+fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     model.pages.by_hand = ByHand::default();
-    let Some(Looked { node, step, by_hand: true, .. }) = looked else { return };
+    let Some(Looked { node, step, by_hand: true, .. }) = view else { return };
     model.pages.by_hand.node = Some(node.clone());
     model.pages.by_hand.step = Some(*step);
     model.pages.by_hand.again = true;
@@ -178,8 +179,8 @@ pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     if let Some((since, from)) = replay.plays
         && !replay.follows
     {
-        let passed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
-        let to = from.saturating_add(passed.saturating_mul(replay.speed.into()) / 100);
+        let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
+        let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
         let before = replay.at;
         replay.at = to.min(replay.length());
         let stop = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
@@ -214,8 +215,8 @@ fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
 }
 
 /// Applies what the front end read.
-pub(crate) fn wound(model: &mut Model, reel: SeekResult) -> Vec<Effect> {
-    match reel.how {
+pub(crate) fn wound(model: &mut Model, result: SeekResult) -> Vec<Effect> {
+    match result.how {
         StateUpdate::Anew(run) => model.run = *run,
         StateUpdate::On(events) => {
             for stamped in &events {
@@ -226,8 +227,8 @@ pub(crate) fn wound(model: &mut Model, reel: SeekResult) -> Vec<Effect> {
     if let Some(replay) = &mut model.replay {
         replay.asked = false;
         // The viewer went back meanwhile, so the state is too new.
-        let back = !replay.follows && reel.to_ms > replay.run_ms();
-        replay.next_ms = if back { Some(0) } else { reel.next_ms };
+        let rewound = !replay.follows && result.to_ms > replay.run_ms();
+        replay.next_ms = if rewound { Some(0) } else { result.next_ms };
     }
     follow(model);
     wind(model)
@@ -240,16 +241,16 @@ pub(crate) fn grown(
     model: &mut Model,
     timeline: Timeline,
     chapters: Vec<(Chapter, Option<String>)>,
-    goes_on: bool,
+    running: bool,
 ) -> Vec<Effect> {
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    let waits = replay.at == replay.length() && replay.at > 0;
+    let at_end = replay.at == replay.length() && replay.at > 0;
     (replay.timeline, replay.chapters) = (timeline, chapters);
     if replay.follows {
         replay.at = replay.length();
-        replay.follows = goes_on;
-        replay.plays = replay.plays.filter(|_| goes_on);
-    } else if waits {
+        replay.follows = running;
+        replay.plays = replay.plays.filter(|_| running);
+    } else if at_end {
         return seek(model, u64::MAX);
     }
     Vec::new()
@@ -287,29 +288,29 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    let (at, speed) = (replay.at, replay.speed);
+    let (position_ms, speed) = (replay.at, replay.speed);
     match command {
         Command::Play if replay.plays.is_some() => replay.plays = None,
         Command::Play => {
-            let from = if at == replay.length() { 0 } else { at };
+            let from = if position_ms == replay.length() { 0 } else { position_ms };
             replay.plays = Some((now, from));
             return seek(model, from);
         }
         Command::Faster | Command::Slower => {
             let next = if command == Command::Faster { speed * 2 } else { speed / 2 };
             replay.speed = next.clamp(SPEEDS.0, SPEEDS.1);
-            replay.plays = replay.plays.map(|_| (now, at));
+            replay.plays = replay.plays.map(|_| (now, position_ms));
         }
-        Command::Left => return seek(model, at.saturating_sub(ARROW)),
-        Command::Right => return seek(model, at.saturating_add(ARROW)),
+        Command::Left => return seek(model, position_ms.saturating_sub(ARROW)),
+        Command::Right => return seek(model, position_ms.saturating_add(ARROW)),
         Command::PageUp => {
             let grace = if replay.plays.is_some() { JUST_BEGUN } else { 0 };
-            let begun = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
-            let to = begun.filter(|ms| ms + grace < at).max().unwrap_or_default();
+            let starts = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
+            let to = starts.filter(|ms| ms + grace < position_ms).max().unwrap_or_default();
             return seek(model, to);
         }
         Command::PageDown => {
-            let next = replay.chapter().map_or(0, |here| here + 1);
+            let next = replay.chapter().map_or(0, |current| current + 1);
             let to = replay.chapters.get(next).map_or(replay.length(), |(chapter, _)| chapter.ms);
             return seek(model, to);
         }
@@ -340,8 +341,8 @@ pub(crate) fn status_line(model: &Model, replay: &State) -> String {
         return "You are watching a run in another terminal. Nothing can be changed here."
             .to_owned();
     }
-    if let Some(words) = replay.chapter().and_then(|at| replay.chapters.get(at)?.1.as_ref()) {
-        return format!("\"{words}\"");
+    if let Some(text) = replay.chapter().and_then(|index| replay.chapters.get(index)?.1.as_ref()) {
+        return format!("\"{text}\"");
     }
     match (replay.plays.is_some(), replay.at == replay.length()) {
         (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),

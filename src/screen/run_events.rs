@@ -9,10 +9,10 @@ use crate::event::{
 
 pub(crate) fn happened(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
     let now = Duration::from_millis(stamped.ms);
-    let began = model.now.saturating_sub(now);
-    model.run_began.get_or_insert(began);
+    let started_at = model.now.saturating_sub(now);
+    model.run_began.get_or_insert(started_at);
     // The end of a run adds nothing to its verdict.
-    let judged = model.run.ended.is_some();
+    let had_verdict = model.run.ended.is_some();
     model.run.apply(stamped.ms, &stamped.event);
     match &stamped.event {
         RunEvent::Seen { what: Observation::Changes { changes } } => {
@@ -23,8 +23,8 @@ pub(crate) fn happened(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
             model.slowest_disk = model.slowest_disk.take().max(Some(slowest));
         }
         RunEvent::Ready => {
-            let mut seen = model.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-            model.serves = seen.any(NodeSeen::runs);
+            let mut surveys = model.run.nodes.iter().filter_map(|node| node.seen.as_ref());
+            model.serves = surveys.any(NodeSeen::runs);
             if model.page == PageId::Run && is_reviewed(model) {
                 return vec![Effect::Open(Open::Page(PageId::Review))];
             }
@@ -35,7 +35,7 @@ pub(crate) fn happened(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
             return vec![Effect::Exit(Exit::Again)];
         }
         RunEvent::Judged { .. } => return end(model),
-        RunEvent::RunEnded { .. } if !judged => return end(model),
+        RunEvent::RunEnded { .. } if !had_verdict => return end(model),
         _ => {}
     }
     model.pages.by_hand.happened(&mut model.cx, &stamped.event)

@@ -9,8 +9,8 @@ use crate::ssh::prompt::Standing;
 
 #[must_use]
 pub fn status_line(model: &Model) -> String {
-    if let Some(said) = &model.said {
-        return said.clone();
+    if let Some(message) = &model.said {
+        return message.clone();
     }
     if let Some(dialog) = model.dialogs.front() {
         return below(dialog).to_owned();
@@ -52,7 +52,9 @@ fn below(dialog: &Dialog) -> &'static str {
             "Type the name and press Enter. Esc changes nothing."
         }
         Dialog::Type { .. } => "Type the name and press Enter. Esc leaves it running.",
-        Dialog::Choose { about: About::Compare(seen), .. } if seen.standing != Standing::New => {
+        Dialog::Choose { about: About::Compare(presented), .. }
+            if presented.standing != Standing::New =>
+        {
             "Nothing is sent to a machine whose key has changed."
         }
         Dialog::Choose { about: About::Compare(_), .. } => {
@@ -88,8 +90,8 @@ mod tests {
     #[test]
     fn why_a_key_does_nothing_fits_at_80_columns() {
         for key in KEYS {
-            let says = idle(&Model::default(), Some(key.command));
-            assert!(says.chars().count() <= 78, "{says}");
+            let message = idle(&Model::default(), Some(key.command));
+            assert!(message.chars().count() <= 78, "{message}");
         }
     }
 }

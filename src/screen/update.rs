@@ -20,29 +20,29 @@ const PAGE: usize = 8;
 /// Handles a message; returns what the front end has to do.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     // Record what a key leads to, so that a replay shows the same.
-    let person = matches!(msg, Msg::Key(_)).then(|| looked(model));
+    let view_before = matches!(msg, Msg::Key(_)).then(|| looked(model));
     let effects = take(model, msg);
     let mut effects = opened(model, effects);
-    if let Some(before) = person {
-        let looked = looked(model).filter(|now| Some(now) != before.as_ref());
-        effects.extend(looked.map(|looked| Effect::Order(Order::Looked(looked))));
+    if let Some(before) = view_before {
+        let view = looked(model).filter(|now| Some(now) != before.as_ref());
+        effects.extend(view.map(|view| Effect::Order(Order::Looked(view))));
     }
     effects
 }
 
 /// Opens the pages among these effects; the others are for the front end.
 fn opened(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
-    let mut left = Vec::new();
+    let mut remaining = Vec::new();
     for effect in effects {
         match effect {
             Effect::Open(open) => {
                 let effects = navigation::open(model, open);
-                left.extend(opened(model, effects));
+                remaining.extend(opened(model, effects));
             }
-            other => left.push(other),
+            other => remaining.push(other),
         }
     }
-    left
+    remaining
 }
 
 /// The user's view of the run, for the recording.
@@ -77,56 +77,63 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
             effects.extend(live::tick(&mut model.cx));
             return effects;
         }
-        Msg::Sought(reel) => return replay::wound(model, *reel),
-        Msg::Grown { timeline, chapters, goes_on, notes } => {
+        Msg::Sought(seek) => return replay::wound(model, *seek),
+        Msg::Grown { timeline, chapters, goes_on: running, notes } => {
             model.said = Some(notes).filter(|notes| !notes.is_empty()).or(model.said.take());
-            return replay::grown(model, timeline, chapters, goes_on);
+            return replay::grown(model, timeline, chapters, running);
         }
         Msg::Opened(Ok(opened)) => replay::inside::open(model, *opened),
-        Msg::Opened(Err(says)) => model.said = Some(says),
+        Msg::Opened(Err(message)) => model.said = Some(message),
         Msg::Refreshed(status) => return pages.cluster.refreshed(cx, *status),
-        Msg::Damaged(how) => live::damaged(&mut model.cx, how),
-        Msg::Reported(how) => pages::cluster::reported(cx, how),
+        Msg::Damaged(result) => live::damaged(&mut model.cx, result),
+        Msg::Reported(result) => pages::cluster::reported(cx, result),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return paste(model, &text),
-        Msg::Tried { address, tried } => return access::tried(cx, address, tried),
-        Msg::KeySeen(seen) => return access::saw(cx, &seen),
-        Msg::Building { percent, doing } => pages.building.told(cx, percent, doing),
-        Msg::Built(how) => pages.building.ended(how),
+        Msg::Tried { address, tried: login } => return access::tried(cx, address, login),
+        Msg::KeySeen(presented) => return access::saw(cx, &presented),
+        Msg::Building { percent, doing: task } => pages.building.told(cx, percent, task),
+        Msg::Built(result) => pages.building.ended(result),
         Msg::Known(known) => pages.welcome.known(cx, known),
-        Msg::Sorted { wanted, how } => {
-            certificates::sorted(cx, *wanted, how.map(|looked| *looked));
+        Msg::Sorted { wanted: request, how: result } => {
+            certificates::sorted(cx, *request, result.map(|view| *view));
         }
-        Msg::Completed { so_far, how } => {
-            if pages.get(cx.page).form(cx).is_some_and(|form| form.complete(&so_far, &how.more)) {
-                cx.said = how.says;
+        Msg::Completed { so_far: prefix, how: result } => {
+            if pages.get(cx.page).form(cx).is_some_and(|form| form.complete(&prefix, &result.more))
+            {
+                cx.said = result.says;
             }
         }
-        Msg::Requested(how) => certificates::requested(cx, how),
-        Msg::Saved(how) => return etcd::saved(cx, how),
+        Msg::Requested(result) => certificates::requested(cx, result),
+        Msg::Saved(result) => return etcd::saved(cx, result),
         Msg::Checked(checks) => return pages.welcome.checked(cx, checks),
-        Msg::Found { name, way } => return nodes::found(cx, name, way),
+        Msg::Found { name, way: route } => return nodes::found(cx, name, route),
         Msg::Run(stamped) => return run_events::happened(model, &stamped),
         Msg::RunGone => return gone(model),
-        Msg::Asked { id, ask } if cx.page == PageId::Access => {
-            return access::asked(cx, id, ask);
+        Msg::Asked { id, ask: prompt } if cx.page == PageId::Access => {
+            return access::asked(cx, id, prompt);
         }
         Msg::Asked { .. } if cx.page == PageId::Nodes => {
             // It was asked just before the user left the page for it.
             return vec![Effect::BeAsked(false)];
         }
-        Msg::Asked { id, ask } => cx.dialogs.push_back(Dialog::ask(id, ask)),
+        Msg::Asked { id, ask: prompt } => cx.dialogs.push_back(Dialog::ask(id, prompt)),
         Msg::Resized(columns, rows) => {
             cx.window = (columns, rows);
             return pages.by_hand.fit(cx);
         }
-        Msg::Kept { keep: Keep::Ticket { .. }, how } => return pages.review.saved(cx, how),
-        Msg::Kept { keep: Keep::Kubernetes, how } => pages.cluster.connected(cx, how),
-        Msg::Kept { keep: Keep::Certificates, how } => return pages::cluster::renewed(cx, how),
-        Msg::Kept { keep: Keep::Bundle, how } => pages::cluster::failure::bundled(cx, how),
+        Msg::Kept { keep: Keep::Ticket { .. }, how: result } => {
+            return pages.review.saved(cx, result);
+        }
+        Msg::Kept { keep: Keep::Kubernetes, how: result } => pages.cluster.connected(cx, result),
+        Msg::Kept { keep: Keep::Certificates, how: result } => {
+            return pages::cluster::renewed(cx, result);
+        }
+        Msg::Kept { keep: Keep::Bundle, how: result } => {
+            pages::cluster::failure::bundled(cx, result)
+        }
         Msg::Shell(bytes) => pages.by_hand.said(&bytes),
         Msg::Overheard(finding) => return pages::by_hand::overheard(cx, finding),
-        Msg::ShellEnded(how) => pages.by_hand.ended = Some(how),
+        Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
         Msg::Interrupt => return on_command(model, Command::Interrupt),
@@ -168,8 +175,8 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return on_typed(model, key, command);
     }
     // A letter that does something elsewhere can be text here.
-    let meant = command.is_some_and(|command| model.has(command));
-    if !meant && key.kind == KeyEventKind::Press && begin_typing(model, key) {
+    let is_bound = command.is_some_and(|command| model.has(command));
+    if !is_bound && key.kind == KeyEventKind::Press && begin_typing(model, key) {
         return Vec::new();
     }
     if let Some(command) = command {
@@ -194,8 +201,8 @@ fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
 /// A key while letters are text: arrows move the cursor, Enter and Tab end editing, Esc undoes it.
 fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<Effect> {
     // Up and down also leave the field, if it is the only one on its page.
-    let leaves = model.page == PageId::Access && model.dialogs.is_empty();
-    let moves = matches!(command, Some(Command::Up | Command::Down)) && leaves;
+    let single_field = model.page == PageId::Access && model.dialogs.is_empty();
+    let moves = matches!(command, Some(Command::Up | Command::Down)) && single_field;
     let edits = !moves
         && !matches!(
             command,
@@ -220,22 +227,22 @@ fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<
     }
     let (page, cx) = model.front_mut();
     let Some(form) = page.form(cx) else { return on_command(model, command) };
-    if let (Command::Next, Some(so_far)) = (command, form.path_so_far()) {
+    if let (Command::Next, Some(prefix)) = (command, form.path_so_far()) {
         model.said = Some("Looking for matching folders.".to_owned());
-        return vec![Effect::Complete { so_far }];
+        return vec![Effect::Complete { so_far: prefix }];
     }
     if command == Command::Back {
         form.undo();
         return Vec::new();
     }
-    let (at, before) = (form.at, form.before.clone().unwrap_or_default());
+    let (index, before) = (form.at, form.before.clone().unwrap_or_default());
     let changed = form.end();
-    if !leaves {
+    if !single_field {
         form.go(command);
     }
     if changed {
-        page.edited(cx, at, &before)
-    } else if leaves && command != Command::Enter {
+        page.edited(cx, index, &before)
+    } else if single_field && command != Command::Enter {
         on_command(model, command)
     } else {
         Vec::new()
@@ -313,10 +320,11 @@ fn handle_overlay(model: &mut Model, command: Command) -> bool {
         Command::PageUp => model.scrolled = if from_end { more(PAGE) } else { less(PAGE) },
         Command::PageDown => model.scrolled = if from_end { less(PAGE) } else { more(PAGE) },
         Command::Left | Command::Right if model.overlay == Some(Overlay::Why) => {
-            let Some(here) = model.lesson() else { return false };
-            let at = Step::BOOTSTRAP.iter().position(|step| *step == here).unwrap_or_default();
-            let to = if command == Command::Left { at.saturating_sub(1) } else { at + 1 };
-            model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(here));
+            let Some(current) = model.lesson() else { return false };
+            let index =
+                Step::BOOTSTRAP.iter().position(|step| *step == current).unwrap_or_default();
+            let to = if command == Command::Left { index.saturating_sub(1) } else { index + 1 };
+            model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
             model.scrolled = 0;
         }
         Command::Left => model.select_previous_node(),
@@ -351,8 +359,8 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
         }
         return Vec::new();
     }
-    if let Some(says) = dialog::compare(model, text) {
-        model.said = Some(says);
+    if let Some(message) = dialog::compare(model, text) {
+        model.said = Some(message);
         return Vec::new();
     }
     if model.dialogs.is_empty() {

@@ -20,8 +20,8 @@ pub fn view(model: &Model, frame: &mut Frame<'_>) {
     let area = frame.area();
     let theme = Theme::new(model.look.colour);
     if layout::too_small(area) {
-        let words = layout::too_small_words(area);
-        RowWriter::new(area, frame.buffer_mut()).words(&words);
+        let text = layout::too_small_words(area);
+        RowWriter::new(area, frame.buffer_mut()).words(&text);
     } else {
         whole(model, &theme, area, frame);
     }
@@ -71,8 +71,8 @@ fn whole(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
     hints::draw(model, theme, &parts, buf);
     if let Some(dialog) = model.dialogs.front() {
         let cursor = dialog::draw(model, dialog, theme, parts.body, buf);
-        if let Some(at) = cursor {
-            frame.set_cursor_position(at);
+        if let Some(position) = cursor {
+            frame.set_cursor_position(position);
         }
     }
 }

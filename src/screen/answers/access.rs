@@ -80,17 +80,17 @@ impl State {
 }
 
 /// Whether the login needs something from the user.
-pub(crate) fn needs_somebody(tried: &Tried) -> bool {
-    matches!(tried, Tried::Out { at: Gate::NewKey | Gate::WrongKey | Gate::Login | Gate::Root, .. })
+pub(crate) fn needs_somebody(login: &Tried) -> bool {
+    matches!(login, Tried::Out { at: Gate::NewKey | Gate::WrongKey | Gate::Login | Gate::Root, .. })
 }
 
 /// Whether any login needs something from the user.
 #[must_use]
 pub fn asks(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let tried = |address: &Address| cx.nodes.tried.get(address);
+    let login = |address: &Address| cx.nodes.tried.get(address);
     cx.setting == RunMode::Live
-        && members.iter().any(|(_, address)| tried(address).is_some_and(needs_somebody))
+        && members.iter().any(|(_, address)| login(address).is_some_and(needs_somebody))
 }
 
 /// Opens the page and retries failed logins, now that the user can answer prompts.
@@ -99,13 +99,13 @@ pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
     cx.access.at = At::Continue;
     cx.access.moved = false;
     cx.access.began.clear();
-    if cx.nodes.ways.values().all(|way| way.via.is_empty()) {
-        let ours: BTreeSet<String> = rows(cx)
+    if cx.nodes.ways.values().all(|route| route.via.is_empty()) {
+        let member_hosts: BTreeSet<String> = rows(cx)
             .into_iter()
             .filter(|row| row.member)
             .filter_map(|row| row.key.map(|key| key.seen.host.clone()))
             .collect();
-        cx.access.keys.retain(|host, _| ours.contains(host));
+        cx.access.keys.retain(|host, _| member_hosts.contains(host));
     }
     let mut effects = vec![Effect::BeAsked(true)];
     effects.extend(try_again(cx));
@@ -123,7 +123,7 @@ pub(crate) fn leave(cx: &mut Context) -> Vec<Effect> {
 
 /// Retries every failed login.
 pub(crate) fn try_again(cx: &mut Context) -> Vec<Effect> {
-    cx.nodes.tried.retain(|_, tried| !matches!(tried, Tried::Out { .. }));
+    cx.nodes.tried.retain(|_, login| !matches!(login, Tried::Out { .. }));
     let effects = nodes::try_rows(cx);
     for effect in &effects {
         if let Effect::Try { address: Some(address), .. } = effect {

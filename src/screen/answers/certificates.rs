@@ -126,9 +126,9 @@ impl Default for State {
 /// Everything that can be selected, from top to bottom.
 #[must_use]
 pub fn places(cx: &Context) -> Vec<At> {
-    let mut places = vec![At::Folder];
+    let mut items = vec![At::Folder];
     if let Folder::Read(..) = &cx.certificates.folder {
-        places.extend((0..CHECKS.len()).map(At::Row));
+        items.extend((0..CHECKS.len()).map(At::Row));
     }
     let choices: &[Choice] = match &cx.certificates.folder {
         Folder::Read(..) => &[Choice::Request, Choice::Again, Choice::Other, Choice::Make],
@@ -137,9 +137,9 @@ pub fn places(cx: &Context) -> Vec<At> {
         Folder::Reading(_) => &[Choice::Other, Choice::Make],
         Folder::Unnamed => &[Choice::Request],
     };
-    places.extend(choices.iter().copied().map(At::Choice));
-    places.push(At::Button);
-    places
+    items.extend(choices.iter().copied().map(At::Choice));
+    items.push(At::Button);
+    items
 }
 
 /// The selected item.
@@ -152,34 +152,34 @@ pub fn at(cx: &Context) -> At {
 #[must_use]
 pub fn looked(cx: &Context) -> Option<&FolderContents> {
     match &cx.certificates.folder {
-        Folder::Read(_, looked) => Some(looked),
+        Folder::Read(_, contents) => Some(contents),
         _ => None,
     }
 }
 
 /// The number of failed cells and of warnings. A member without a certificate fails every check.
 #[must_use]
-pub fn count(looked: &FolderContents) -> (usize, usize) {
+pub fn count(contents: &FolderContents) -> (usize, usize) {
     let cells = |column: &Column, verdict| {
-        let of = column.rows.iter().filter(|row| row.verdict == verdict).count();
-        let none = column.rows.is_empty() && verdict == Verdict::Wrong;
-        if none { CHECKS.len() } else { of }
+        let matching = column.rows.iter().filter(|row| row.verdict == verdict).count();
+        let missing = column.rows.is_empty() && verdict == Verdict::Wrong;
+        if missing { CHECKS.len() } else { matching }
     };
-    let all = |verdict| looked.columns.iter().map(|column| cells(column, verdict)).sum();
-    (all(Verdict::Wrong), all(Verdict::Look))
+    let total = |verdict| contents.columns.iter().map(|column| cells(column, verdict)).sum();
+    (total(Verdict::Wrong), total(Verdict::Look))
 }
 
 /// The cell explained on the page: the selected one, or else the worst.
 #[must_use]
 pub fn spoken(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
-    let looked = looked(cx)?;
+    let contents = looked(cx)?;
     if let At::Row(row) = at(cx) {
-        let column = looked.columns.get(cx.certificates.column)?;
+        let column = contents.columns.get(cx.certificates.column)?;
         return Some((column, CHECKS.get(row).and_then(|check| column.cell(*check))));
     }
-    let empty = looked.columns.iter().find(|column| column.rows.is_empty());
+    let empty = contents.columns.iter().find(|column| column.rows.is_empty());
     let worst =
-        looked.columns.iter().flat_map(|column| column.rows.iter().map(move |r| (column, r)));
+        contents.columns.iter().flat_map(|column| column.rows.iter().map(move |r| (column, r)));
     // On a tie, take the first.
     let worst =
         worst.rev().max_by_key(|(_, row)| row.verdict).filter(|(_, r)| r.verdict != Verdict::Ok);
@@ -204,14 +204,14 @@ pub fn source(cx: &Context) -> Result<Source, String> {
     match &cx.certificates.folder {
         Folder::Unnamed => Ok(Source::Made),
         Folder::Reading(_) => Err("The folder is being read.".to_owned()),
-        Folder::Unread(_, says) => Err(says.clone()),
-        Folder::Read(_, looked) => match count(looked) {
-            (0, _) => Ok(looked
+        Folder::Unread(_, message) => Err(message.clone()),
+        Folder::Read(_, contents) => match count(contents) {
+            (0, _) => Ok(contents
                 .in_place
                 .clone()
-                .map_or_else(|| Source::Written(looked.beside.clone()), Source::InPlace)),
-            (wrong, _) => {
-                Err(format!("{wrong} ✗ to fix first. The cluster would not run like this."))
+                .map_or_else(|| Source::Written(contents.beside.clone()), Source::InPlace)),
+            (failures, _) => {
+                Err(format!("{failures} ✗ to fix first. The cluster would not run like this."))
             }
         },
     }
@@ -232,60 +232,62 @@ pub fn paths(source: &Source) -> TlsPaths {
 
 /// Called when the page opens: reads the folder again if it or the members have changed.
 pub(crate) fn opened(cx: &mut Context) -> Vec<Effect> {
-    let wanted = wanted(cx);
-    if wanted.is_none() {
+    let request = wanted(cx);
+    if request.is_none() {
         // Select Continue, so that pressing Enter is enough.
         (cx.certificates.place, cx.certificates.form.at) = (places(cx).len() - 1, 1);
     }
-    let known = match &cx.certificates.folder {
+    let last_request = match &cx.certificates.folder {
         Folder::Unnamed => None,
-        Folder::Reading(was) | Folder::Read(was, _) | Folder::Unread(was, _) => Some(&**was),
+        Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Unread(previous, _) => {
+            Some(&**previous)
+        }
     };
-    if wanted.as_ref() == known { Vec::new() } else { read(cx) }
+    if request.as_ref() == last_request { Vec::new() } else { read(cx) }
 }
 
 /// Reads the folder, if one is given.
 pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
-    let Some(wanted) = wanted(cx) else {
+    let Some(request) = wanted(cx) else {
         cx.certificates.folder = Folder::Unnamed;
         return Vec::new();
     };
-    cx.certificates.folder = Folder::Reading(Box::new(wanted.clone()));
+    cx.certificates.folder = Folder::Reading(Box::new(request.clone()));
     (cx.certificates.place, cx.certificates.form.at) = (0, 0);
-    vec![Effect::Sort(Box::new(wanted))]
+    vec![Effect::Sort(Box::new(request))]
 }
 
 pub(crate) fn wanted(cx: &Context) -> Option<Wanted> {
     let folder = cx.certificates.form.text(0).to_owned();
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let ahead: BTreeMap<_, _> = cx
+    let clock_offsets: BTreeMap<_, _> = cx
         .nodes
         .tried
         .iter()
-        .filter_map(|(address, tried)| match tried {
+        .filter_map(|(address, login)| match login {
             Tried::In { facts: Some(facts), .. } => Some((*address, facts.ahead_ms / 1000)),
             _ => None,
         })
         .collect();
     let needs = members.into_iter().map(|(name, address)| {
-        (Need::member(name, address.ip()), ahead.get(&address).copied().unwrap_or_default())
+        (Need::member(name, address.ip()), clock_offsets.get(&address).copied().unwrap_or_default())
     });
-    let beside = cx.etcd.folder().to_owned();
-    (!folder.is_empty()).then(|| Wanted { folder, beside, needs: needs.collect() })
+    let cluster_dir = cx.etcd.folder().to_owned();
+    (!folder.is_empty()).then(|| Wanted { folder, beside: cluster_dir, needs: needs.collect() })
 }
 
 /// Takes the result of reading a folder, unless a newer request has replaced it.
-pub(crate) fn sorted(cx: &mut Context, wanted: Wanted, how: Result<FolderContents, String>) {
+pub(crate) fn sorted(cx: &mut Context, request: Wanted, result: Result<FolderContents, String>) {
     let state = &mut cx.certificates;
-    if !matches!(&state.folder, Folder::Reading(now) if **now == wanted) {
+    if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
         return;
     }
-    let wanted = Box::new(wanted);
-    match how {
-        Ok(looked) => state.folder = Folder::Read(wanted, Box::new(looked)),
-        Err(says) => {
+    let request = Box::new(request);
+    match result {
+        Ok(contents) => state.folder = Folder::Read(request, Box::new(contents)),
+        Err(message) => {
             // Most likely the path is wrong, so its field stays selected.
-            state.folder = Folder::Unread(wanted, says);
+            state.folder = Folder::Unread(request, message);
             return;
         }
     }
@@ -296,9 +298,9 @@ pub(crate) fn sorted(cx: &mut Context, wanted: Wanted, how: Result<FolderContent
             .then(|| (column.member.clone(), row.unwrap_or_default()))
     });
     let last = places(cx).len().saturating_sub(1);
-    let at = worst.and_then(|(member, row)| Some((place_of(cx, &member)?, row)));
+    let position = worst.and_then(|(member, row)| Some((place_of(cx, &member)?, row)));
     let state = &mut cx.certificates;
-    (state.column, state.place) = at.map_or((0, last), |(column, row)| (column, row + 1));
+    (state.column, state.place) = position.map_or((0, last), |(column, row)| (column, row + 1));
     state.form.at = 1;
 }
 
@@ -307,11 +309,11 @@ pub(crate) fn place_of(cx: &Context, member: &MemberName) -> Option<usize> {
 }
 
 /// Says where the signing requests were saved, or why they were not.
-pub(crate) fn requested(cx: &mut Context, how: Result<PathBuf, String>) {
-    cx.said = Some(match how {
+pub(crate) fn requested(cx: &mut Context, result: Result<PathBuf, String>) {
+    cx.said = Some(match result {
         Ok(folder) => {
             format!("Saved in {}. Leave the keys there; quorate finds them.", folder.display())
         }
-        Err(says) => says,
+        Err(message) => message,
     });
 }

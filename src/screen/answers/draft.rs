@@ -47,21 +47,22 @@ impl Draft {
     #[must_use]
     pub fn of(cx: &Context) -> Option<Self> {
         let done = wizard::place(cx.page).unwrap_or_default();
-        let untouched = Context { etcd: cx.etcd.untouched(), ..Context::default() };
-        let (draft, nothing) = (Self::taken(cx, done), Self::taken(&untouched, done));
-        (draft != nothing).then_some(draft)
+        let initial = Context { etcd: cx.etcd.untouched(), ..Context::default() };
+        let (draft, empty) = (Self::taken(cx, done), Self::taken(&initial, done));
+        (draft != empty).then_some(draft)
     }
 
     fn taken(cx: &Context, done: usize) -> Self {
         let rows = cx.nodes.form.fields.chunks(COLUMNS).map(|row| {
-            let text = |at: usize| row.get(at).map_or("", Field::text).to_owned();
+            let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
             (text(0), text(1))
         });
         // Fields that 0.1 did not have are saved only if they were changed.
-        let proposed = cx.etcd.untouched().form;
-        let given = |at: usize, field: &Field| at < PURPOSE || field.text() != proposed.text(at);
+        let defaults = cx.etcd.untouched().form;
+        let is_saved =
+            |index: usize, field: &Field| index < PURPOSE || field.text() != defaults.text(index);
         let fields = cx.etcd.form.fields.iter().enumerate();
-        let etcd = ETCD.iter().zip(fields).filter(|(_, (at, field))| given(*at, field));
+        let etcd = ETCD.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
         Self {
             done,
             rows: rows.collect(),
@@ -80,15 +81,15 @@ impl Draft {
         self.etcd_field(0).filter(|name| !name.is_empty()).unwrap_or("a cluster")
     }
 
-    fn etcd_field(&self, at: usize) -> Option<&str> {
-        let (key, old) = ETCD.get(at)?;
+    fn etcd_field(&self, index: usize) -> Option<&str> {
+        let (key, old) = ETCD.get(index)?;
         self.etcd.get(*key).or_else(|| self.etcd.get(*old)).map(String::as_str)
     }
 
     /// Restores the answers and opens the page where you left off.
     pub(crate) fn take_up(self, cx: &mut Context) -> Vec<Effect> {
-        for (at, field) in cx.etcd.form.fields.iter_mut().enumerate() {
-            if let Some(text) = self.etcd_field(at) {
+        for (index, field) in cx.etcd.form.fields.iter_mut().enumerate() {
+            if let Some(text) = self.etcd_field(index) {
                 field.set(text);
             }
         }
@@ -125,11 +126,11 @@ mod tests {
         let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
         model.certificates.form.set(0, "~/of-our-ca");
         let draft = Draft::of(&model).unwrap();
-        let mut again = Model::default();
-        let effects = draft.take_up(&mut again);
-        assert_eq!(again.page, PageId::Etcd);
+        let mut restored = Model::default();
+        let effects = draft.take_up(&mut restored);
+        assert_eq!(restored.page, PageId::Etcd);
         let read = |effect: &Effect| matches!(effect, Effect::Sort(w) if w.folder == "~/of-our-ca");
         assert!(effects.iter().any(read));
-        assert!(source(&again).is_err(), "nothing is made while it is being read");
+        assert!(source(&restored).is_err(), "nothing is made while it is being read");
     }
 }

@@ -83,9 +83,9 @@ impl State {
     /// Sets the token to `NAME-YEAR`, unless the user has typed another one.
     pub fn propose_token(&mut self, year: Option<i16>) {
         let name = self.form.text(NAME).to_owned();
-        let proposed = self.form.text(TOKEN) == proposed_token(&name, self.year);
+        let is_default = self.form.text(TOKEN) == proposed_token(&name, self.year);
         self.year = year;
-        if proposed {
+        if is_default {
             self.form.set(TOKEN, &proposed_token(&name, year));
         }
     }
@@ -149,7 +149,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
         members: members
             .into_iter()
             .map(|(name, address)| {
-                let ssh_host = cx.nodes.ways.get(&name).and_then(|way| way.host.clone());
+                let ssh_host = cx.nodes.ways.get(&name).and_then(|route| route.host.clone());
                 Member { name, address, login: Login::default(), ssh_host }
             })
             .collect(),
@@ -181,8 +181,8 @@ pub(crate) fn made(cx: &mut Context) -> Vec<Effect> {
             let made = Box::new(Made { cluster, etcd, folder, source });
             vec![Effect::Save { made, aside: false }]
         }
-        Err(says) => {
-            cx.said = Some(says);
+        Err(message) => {
+            cx.said = Some(message);
             Vec::new()
         }
     }
@@ -192,30 +192,30 @@ pub(crate) fn made(cx: &mut Context) -> Vec<Effect> {
 pub(crate) fn made_aside(cx: &mut Context) -> Vec<Effect> {
     let mut effects = made(cx);
     for effect in &mut effects {
-        if let Effect::Save { aside, .. } = effect {
-            *aside = true;
+        if let Effect::Save { aside: move_aside, .. } = effect {
+            *move_aside = true;
         }
     }
     effects
 }
 
 /// Handles the result of saving the cluster.
-pub(crate) fn saved(cx: &mut Context, how: Result<PathBuf, NotSaved>) -> Vec<Effect> {
-    match how {
+pub(crate) fn saved(cx: &mut Context, result: Result<PathBuf, NotSaved>) -> Vec<Effect> {
+    match result {
         Ok(file) => {
             cx.chosen = Some(Chosen::Made(file));
             return vec![Effect::Exit(Exit::Chosen)];
         }
         Err(NotSaved::Exists { file }) => cx.dialogs.push_back(Dialog::aside(file)),
-        Err(NotSaved::Says(says)) => cx.said = Some(says),
+        Err(NotSaved::Says(message)) => cx.said = Some(message),
     }
     Vec::new()
 }
 
 /// Updates what depends on the edited field.
-pub(crate) fn edited(cx: &mut Context, at: usize, before: &str) -> Vec<Effect> {
+pub(crate) fn edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
     let State { form, year } = &mut cx.etcd;
-    match at {
+    match index {
         // Folder and token follow the name until the user changes them.
         NAME => {
             let (before, name) = (before.trim(), form.text(NAME).to_owned());

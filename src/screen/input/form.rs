@@ -104,8 +104,8 @@ impl Form {
 
     /// The trimmed text of that field.
     #[must_use]
-    pub fn text(&self, at: usize) -> &str {
-        self.fields.get(at).map_or("", Field::text)
+    pub fn text(&self, index: usize) -> &str {
+        self.fields.get(index).map_or("", Field::text)
     }
 
     /// Starts editing the selected field.
@@ -138,8 +138,8 @@ impl Form {
     /// Ends editing; true if the text has changed.
     pub fn end(&mut self) -> bool {
         let before = self.before.take();
-        let now = self.fields.get(self.at).map(|f| f.input.value());
-        before.as_deref().is_some_and(|before| now != Some(before))
+        let current = self.fields.get(self.at).map(|f| f.input.value());
+        before.as_deref().is_some_and(|before| current != Some(before))
     }
 
     /// Ends editing and restores the old text.
@@ -170,17 +170,17 @@ impl Form {
     }
 
     /// Inserts a completion at the cursor; false if the path has changed since it was requested.
-    pub fn complete(&mut self, so_far: &str, more: &str) -> bool {
-        let same = self.path_so_far().as_deref() == Some(so_far);
-        if same {
-            more.chars().for_each(|ch| self.edit(InputRequest::InsertChar(ch)));
+    pub fn complete(&mut self, prefix: &str, suffix: &str) -> bool {
+        let unchanged = self.path_so_far().as_deref() == Some(prefix);
+        if unchanged {
+            suffix.chars().for_each(|ch| self.edit(InputRequest::InsertChar(ch)));
         }
-        same
+        unchanged
     }
 
     /// Replaces the text of that field.
-    pub fn set(&mut self, at: usize, text: &str) {
-        if let Some(field) = self.fields.get_mut(at) {
+    pub fn set(&mut self, index: usize, text: &str) {
+        if let Some(field) = self.fields.get_mut(index) {
             field.set(text);
         }
     }
@@ -241,7 +241,7 @@ mod tests {
     #[test]
     fn arrows_reach_every_field_and_the_button() {
         let mut form = Form::new(2, vec![Field::default(); 4]);
-        for (command, at) in [
+        for (command, index) in [
             (Command::Right, 1),
             (Command::Down, 3),
             (Command::Down, 4),
@@ -252,7 +252,7 @@ mod tests {
             (Command::Previous, 0),
         ] {
             form.go(command);
-            assert_eq!(form.at, at, "{command:?}");
+            assert_eq!(form.at, index, "{command:?}");
         }
         assert!(!form.go(Command::Enter));
     }

@@ -22,13 +22,13 @@ pub struct KeyHint {
 
 impl KeyHint {
     #[must_use]
-    pub fn new(commands: &'static [Command], word: impl Into<Cow<'static, str>>) -> Self {
-        Self { commands, word: word.into() }
+    pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
+        Self { commands, word: label.into() }
     }
 
     #[must_use]
-    pub fn arrows_up_down(word: &'static str) -> Self {
-        Self::new(&[Command::Up, Command::Down], word)
+    pub fn arrows_up_down(label: &'static str) -> Self {
+        Self::new(&[Command::Up, Command::Down], label)
     }
 
     /// The keys, as the hint line writes them: `↑↓`, `Enter`.
@@ -40,13 +40,13 @@ impl KeyHint {
             [Command::Enter, ..] => self.commands.get(..1).unwrap_or_default(),
             all => all,
         };
-        let between = if shown.iter().any(|c| matches!(c, Command::PageUp | Command::Faster)) {
+        let separator = if shown.iter().any(|c| matches!(c, Command::PageUp | Command::Faster)) {
             " "
         } else {
             ""
         };
         let names: Vec<_> = shown.iter().filter_map(|c| key_of(*c)).map(|k| k.name).collect();
-        names.join(between)
+        names.join(separator)
     }
 }
 
@@ -58,7 +58,9 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     }
     let mut key_hints = on_page(model);
     if let Some(overlay) = model.overlay {
-        key_hints.retain(|o| o.commands.iter().any(|c| matches!(c, Command::Quit | Command::Play)));
+        key_hints.retain(|hint| {
+            hint.commands.iter().any(|c| matches!(c, Command::Quit | Command::Play))
+        });
         key_hints.splice(0..0, over(model, overlay));
     }
     with_common(model, key_hints)
@@ -80,7 +82,7 @@ fn on_page(model: &Model) -> Vec<KeyHint> {
             key_of(*command)
                 .is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
         };
-        key_hints.retain(|offer| !offer.commands.iter().any(is_letter));
+        key_hints.retain(|hint| !hint.commands.iter().any(is_letter));
         key_hints.push(KeyHint::new(&[Command::Interrupt], "quit"));
     }
     key_hints

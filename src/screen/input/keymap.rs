@@ -90,16 +90,21 @@ pub struct Key {
 const NONE: KeyModifiers = KeyModifiers::NONE;
 const CTRL: KeyModifiers = KeyModifiers::CONTROL;
 
-const fn plain(code: KeyCode, command: Command, name: &'static str, means: &'static str) -> Key {
-    Key { code, mods: NONE, command, name, means }
+const fn plain(
+    code: KeyCode,
+    command: Command,
+    name: &'static str,
+    description: &'static str,
+) -> Key {
+    Key { code, mods: NONE, command, name, means: description }
 }
 
-const fn letter(ch: char, command: Command, name: &'static str, means: &'static str) -> Key {
-    plain(KeyCode::Char(ch), command, name, means)
+const fn letter(ch: char, command: Command, name: &'static str, description: &'static str) -> Key {
+    plain(KeyCode::Char(ch), command, name, description)
 }
 
-const fn ctrl(ch: char, command: Command, name: &'static str, means: &'static str) -> Key {
-    Key { code: KeyCode::Char(ch), mods: CTRL, command, name, means }
+const fn ctrl(ch: char, command: Command, name: &'static str, description: &'static str) -> Key {
+    Key { code: KeyCode::Char(ch), mods: CTRL, command, name, means: description }
 }
 
 /// All keys. There are no `[ ] { } \ | ~ @`, because many keyboards need `AltGr` for them.

@@ -29,22 +29,22 @@ impl StepStatus {
 
 pub(crate) fn of_the_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let steps = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
-    let here = cx.step();
-    steps.iter().map(|step| (status(cx, *step, here), step.title())).collect()
+    let current = cx.step();
+    steps.iter().map(|step| (status(cx, *step, current), step.title())).collect()
 }
 
-fn status(cx: &Context, step: Step, here: Option<Step>) -> StepStatus {
+fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
     // A problem found by preflight prevents the first change.
     if cx.run.ended == Some(Ended::Refused) {
         return if step == Step::Preflight { StepStatus::Wrong } else { StepStatus::Ahead };
     }
-    let bad = |outcome| matches!(outcome, StepOutcome::Failed | StepOutcome::Differs);
+    let is_failure = |outcome| matches!(outcome, StepOutcome::Failed | StepOutcome::Differs);
     let stopped = cx.run.ended.is_some() && !cx.ended_well();
-    if cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(bad)) {
+    if cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(is_failure)) {
         StepStatus::Wrong
-    } else if here.is_none_or(|here| step < here) {
+    } else if current.is_none_or(|current| step < current) {
         StepStatus::Done
-    } else if here == Some(step) {
+    } else if current == Some(step) {
         if stopped { StepStatus::Wrong } else { StepStatus::Here }
     } else {
         StepStatus::Ahead

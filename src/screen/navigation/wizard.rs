@@ -21,8 +21,8 @@ pub(crate) const PAGES: &[(PageId, &str)] = &[
 
 /// Whether you are setting up a new cluster: on the wizard's pages, or on the review after them.
 pub(crate) fn is_open(cx: &Context) -> bool {
-    let reviews = cx.page == PageId::Review && cx.can.back == Some(OpenedFrom::Pages);
-    reviews || place(cx.page).is_some()
+    let in_review = cx.page == PageId::Review && cx.can.back == Some(OpenedFrom::Pages);
+    in_review || place(cx.page).is_some()
 }
 
 /// Whether the page has something to ask. If not, the wizard skips it.
@@ -50,7 +50,7 @@ pub(crate) fn go_to(cx: &mut Context, page: PageId) -> Vec<Effect> {
 
 /// Opens the next page with something to ask; after the last one, saves the cluster.
 pub(crate) fn go_on(cx: &mut Context) -> Vec<Effect> {
-    let from = place(cx.page).map_or(0, |at| at + 1);
+    let from = place(cx.page).map_or(0, |index| index + 1);
     let mut after = PAGES.iter().skip(from).map(|(page, _)| *page);
     match after.find(|page| asks(cx, *page)) {
         Some(page) => go_to(cx, page),
@@ -73,13 +73,13 @@ pub(crate) fn go_back(cx: &mut Context) -> Vec<Effect> {
 /// The wizard's steps and their status. Pages with nothing to ask count as done.
 pub(crate) fn stations(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
-    let all: Vec<_> = PAGES.iter().copied().chain(after).collect();
-    let here = all.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
+    let pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
+    let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
     // Until one login has worked, nobody knows whether the Access page has anything to ask.
-    let tried = cx.nodes.tried.values().any(|t| matches!(t, Tried::In { .. }));
-    let status = |at: usize, page: PageId| match StepStatus::at(at, here) {
-        StepStatus::Ahead if tried && !asks(cx, page) => StepStatus::Done,
+    let any_logged_in = cx.nodes.tried.values().any(|t| matches!(t, Tried::In { .. }));
+    let status = |index: usize, page: PageId| match StepStatus::at(index, current) {
+        StepStatus::Ahead if any_logged_in && !asks(cx, page) => StepStatus::Done,
         status => status,
     };
-    all.into_iter().enumerate().map(|(at, (page, name))| (status(at, page), name)).collect()
+    pages.into_iter().enumerate().map(|(index, (page, name))| (status(index, page), name)).collect()
 }

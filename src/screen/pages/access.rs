@@ -33,13 +33,13 @@ pub struct Access;
 
 impl Page for Access {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let moves = [
+        let navigation = [
             KeyHint::new(&[Command::Up, Command::Down], "row"),
             KeyHint::new(&[Command::Next, Command::Previous], ""),
         ];
         if cx.access.form.editing() {
             let mut key_hints = vec![KeyHint::new(&[Command::Enter], "keep")];
-            key_hints.extend(moves);
+            key_hints.extend(navigation);
             key_hints.push(KeyHint::new(&[Command::Back], "undo"));
             return key_hints;
         }
@@ -48,22 +48,22 @@ impl Page for Access {
             let typed = secret.is_some_and(|s| !s.typed.0.value().is_empty());
             let passphrase = secret.is_some_and(|s| matches!(s.ask, Prompt::Passphrase { .. }));
             // You can skip a passphrase, but a password is required.
-            let word = if typed { "continue" } else { "skip" };
-            let enter = (typed || passphrase).then(|| KeyHint::new(&[Command::Enter], word));
+            let label = if typed { "continue" } else { "skip" };
+            let enter = (typed || passphrase).then(|| KeyHint::new(&[Command::Enter], label));
             let mut key_hints = vec![enter.unwrap_or_else(|| KeyHint::new(&[Command::Enter], ""))];
-            key_hints.extend(moves);
+            key_hints.extend(navigation);
             key_hints.push(KeyHint::new(&[Command::Back], if typed { "undo" } else { "back" }));
             return key_hints;
         }
-        let word = match &cx.access.at {
+        let label = match &cx.access.at {
             At::Continue => Some("continue"),
             At::Login => Some("edit"),
             At::Secret => None,
             At::Row(name) => to_show(cx, name).map(|_| "compare"),
         };
-        let enter = word.map(|word| KeyHint::new(&[Command::Enter], word));
+        let enter = label.map(|label| KeyHint::new(&[Command::Enter], label));
         let mut key_hints: Vec<_> = enter.into_iter().collect();
-        key_hints.extend(moves);
+        key_hints.extend(navigation);
         key_hints.extend([
             KeyHint::new(&[Command::Again], "again"),
             KeyHint::new(&[Command::Why], "why"),
@@ -86,25 +86,31 @@ impl Page for Access {
             At::Row(_) => status::selected_row(cx)
                 .map_or_else(String::new, |row| status::row_status(&row, cx)),
             At::Continue => {
-                let all = nodes::members(&cx.nodes.form).unwrap_or_default();
-                let at = |gate: fn(&Tried) -> bool| {
-                    all.iter().filter(|(_, a)| cx.nodes.tried.get(a).is_some_and(gate)).count()
+                let members = nodes::members(&cx.nodes.form).unwrap_or_default();
+                let count_logins = |predicate: fn(&Tried) -> bool| {
+                    members
+                        .iter()
+                        .filter(|(_, a)| cx.nodes.tried.get(a).is_some_and(predicate))
+                        .count()
                 };
-                let within = at(|tried| matches!(tried, Tried::In { .. }));
-                let under_way = at(|tried| *tried == Tried::Trying);
+                let logged_in = count_logins(|login| matches!(login, Tried::In { .. }));
+                let pending = count_logins(|login| *login == Tried::Trying);
                 match to_go(cx) {
-                    0 if within == all.len() => {
+                    0 if logged_in == members.len() => {
                         format!(
                             "Logged in to all {}, with root access. Nothing was changed.",
-                            number(within)
+                            number(logged_in)
                         )
                     }
-                    0 if under_way > 0 => {
-                        format!("Logged in to {within} of {}. Trying {under_way} more.", all.len())
+                    0 if pending > 0 => {
+                        format!(
+                            "Logged in to {logged_in} of {}. Trying {pending} more.",
+                            members.len()
+                        )
                     }
                     _ => format!(
-                        "Logged in to {within} of {}. You will be asked about the rest before the run.",
-                        all.len()
+                        "Logged in to {logged_in} of {}. You will be asked about the rest before the run.",
+                        members.len()
                     ),
                 }
             }
@@ -175,9 +181,9 @@ impl Page for Access {
         paste(cx, text)
     }
 
-    fn answered(&mut self, cx: &mut Context, about: About, choice: Choice) -> Vec<Effect> {
-        match about {
-            About::Compare(seen) => compared(cx, &seen, choice == Choice::Accept),
+    fn answered(&mut self, cx: &mut Context, kind: About, choice: Choice) -> Vec<Effect> {
+        match kind {
+            About::Compare(presented) => compared(cx, &presented, choice == Choice::Accept),
             _ => Vec::new(),
         }
     }
@@ -201,8 +207,8 @@ fn enter(cx: &mut Context) -> Vec<Effect> {
         }
         At::Row(name) => name.clone(),
     };
-    if let Some(seen) = to_show(cx, &name).cloned() {
-        cx.dialogs.push_front(Dialog::host_key(seen));
+    if let Some(presented) = to_show(cx, &name).cloned() {
+        cx.dialogs.push_front(Dialog::host_key(presented));
     }
     Vec::new()
 }
@@ -214,17 +220,17 @@ fn to_show<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKey> {
 }
 
 /// Selects the next item if `forward`, otherwise the previous one.
-fn step(cx: &mut Context, on: bool) {
-    let mut stops: Vec<_> = rows(cx).into_iter().map(|row| At::Row(row.name)).collect();
-    stops.push(At::Login);
+fn step(cx: &mut Context, forward: bool) {
+    let mut items: Vec<_> = rows(cx).into_iter().map(|row| At::Row(row.name)).collect();
+    items.push(At::Login);
     if !cx.access.secrets.is_empty() {
-        stops.push(At::Secret);
+        items.push(At::Secret);
     }
-    stops.push(At::Continue);
-    let here = stops.iter().position(|at| *at == cx.access.at).unwrap_or_default();
-    let next = if on { here + 1 } else { here.saturating_sub(1) };
-    if let Some(at) = stops.into_iter().nth(next) {
-        cx.access.at = at;
+    items.push(At::Continue);
+    let current = items.iter().position(|item| *item == cx.access.at).unwrap_or_default();
+    let next = if forward { current + 1 } else { current.saturating_sub(1) };
+    if let Some(item) = items.into_iter().nth(next) {
+        cx.access.at = item;
     }
     cx.access.moved = true;
 }

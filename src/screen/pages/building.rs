@@ -35,8 +35,8 @@ impl Default for Building {
 
 /// Says whether these members have a quorum, and what that means.
 #[must_use]
-pub fn verdict(live: &[bool; 5]) -> &'static str {
-    match live.iter().filter(|live| **live).count() {
+pub fn verdict(up: &[bool; 5]) -> &'static str {
+    match up.iter().filter(|up| **up).count() {
         5 => "5 of 5 up: there is a quorum. Two can fail, and writes still succeed.",
         4 => "4 of 5 up: there is a quorum. One more can fail, and writes still succeed.",
         3 => "3 of 5 up: there is a quorum. Writes succeed. Lose one more member and they stop.",
@@ -47,25 +47,25 @@ pub fn verdict(live: &[bool; 5]) -> &'static str {
 
 impl Building {
     /// Updates the progress. The percentage never goes down.
-    pub(crate) fn told(&mut self, cx: &Context, percent: u8, doing: String) {
+    pub(crate) fn told(&mut self, cx: &Context, percent: u8, task: String) {
         self.began.get_or_insert(cx.now);
-        (self.percent, self.doing) = (percent.max(self.percent), doing);
+        (self.percent, self.doing) = (percent.max(self.percent), task);
     }
 
-    pub(crate) fn ended(&mut self, how: Result<(), String>) {
-        if how.is_ok() {
+    pub(crate) fn ended(&mut self, result: Result<(), String>) {
+        if result.is_ok() {
             self.percent = 100;
         }
-        self.ended = Some(how);
+        self.ended = Some(result);
     }
 
     /// The estimated time left, once there is enough progress to tell.
     #[must_use]
     pub fn left(&self, cx: &Context) -> Option<Duration> {
-        let passed = cx.now.checked_sub(self.began?)?;
+        let elapsed = cx.now.checked_sub(self.began?)?;
         let percent = u32::from(self.percent);
-        (self.ended.is_none() && (5..100).contains(&percent) && passed.as_secs() >= 3)
-            .then(|| passed * (100 - percent) / percent)
+        (self.ended.is_none() && (5..100).contains(&percent) && elapsed.as_secs() >= 3)
+            .then(|| elapsed * (100 - percent) / percent)
     }
 }
 
@@ -97,9 +97,9 @@ impl Page for Building {
     fn handle_command(&mut self, _: &mut Context, command: Command) -> Vec<Effect> {
         match command {
             Command::Member(number) => {
-                let at = usize::from(number).saturating_sub(1);
-                if let Some(live) = self.live.get_mut(at) {
-                    *live = !*live;
+                let index = usize::from(number).saturating_sub(1);
+                if let Some(up) = self.live.get_mut(index) {
+                    *up = !*up;
                 }
                 Vec::new()
             }
@@ -144,11 +144,11 @@ impl Page for Building {
 
 #[test]
 fn three_of_five_are_enough_and_two_are_not() {
-    let mut live = [true; 5];
+    let mut up = [true; 5];
     for (off, quorum) in [(0, true), (1, true), (2, false), (3, false), (4, false)] {
-        if let Some(member) = live.get_mut(off) {
+        if let Some(member) = up.get_mut(off) {
             *member = false;
         }
-        assert_eq!(verdict(&live).contains(": there is a quorum"), quorum, "{live:?}");
+        assert_eq!(verdict(&up).contains(": there is a quorum"), quorum, "{up:?}");
     }
 }

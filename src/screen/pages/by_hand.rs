@@ -109,8 +109,8 @@ impl ByHand {
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
         let (node, step) = (self.node.clone()?, self.step?);
-        let can = cx.listens() && step.has_hands();
-        can.then(|| Effect::Order(Order::Watch { nodes: vec![node], step }))
+        let can_watch = cx.listens() && step.has_hands();
+        can_watch.then(|| Effect::Order(Order::Watch { nodes: vec![node], step }))
     }
 
     /// Resizes the shell along with the terminal.
@@ -131,17 +131,23 @@ impl ByHand {
 
     /// Handles an event of the run. After an undo, the step is checked again.
     pub(crate) fn happened(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
-        let mine = |node: &MemberName| self.node.as_ref() == Some(node);
-        let again = match event {
+        let is_this_node = |node: &MemberName| self.node.as_ref() == Some(node);
+        let recheck = match event {
             RunEvent::StepUndone { node, .. }
-            | RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => mine(node),
+            | RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { .. }, .. } => {
+                is_this_node(node)
+            }
             _ => false,
         };
         let first = self.open_task(cx).map(|t| t.plan.id.to_string());
         if first != self.hinted {
             (self.hint, self.hinted) = (None, first);
         }
-        (again && cx.page == PageId::ByHand).then(|| self.watch(cx)).flatten().into_iter().collect()
+        (recheck && cx.page == PageId::ByHand)
+            .then(|| self.watch(cx))
+            .flatten()
+            .into_iter()
+            .collect()
     }
 
     /// Sends input to the shell. Enter may have completed a task, so it triggers a check.
@@ -149,9 +155,9 @@ impl ByHand {
         if bytes.is_empty() {
             return Vec::new();
         }
-        let line = bytes.contains(&b'\r') && self.watched(cx).is_some();
-        let look = line.then_some(Effect::Order(Order::LookAgain { soon: true }));
-        std::iter::once(Effect::Type(bytes)).chain(look).collect()
+        let submitted = bytes.contains(&b'\r') && self.watched(cx).is_some();
+        let recheck = submitted.then_some(Effect::Order(Order::LookAgain { soon: true }));
+        std::iter::once(Effect::Type(bytes)).chain(recheck).collect()
     }
 
     /// The node that the step is done on.
@@ -186,8 +192,8 @@ impl ByHand {
     pub fn done(&self, cx: &Context) -> bool {
         let tasks = self.tasks(cx);
         // Verify changes nothing, so it is done as soon as every check passes.
-        let over = self.ended(cx) || self.step == Some(Step::Verify);
-        over && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
+        let finished = self.ended(cx) || self.step == Some(Step::Verify);
+        finished && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
     }
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
@@ -209,17 +215,17 @@ impl ByHand {
     /// How long the start of this member has been waiting for the others, such as `14 s`.
     #[must_use]
     pub fn waits<'a>(&self, cx: &'a Context) -> Option<&'a str> {
-        let waits = self.watched(cx)?.wrong.iter().find(|f| f.id == "start-waits")?;
-        waits.evidence.first()?.strip_prefix("starts since ")
+        let finding = self.watched(cx)?.wrong.iter().find(|f| f.id == "start-waits")?;
+        finding.evidence.first()?.strip_prefix("starts since ")
     }
 
     /// The problems found, the latest from the shell's output first.
     #[must_use]
     pub fn wrong<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
-        let looked = self.watched(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
-        let looked = looked.iter().filter(|f| f.id != "start-waits");
-        node.overheard.iter().rev().take(2).chain(looked).collect()
+        let findings = self.watched(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
+        let findings = findings.iter().filter(|f| f.id != "start-waits");
+        node.overheard.iter().rev().take(2).chain(findings).collect()
     }
 
     /// The members still to be started, if this one is waiting for them.
@@ -274,9 +280,12 @@ impl ByHand {
     #[must_use]
     pub fn command(&self, cx: &Context) -> Option<String> {
         let hinted = || checklist_item(&self.open_task(cx)?.plan)?.line;
-        let of_lesson = || lesson(self.step?).line().map(str::to_owned);
-        let line =
-            if self.hint == Some(Hint::Line) { hinted().or_else(of_lesson) } else { of_lesson() };
+        let from_lesson = || lesson(self.step?).line().map(str::to_owned);
+        let line = if self.hint == Some(Hint::Line) {
+            hinted().or_else(from_lesson)
+        } else {
+            from_lesson()
+        };
         line.filter(|line| !line.contains('\n'))
     }
 
@@ -305,24 +314,24 @@ impl Page for ByHand {
             let leave = KeyHint::new(&[Command::Focus], "leave the shell");
             return std::iter::once(leave).chain(fill).collect();
         }
-        let company = self.company(cx);
-        let word = match company.len() {
+        let unstarted = self.company(cx);
+        let label = match unstarted.len() {
             0 if self.done(cx) && self.from != PageId::Cluster => "continue".to_owned(),
             0 => "back".to_owned(),
             n => format!("start the other {}", number(n)),
         };
         let mut key_hints =
-            vec![KeyHint::new(&[Command::Enter], word), KeyHint::new(&[Command::Focus], "shell")];
+            vec![KeyHint::new(&[Command::Enter], label), KeyHint::new(&[Command::Focus], "shell")];
         if self.watched(cx).is_some()
             && self.open_task(cx).is_some()
             && let Some(hint) = self.next_hint(cx)
         {
-            let word = match hint {
+            let label = match hint {
                 Hint::Hint => "hint",
                 Hint::Line => "the whole line",
                 Hint::Done => "do it for you",
             };
-            key_hints.push(KeyHint::new(&[Command::Hint], word));
+            key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
         key_hints.extend(fill);
         if !self.tasks(cx).is_empty() {
@@ -366,19 +375,19 @@ impl Page for ByHand {
 
     fn status_line(&self, cx: &Context) -> String {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
-        if let Some(how) = &self.ended {
-            return format!("The shell on {name} {how}. Press F2, then Enter, to go back.");
+        if let Some(reason) = &self.ended {
+            return format!("The shell on {name} {reason}. Press F2, then Enter, to go back.");
         }
         if self.node(cx).is_some_and(|n| n.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");
         }
         let tasks = self.tasks(cx);
-        let hold = tasks.iter().filter(|t| t.holds).count();
+        let done = tasks.iter().filter(|t| t.holds).count();
         if self.done(cx) {
-            let by =
+            let by_user =
                 self.node(cx).zip(self.step).is_some_and(|(n, step)| n.by_hand.contains(&step));
-            let by = if by { " by you" } else { "" };
-            return format!("Done on {name}{by}. {}", self.way_on());
+            let by_user = if by_user { " by you" } else { "" };
+            return format!("Done on {name}{by_user}. {}", self.way_on());
         }
         let Some(watch) = self.watched(cx) else {
             let title = self.step.map_or("", Step::title);
@@ -393,7 +402,7 @@ impl Page for ByHand {
         };
         match watch.looked_ms {
             None => format!("Checking {name}, now and every 2 s."),
-            Some(_) => format!("{hold} of {} done on {name}. Checked every 2 s.", tasks.len()),
+            Some(_) => format!("{done} of {} done on {name}. Checked every 2 s.", tasks.len()),
         }
     }
 

@@ -31,7 +31,7 @@ impl Page for Certificates {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let word = match at(cx) {
+        let label = match at(cx) {
             At::Folder => "edit",
             At::Row(_) => "ask for new ones",
             At::Choice(Choice::Request) => "write request",
@@ -41,7 +41,7 @@ impl Page for Certificates {
             At::Button => "continue",
         };
         let cells: &[Command] = &[Command::Up, Command::Down, Command::Left, Command::Right];
-        let mut key_hints = vec![KeyHint::new(&[Command::Enter], word)];
+        let mut key_hints = vec![KeyHint::new(&[Command::Enter], label)];
         match at(cx) {
             At::Row(_) => key_hints.push(KeyHint::new(cells, "cell")),
             _ => key_hints.extend([
@@ -82,49 +82,51 @@ impl Page for Certificates {
             Folder::Unread(..) if at(cx) == At::Folder => {
                 "Press Enter to correct the name. Tab completes it.".to_owned()
             }
-            Folder::Unread(_, says) => says.clone(),
-            Folder::Read(_, looked) => {
-                let cells = looked.columns.len() * CHECKS.len();
-                let says = match count(looked) {
+            Folder::Unread(_, message) => message.clone(),
+            Folder::Read(_, contents) => {
+                let cells = contents.columns.len() * CHECKS.len();
+                let message = match count(contents) {
                     (0, 0) => format!("All {cells} checks passed."),
-                    (0, look) => format!("All {cells} checks passed, {look} with a warning."),
-                    (wrong, 0) => format!("{wrong} of {cells} checks failed."),
-                    (wrong, look) => {
-                        format!("{wrong} of {cells} checks failed, {look} gave a warning.")
+                    (0, warnings) => {
+                        format!("All {cells} checks passed, {warnings} with a warning.")
+                    }
+                    (failures, 0) => format!("{failures} of {cells} checks failed."),
+                    (failures, warnings) => {
+                        format!("{failures} of {cells} checks failed, {warnings} gave a warning.")
                     }
                 };
-                let more = match looked.troubles.len() {
+                let more = match contents.troubles.len() {
                     0 => String::new(),
                     1 => " w lists one other problem.".to_owned(),
                     more => format!(" w lists {} other problems.", number(more)),
                 };
-                says + &more
+                message + &more
             }
         }
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let places = places(cx);
-        let columns = looked(cx).map_or(0, |looked| looked.columns.len());
-        let here = at(cx);
+        let items = places(cx);
+        let columns = looked(cx).map_or(0, |contents| contents.columns.len());
+        let focused = at(cx);
         let state = &mut cx.certificates;
         match command {
             Command::Back => return vec![Effect::Open(Open::Previous)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
             Command::Again => return read(cx),
-            Command::Left if matches!(here, At::Row(_)) => {
+            Command::Left if matches!(focused, At::Row(_)) => {
                 state.column = state.column.saturating_sub(1);
             }
-            Command::Right if matches!(here, At::Row(_)) => {
+            Command::Right if matches!(focused, At::Row(_)) => {
                 state.column = (state.column + 1).min(columns.saturating_sub(1));
             }
             Command::Up | Command::Left | Command::Previous => {
                 state.place = state.place.saturating_sub(1);
             }
             Command::Down | Command::Right | Command::Next => {
-                state.place = (state.place + 1).min(places.len().saturating_sub(1));
+                state.place = (state.place + 1).min(items.len().saturating_sub(1));
             }
-            Command::Enter => return actions::enter(cx, here),
+            Command::Enter => return actions::enter(cx, focused),
             _ => {}
         }
         // Letter keys type text only in the folder field.

@@ -66,9 +66,9 @@ impl Page for Changes {
         writer.blank();
         writer.line(Span::styled("   Make changes", theme.strong));
         writer.blank();
-        for (at, operation) in OPERATIONS.iter().enumerate() {
-            let told = (title(cx, operation), operation.words.into());
-            choice(&mut writer, theme, at == self.choice, told, WORDS);
+        for (index, operation) in OPERATIONS.iter().enumerate() {
+            let entry = (title(cx, operation), operation.words.into());
+            choice(&mut writer, theme, index == self.choice, entry, WORDS);
         }
     }
 

@@ -68,26 +68,26 @@ pub fn checked_at(cx: &Context) -> Option<String> {
 impl Cluster {
     /// Updates the page with the members' answers. If something is wrong, selects Repair.
     pub(crate) fn refreshed(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
-        let (before, bad) = (choices(cx), in_trouble(cx) || live::ill(cx).is_some());
+        let (before, was_unhealthy) = (choices(cx), in_trouble(cx) || live::ill(cx).is_some());
         let selected = before.get(self.choice).copied();
         live::answered(cx, status);
         let after = choices(cx);
-        let repairs = [Next::Repair, Next::Renew]
+        let offers_repair = [Next::Repair, Next::Renew]
             .iter()
-            .any(|next| after.contains(next) && !before.contains(next));
-        let over = bad && !in_trouble(cx) && live::ill(cx).is_none();
-        let wanted = match (repairs, over && !cx.ended_well()) {
+            .any(|action| after.contains(action) && !before.contains(action));
+        let recovered = was_unhealthy && !in_trouble(cx) && live::ill(cx).is_none();
+        let target = match (offers_repair, recovered && !cx.ended_well()) {
             (true, _) => after.first().copied(),
             (_, true) => Some(Next::Again),
             _ => selected,
         };
-        self.choice = after.iter().position(|next| Some(*next) == wanted).unwrap_or_default();
-        let name = |at: usize| cx.run.nodes.get(at).map(|node| node.plan.name.as_str());
+        self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
+        let name = |index: usize| cx.run.nodes.get(index).map(|node| node.plan.name.as_str());
         let down: Vec<_> = live::down(cx).iter().map(|member| member.name.as_str()).collect();
-        let chosen = name(cx.node).is_some_and(|name| down.contains(&name));
-        let first = (0..cx.run.nodes.len()).find(|at| name(*at) == down.first().copied());
-        cx.node = first.filter(|_| !chosen).unwrap_or(cx.node);
-        if repairs {
+        let selected_is_down = name(cx.node).is_some_and(|name| down.contains(&name));
+        let first = (0..cx.run.nodes.len()).find(|index| name(*index) == down.first().copied());
+        cx.node = first.filter(|_| !selected_is_down).unwrap_or(cx.node);
+        if offers_repair {
             cx.said = None;
             live::fault_shows(cx);
         }
@@ -97,8 +97,8 @@ impl Cluster {
     /// Selects the default choice: on real machines, a harmless one.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
         if certificates_end_soon(cx) {
-            let at = choices(cx).iter().position(|next| *next == Next::Renew);
-            self.choice = at.unwrap_or_default();
+            let index = choices(cx).iter().position(|action| *action == Next::Renew);
+            self.choice = index.unwrap_or_default();
         } else if !cx.practice() && can_drill(cx) {
             let choices = choices(cx);
             let harmless = match choices.first() {
@@ -106,14 +106,14 @@ impl Cluster {
                 _ if cx.can.archive => Next::Report,
                 _ => Next::Leave,
             };
-            let at = choices.iter().position(|next| *next == harmless);
-            self.choice = at.unwrap_or_default();
+            let index = choices.iter().position(|action| *action == harmless);
+            self.choice = index.unwrap_or_default();
         }
     }
 
     /// Shows where the files for Kubernetes are, or the full error.
-    pub(crate) fn connected(&mut self, cx: &mut Context, how: Result<String, String>) {
-        self.kubernetes = how.unwrap_or_else(|error| format!("Not connected: {error}."));
+    pub(crate) fn connected(&mut self, cx: &mut Context, result: Result<String, String>) {
+        self.kubernetes = result.unwrap_or_else(|error| format!("Not connected: {error}."));
         (cx.overlay, cx.scrolled) = (Some(Overlay::Kubernetes), 0);
     }
 }
@@ -124,19 +124,19 @@ impl Page for Cluster {
             return Trouble::status_line(cx);
         }
         if live::ill(cx).is_some() {
-            let asks = match choices(cx).first() {
+            let fallback = match choices(cx).first() {
                 Some(Next::Renew) => "Nothing changes on the members until you say go.",
                 _ => "Repair shows what it would change, and asks first.",
             };
-            return live::hint(cx).unwrap_or_else(|| asks.to_owned());
+            return live::hint(cx).unwrap_or_else(|| fallback.to_owned());
         }
         if !cx.ended_well() {
             return "The members are up again. r checks everything else, too.".to_owned();
         }
-        let at = cx.judged_at().map(|at| format!(" {at}")).unwrap_or_default();
+        let time = cx.judged_at().map(|time| format!(" {time}")).unwrap_or_default();
         match proof(&cx.run) {
             Proof::Healthy => {
-                format!("Last test write{at}: through one member, read through another.")
+                format!("Last test write{time}: through one member, read through another.")
             }
             Proof::Agrees => "All members agree. No test write was made.".to_owned(),
             Proof::Nothing => {
@@ -149,9 +149,9 @@ impl Page for Cluster {
         if in_trouble(cx) {
             return self.trouble.key_hints(cx);
         }
-        let word = choices(cx).get(self.choice).map_or("leave", |next| next.word());
+        let label = choices(cx).get(self.choice).map_or("leave", |action| action.word());
         let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter], word),
+            KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
             KeyHint::new(&[Command::Table], "table"),
         ];
@@ -175,22 +175,22 @@ impl Page for Cluster {
             return self.trouble.handle_command(cx, command);
         }
         let choices = choices(cx);
-        let at = self.choice;
+        let index = self.choice;
         match command {
-            Command::Left => self.choice = at.saturating_sub(1),
-            Command::Right => self.choice = (at + 1).min(choices.len().saturating_sub(1)),
-            Command::Up => self.choice = at.checked_sub(in_a_row(cx)).unwrap_or(at),
+            Command::Left => self.choice = index.saturating_sub(1),
+            Command::Right => self.choice = (index + 1).min(choices.len().saturating_sub(1)),
+            Command::Up => self.choice = index.checked_sub(in_a_row(cx)).unwrap_or(index),
             Command::Down => {
                 let (row, last) = (in_a_row(cx), choices.len().saturating_sub(1));
-                if at / row < last / row {
-                    self.choice = (at + row).min(last);
+                if index / row < last / row {
+                    self.choice = (index + row).min(last);
                 }
             }
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Open::Shell)],
             Command::Again => return vec![Effect::Exit(Exit::Ask)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
-            Command::Enter => match choices.get(at) {
+            Command::Enter => match choices.get(index) {
                 Some(Next::Renew) => return vec![Effect::Keep(Keep::Certificates)],
                 Some(Next::Repair) => return vec![Effect::Exit(Exit::Repair)],
                 Some(Next::Shell) => return vec![Effect::Open(Open::Shell)],
@@ -239,9 +239,9 @@ impl Page for Cluster {
         Vec::new()
     }
 
-    fn answered(&mut self, cx: &mut Context, about: About, choice: Choice) -> Vec<Effect> {
-        if let (About::Remedy { .. }, Choice::Write) = (&about, choice) {
-            return self.trouble.answered(about);
+    fn answered(&mut self, cx: &mut Context, kind: About, choice: Choice) -> Vec<Effect> {
+        if let (About::Remedy { .. }, Choice::Write) = (&kind, choice) {
+            return self.trouble.answered(kind);
         }
         match choice {
             Choice::OneByOne => vec![Effect::Open(Open::Drill { breaks: true })],
@@ -283,8 +283,8 @@ pub fn proof(run: &RunState) -> Proof {
 }
 
 /// Starts a run that copies the new certificates, or shows why there are none.
-pub(crate) fn renewed(cx: &mut Context, how: Result<String, String>) -> Vec<Effect> {
-    match how {
+pub(crate) fn renewed(cx: &mut Context, result: Result<String, String>) -> Vec<Effect> {
+    match result {
         Ok(_) => vec![Effect::Exit(Exit::Repair)],
         Err(error) => {
             cx.said = Some(format!("Not renewed: {error}."));
@@ -294,10 +294,10 @@ pub(crate) fn renewed(cx: &mut Context, how: Result<String, String>) -> Vec<Effe
 }
 
 /// Says where the report is, or why it was not saved.
-pub(crate) fn reported(cx: &mut Context, how: Result<PathBuf, String>) {
-    cx.said = Some(match how {
+pub(crate) fn reported(cx: &mut Context, result: Result<PathBuf, String>) {
+    cx.said = Some(match result {
         Ok(path) => format!("Report saved: {}", path.display()),
-        Err(says) => says,
+        Err(message) => message,
     });
 }
 
@@ -305,17 +305,17 @@ pub(crate) fn reported(cx: &mut Context, how: Result<PathBuf, String>) {
 #[must_use]
 pub fn done_by_you(run: &RunState) -> Option<String> {
     let steps = run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
-    let of = steps.iter().filter(|step| **step != Step::Preflight).count();
-    let typed = run.nodes.iter().filter(|n| !n.by_hand.is_empty());
-    let told = typed.map(|n| {
+    let total = steps.iter().filter(|step| **step != Step::Preflight).count();
+    let manual_nodes = run.nodes.iter().filter(|n| !n.by_hand.is_empty());
+    let summaries = manual_nodes.map(|n| {
         let (name, steps) = (&n.plan.name, n.by_hand.len());
         let hints = match n.hints.len() {
             0 => "without hints".to_owned(),
             1 => "with one hint".to_owned(),
             many => format!("with {} hints", number(many)),
         };
-        format!("{steps} of {of} steps on {name}, {hints}")
+        format!("{steps} of {total} steps on {name}, {hints}")
     });
-    let told: Vec<_> = told.collect();
-    (!told.is_empty()).then(|| told.join("; "))
+    let summaries: Vec<_> = summaries.collect();
+    (!summaries.is_empty()).then(|| summaries.join("; "))
 }

@@ -53,8 +53,8 @@ impl Next {
     pub fn title(&self) -> String {
         match self {
             Self::Stop(node) => format!("Stop {node}"),
-            Self::Another(_, gone) | Self::Beyond(_, gone) => {
-                let nth = ["first", "second", "third", "fourth"].get(*gone).unwrap_or(&"further");
+            Self::Another(_, down) | Self::Beyond(_, down) => {
+                let nth = ["first", "second", "third", "fourth"].get(*down).unwrap_or(&"further");
                 format!("Stop a {nth} member")
             }
             Self::Back(nodes) => match nodes.as_slice() {
@@ -88,8 +88,8 @@ fn going_on(cx: &Context) -> Option<&DrillState> {
 pub fn leader(cx: &Context) -> Option<MemberName> {
     let drill = going_on(cx);
     if let Some((node, ..)) = drill.and_then(|d| d.leads.as_ref()) {
-        let gone = drill.and_then(|d| d.member(node)).is_some_and(|m| m.stopped.is_some());
-        if !gone {
+        let down = drill.and_then(|d| d.member(node)).is_some_and(|m| m.stopped.is_some());
+        if !down {
             return Some(node.clone());
         }
     }
@@ -108,11 +108,11 @@ pub fn choices(cx: &Context) -> Vec<Next> {
         return choices;
     };
     let stopped: Vec<_> = drill.stopped().map(|m| m.node.clone()).collect();
-    let gone = stopped.len();
+    let down = stopped.len();
     let practice = cx.practice();
-    let may = may_stop(cx.run.nodes.len(), gone, practice);
+    let permission = may_stop(cx.run.nodes.len(), down, practice);
     // Wait for a new leader: stopping another member during the election would teach nothing.
-    let next = leader(cx).filter(|node| !stopped.contains(node) && may != May::Never);
+    let next = leader(cx).filter(|node| !stopped.contains(node) && permission != May::Never);
     let mut choices = Vec::new();
     if stopped.is_empty() {
         choices.extend(next.map(Next::Stop));
@@ -120,9 +120,9 @@ pub fn choices(cx: &Context) -> Vec<Next> {
         choices.insert(0, Next::End);
     } else {
         choices.push(Next::Back(stopped));
-        choices.extend(next.map(|node| match may {
-            May::Safe => Next::Another(node, gone),
-            _ => Next::Beyond(node, gone),
+        choices.extend(next.map(|node| match permission {
+            May::Safe => Next::Another(node, down),
+            _ => Next::Beyond(node, down),
         }));
         choices.push(Next::End);
     }
@@ -150,10 +150,10 @@ impl Drill {
 
 impl Page for Drill {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let word = choices(cx).get(self.choice).map_or("back", Next::word);
+        let label = choices(cx).get(self.choice).map_or("back", Next::word);
         let (back, quit) = if going_on(cx).is_some() { ("end", "end") } else { ("back", "back") };
         vec![
-            KeyHint::new(&[Command::Enter], word),
+            KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Script], "commands"),
@@ -165,15 +165,15 @@ impl Page for Drill {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let choices = choices(cx);
-        let at = self.choice;
+        let index = self.choice;
         match command {
-            Command::Left | Command::Up => self.choice = at.saturating_sub(1),
+            Command::Left | Command::Up => self.choice = index.saturating_sub(1),
             Command::Right | Command::Down => {
-                self.choice = (at + 1).min(choices.len().saturating_sub(1));
+                self.choice = (index + 1).min(choices.len().saturating_sub(1));
             }
             Command::Back | Command::Quit | Command::Interrupt => return self.end(cx),
             Command::Enter => {
-                let Some(next) = choices.into_iter().nth(at) else { return Vec::new() };
+                let Some(next) = choices.into_iter().nth(index) else { return Vec::new() };
                 self.choice = 0;
                 let step = match next {
                     Next::Stop(node) | Next::Another(node, _) => return stop(node, None),
@@ -201,8 +201,8 @@ impl Page for Drill {
                 }
             };
         };
-        if let Some(trouble) = &drill.trouble {
-            return trouble.clone();
+        if let Some(problem) = &drill.trouble {
+            return problem.clone();
         }
         if self.leaving {
             return "Restarting all members and checking every write. Then the drill ends."
@@ -213,9 +213,9 @@ impl Page for Drill {
         match first {
             Some((member, _)) if member.starting => format!("Starting {}.", member.node),
             Some((member, ms)) => {
-                let passed = cx.run_ms().saturating_sub(ms) / 1000;
-                let left = drill.back_s.saturating_sub(passed);
-                format!("{} restarts by itself in {left} s.", member.node)
+                let elapsed = cx.run_ms().saturating_sub(ms) / 1000;
+                let remaining = drill.back_s.saturating_sub(elapsed);
+                format!("{} restarts by itself in {remaining} s.", member.node)
             }
             None if drill.stop_ms.is_none() => {
                 "Starting the clients, then stopping the leader.".to_owned()
@@ -262,7 +262,7 @@ pub fn no_quorum(cx: &Context) -> bool {
 /// The stages of the drill, and how far it is.
 fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let names = ["choose", "stop", "election", "restart", "caught up"];
-    let here = match &cx.run.drill {
+    let current = match &cx.run.drill {
         None => 0,
         Some(drill) if drill.ended => names.len(),
         Some(drill) if drill.stopped().any(|m| m.starting) => 3,
@@ -276,5 +276,9 @@ fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
         Some(drill) if drill.stop_ms.is_none() => 1,
         Some(_) => 4,
     };
-    names.into_iter().enumerate().map(|(at, name)| (StepStatus::at(at, here), name)).collect()
+    names
+        .into_iter()
+        .enumerate()
+        .map(|(index, name)| (StepStatus::at(index, current), name))
+        .collect()
 }

@@ -35,13 +35,13 @@ impl Page for Etcd {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let word = match purpose::chosen(&cx.etcd) {
+        let label = match purpose::chosen(&cx.etcd) {
             _ if form.on_button() => "continue",
             Ok(Purpose::Kubernetes | Purpose::Lab) if purpose::chooses(cx) => "keep",
             _ => "edit",
         };
         let mut key_hints = vec![
-            KeyHint::new(&[Command::Enter], word),
+            KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Next], "field"),
             KeyHint::new(&[Command::Up, Command::Down, Command::Previous], ""),
             KeyHint::new(&[Command::Again], "check again"),
@@ -71,13 +71,13 @@ impl Page for Etcd {
                 let id = Identity::predict(&cluster).cluster;
                 format!("The cluster ID will be {id}. Change the token, and it changes.")
             }
-            Err(says) => says,
+            Err(message) => message,
         }
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let chooses = purpose::chooses(cx);
-        if chooses && purpose::choose(&mut cx.etcd, command) {
+        let choosing = purpose::chooses(cx);
+        if choosing && purpose::choose(&mut cx.etcd, command) {
             return Vec::new();
         }
         let form = &mut cx.etcd.form;
@@ -89,7 +89,7 @@ impl Page for Etcd {
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
             Command::Again => return nodes::try_again(cx),
             Command::Enter if form.on_button() => return vec![Effect::Open(Open::Next)],
-            Command::Enter if chooses => drop(form.go(Command::Down)),
+            Command::Enter if choosing => drop(form.go(Command::Down)),
             Command::Enter => form.begin(),
             _ => {}
         }

@@ -47,18 +47,18 @@ impl Guided {
     /// The step shown. After the last one, that is Verify.
     #[must_use]
     pub fn step(&self, cx: &Context) -> Step {
-        let here = self.step.or_else(|| cx.step());
-        here.unwrap_or(Step::Verify)
+        let current = self.step.or_else(|| cx.step());
+        current.unwrap_or(Step::Verify)
     }
 
     /// The choices, the most likely one first.
     #[must_use]
     pub fn ways(&self, cx: &Context) -> Vec<GuidedChoice> {
         let step = self.step(cx);
-        let open: Vec<_> = cx.run.nodes.iter().filter(|n| !n.is_past(step)).collect();
+        let pending: Vec<_> = cx.run.nodes.iter().filter(|n| !n.is_past(step)).collect();
         let names =
             |nodes: &[&NodeState]| nodes.iter().map(|n| n.plan.name.clone()).collect::<Vec<_>>();
-        let Some(first) = open.first() else {
+        let Some(first) = pending.first() else {
             return step
                 .next()
                 .map(GuidedChoice::Next)
@@ -70,26 +70,27 @@ impl Guided {
             return Vec::new();
         }
         // A member that waits for the others has already been started.
-        let waits = |n: &&&NodeState| {
+        let is_waiting = |n: &&&NodeState| {
             begun(n, Step::Start).is_some_and(|w| w.wrong.iter().any(|f| f.id == "start-waits"))
                 && step == Step::Start
         };
-        let idle: Vec<_> = open.iter().filter(|n| !waits(n)).copied().collect();
-        let mut ways = vec![GuidedChoice::Do(names(if idle.is_empty() { &open } else { &idle }))];
+        let idle: Vec<_> = pending.iter().filter(|n| !is_waiting(n)).copied().collect();
+        let mut choices =
+            vec![GuidedChoice::Do(names(if idle.is_empty() { &pending } else { &idle }))];
         // One member alone never becomes ready, so the last two steps run on all nodes.
-        if open.len() > 1 && !matches!(step, Step::Start | Step::Verify) {
-            ways.push(GuidedChoice::Do(names(&[first])));
+        if pending.len() > 1 && !matches!(step, Step::Start | Step::Verify) {
+            choices.push(GuidedChoice::Do(names(&[first])));
         }
         // Continue on the node where the step was begun by hand.
-        let hand = open.iter().find(|n| begun(n, step).is_some()).unwrap_or(first);
+        let manual_node = pending.iter().find(|n| begun(n, step).is_some()).unwrap_or(first);
         if cx.can.by_hand && step != Step::Preflight {
-            ways.push(GuidedChoice::ByHand(hand.plan.name.clone()));
+            choices.push(GuidedChoice::ByHand(manual_node.plan.name.clone()));
         }
-        ways.push(GuidedChoice::Rest);
+        choices.push(GuidedChoice::Rest);
         if step.has_tasks() {
-            ways.push(GuidedChoice::Look(first.plan.name.clone()));
+            choices.push(GuidedChoice::Look(first.plan.name.clone()));
         }
-        ways
+        choices
     }
 
     /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
@@ -106,30 +107,30 @@ impl Guided {
     /// The node that `u` undoes: the selected one, or else the first that has done the step.
     fn undo_node(&self, cx: &Context) -> Option<usize> {
         let step = self.step(cx);
-        let can = step.has_tasks() && step != Step::Reset && !cx.serves;
-        let marked = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
+        let undoable = step.has_tasks() && step != Step::Reset && !cx.serves;
+        let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
         let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
-        marked.or_else(first).filter(|_| can && cx.running() && !self.under_way(cx))
+        selected.or_else(first).filter(|_| undoable && cx.running() && !self.under_way(cx))
     }
 
     /// Opens a shell on the node offered for work by hand, or else on the selected one.
     fn shell(&self, cx: &Context) -> Option<Effect> {
-        let hand = self.ways(cx).into_iter().find_map(|way| match way {
+        let manual_node = self.ways(cx).into_iter().find_map(|choice| match choice {
             GuidedChoice::ByHand(node) => Some(node),
             _ => None,
         });
-        let node = hand.or_else(|| cx.selected().map(|n| n.plan.name.clone()))?;
+        let node = manual_node.or_else(|| cx.selected().map(|n| n.plan.name.clone()))?;
         Some(Effect::Open(Open::ByHand { node, step: self.step(cx) }))
     }
 
-    fn take(&mut self, cx: &mut Context, way: GuidedChoice) -> Vec<Effect> {
+    fn take(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
         let step = self.step(cx);
-        match way {
+        match choice {
             GuidedChoice::Do(nodes) => {
                 self.step = Some(step);
                 let first = nodes.first().cloned();
-                let at = cx.run.nodes.iter().position(|n| Some(&n.plan.name) == first.as_ref());
-                cx.node = at.unwrap_or(cx.node);
+                let index = cx.run.nodes.iter().position(|n| Some(&n.plan.name) == first.as_ref());
+                cx.node = index.unwrap_or(cx.node);
                 vec![Effect::Order(Order::RunUntil { nodes, step })]
             }
             GuidedChoice::ByHand(node) => vec![Effect::Open(Open::ByHand { node, step })],
@@ -153,16 +154,16 @@ impl Guided {
 impl Page for Guided {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();
-        let ways = self.ways(cx);
-        if let Some(way) = ways.get(self.choice) {
-            let word = match way {
+        let choices = self.ways(cx);
+        if let Some(choice) = choices.get(self.choice) {
+            let label = match choice {
                 GuidedChoice::Do(_) => "run",
                 GuidedChoice::ByHand(_) => "open a shell",
                 GuidedChoice::Next(_) => "next step",
                 GuidedChoice::Rest => "run all",
                 GuidedChoice::Look(_) => "show them",
             };
-            key_hints.push(KeyHint::new(&[Command::Enter], word));
+            key_hints.push(KeyHint::new(&[Command::Enter], label));
             key_hints.push(KeyHint::arrows_up_down("choose"));
             key_hints.push(KeyHint::new(&[Command::Left, Command::Right], ""));
         } else {
@@ -180,7 +181,7 @@ impl Page for Guided {
         if cx.can.by_hand {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
-        if !ways.is_empty() {
+        if !choices.is_empty() {
             key_hints.push(KeyHint::new(&[Command::Log], "log"));
         }
         key_hints.push(KeyHint::new(&[Command::Quit], "stop"));
@@ -188,20 +189,20 @@ impl Page for Guided {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let ways = self.ways(cx);
-        let last = ways.len().saturating_sub(1);
+        let choices = self.ways(cx);
+        let last = choices.len().saturating_sub(1);
         match command {
             Command::Left => cx.select_previous_node(),
             Command::Right => cx.select_next_node(),
             // While a step runs, there is only a node to select.
-            Command::Up if ways.is_empty() => cx.select_previous_node(),
-            Command::Down if ways.is_empty() => cx.select_next_node(),
+            Command::Up if choices.is_empty() => cx.select_previous_node(),
+            Command::Down if choices.is_empty() => cx.select_next_node(),
             Command::Up => self.choice = self.choice.saturating_sub(1),
             Command::Down => self.choice = (self.choice + 1).min(last),
             Command::Enter => {
-                let way = ways.into_iter().nth(self.choice);
+                let choice = choices.into_iter().nth(self.choice);
                 self.choice = 0;
-                return way.map(|way| self.take(cx, way)).unwrap_or_default();
+                return choice.map(|choice| self.take(cx, choice)).unwrap_or_default();
             }
             Command::Shell => return self.shell(cx).into_iter().collect(),
             Command::Undo => {
@@ -219,23 +220,26 @@ impl Page for Guided {
 
     fn status_line(&self, cx: &Context) -> String {
         let step = self.step(cx);
-        let at = Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |at| at + 1);
+        let position =
+            Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |position| position + 1);
         let steps = Step::BOOTSTRAP.len();
         let done = cx.run.nodes.iter().filter(|n| n.is_past(step)).count();
-        let all = cx.run.nodes.len();
+        let total = cx.run.nodes.len();
         if cx.run.stopping {
             return "Stopping after the current change. Ctrl-C stops now.".to_owned();
         }
-        let nodes = number(all);
+        let nodes = number(total);
         match done {
-            done if done == all => {
-                format!("Step {at} of {steps}. Done and checked on all {nodes} nodes.")
+            done if done == total => {
+                format!("Step {position} of {steps}. Done and checked on all {nodes} nodes.")
             }
             _ if self.under_way(cx) => {
-                format!("Step {at} of {steps}, running. {done} of {all} done.")
+                format!("Step {position} of {steps}, running. {done} of {total} done.")
             }
-            0 => format!("Step {at} of {steps}. Nothing happens until you press Enter."),
-            done => format!("Step {at} of {steps}. Done and checked on {done} of {all} nodes."),
+            0 => format!("Step {position} of {steps}. Nothing happens until you press Enter."),
+            done => {
+                format!("Step {position} of {steps}. Done and checked on {done} of {total} nodes.")
+            }
         }
     }
 
@@ -255,10 +259,10 @@ impl Page for Guided {
         // Preflight has already run, but its lesson has not been shown yet.
         let step = if cx.run.went { cx.step() } else { Some(Step::Preflight) };
         *self = Self { step, choice: 0 };
-        let held = if cx.run.went { cx.pause_after_step() } else { Vec::new() };
+        let effects = if cx.run.went { cx.pause_after_step() } else { Vec::new() };
         // Guided mode waits after each step anyway, so there is no pause to end.
         cx.run_until = None;
-        held
+        effects
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {

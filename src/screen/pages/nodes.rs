@@ -35,14 +35,14 @@ impl Page for Nodes {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let word = match member(form, form.row()) {
+        let label = match member(form, form.row()) {
             _ if form.on_button() => "continue",
             Err(Wrong::Typo(..)) => "correct",
             _ => "edit",
         };
         let next = next_missing(form);
         vec![
-            KeyHint::new(&[Command::Enter], word),
+            KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down], "row"),
             KeyHint::new(
                 &[Command::Next],
@@ -69,13 +69,13 @@ impl Page for Nodes {
         }
         match member(form, form.row()) {
             _ if form.on_button() => members(form).map_or_else(
-                |says| says,
+                |message| message,
                 |all| format!("{} members: {}.", all.len(), count(all.len())),
             ),
-            Err(Wrong::Typo(mended, _)) => {
-                format!("Press Enter to change row {} to {mended}.", form.row() + 1)
+            Err(Wrong::Typo(corrected, _)) => {
+                format!("Press Enter to change row {} to {corrected}.", form.row() + 1)
             }
-            Err(Wrong::Says(says)) => format!("Row {}: {says}.", form.row() + 1),
+            Err(Wrong::Says(message)) => format!("Row {}: {message}.", form.row() + 1),
             Err(Wrong::Empty) => {
                 "Type an address, or paste a list. Each row is checked as you go.".to_owned()
             }
@@ -113,21 +113,21 @@ impl Page for Nodes {
             Command::Again => return try_again(cx),
             Command::Enter if form.on_button() => match members(form) {
                 Ok(_) => return vec![Effect::Open(Open::Next)],
-                Err(says) => {
+                Err(message) => {
                     // Go to the first row with a mistake.
-                    let wrong = (0..rows(form)).find(|row| member(form, *row).is_err());
-                    form.at = wrong.map_or(form.at, |row| row * COLUMNS + 1);
-                    cx.said = Some(says);
+                    let invalid = (0..rows(form)).find(|row| member(form, *row).is_err());
+                    form.at = invalid.map_or(form.at, |row| row * COLUMNS + 1);
+                    cx.said = Some(message);
                 }
             },
             Command::Enter => {
                 let row = form.row();
-                let Err(Wrong::Typo(mended, _)) = member(form, row) else {
+                let Err(Wrong::Typo(corrected, _)) = member(form, row) else {
                     form.begin();
                     return Vec::new();
                 };
                 if let Some(field) = form.fields.get_mut(row * COLUMNS + 1) {
-                    *field = Field::new("address", &mended.to_string());
+                    *field = Field::new("address", &corrected.to_string());
                 }
                 return try_rows(cx);
             }
@@ -173,8 +173,8 @@ impl Page for Nodes {
 /// Where Tab goes: to the next incomplete row, or to Continue if there is none.
 fn next_missing(form: &Form) -> usize {
     let missing = |row: &usize| member(form, *row).is_err();
-    let here = form.at.is_multiple_of(COLUMNS).then(|| form.row());
-    let from = here.unwrap_or(form.row() + 1);
+    let current = form.at.is_multiple_of(COLUMNS).then(|| form.row());
+    let from = current.unwrap_or(form.row() + 1);
     let row = (from..rows(form)).find(missing);
     row.map_or(form.fields.len(), |row| row * COLUMNS + 1)
 }
@@ -183,22 +183,22 @@ fn next_missing(form: &Form) -> usize {
 fn typing_begins(cx: &mut Context, request: InputRequest) {
     let form = &mut cx.nodes.form;
     let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
-    let named = form.at.is_multiple_of(COLUMNS) && !form.text(form.at).is_empty();
-    if digit && named && form.text(form.at + 1).is_empty() {
+    let has_name = form.at.is_multiple_of(COLUMNS) && !form.text(form.at).is_empty();
+    if digit && has_name && form.text(form.at + 1).is_empty() {
         form.at += 1;
     }
 }
 
 /// Tries an edited row again. In `user@host`, `user` is the SSH user.
-fn edited(cx: &mut Context, at: usize) -> Vec<Effect> {
-    if let Some((user, host)) = with_user(cx.nodes.form.text(at)) {
+fn edited(cx: &mut Context, index: usize) -> Vec<Effect> {
+    if let Some((user, host)) = with_user(cx.nodes.form.text(index)) {
         let (user, host) = (user.to_owned(), host.to_owned());
-        cx.nodes.form.set(at, &host);
+        cx.nodes.form.set(index, &host);
         if let Some(effects) = access::named(cx, &[user].into()) {
             return effects;
         }
     }
-    if let Ok((_, address)) = member(&cx.nodes.form, at / COLUMNS) {
+    if let Ok((_, address)) = member(&cx.nodes.form, index / COLUMNS) {
         cx.nodes.tried.remove(&address);
     }
     try_rows(cx)
@@ -206,20 +206,20 @@ fn edited(cx: &mut Context, at: usize) -> Vec<Effect> {
 
 /// Fills the rows from pasted text: a list, SSH hosts, or the lab's `ETCD_INITIAL_CLUSTER`.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
-    let Pasted { rows, aliases, users, says } = read_pasted(text);
+    let Pasted { rows, aliases, users, says: message } = read_pasted(text);
     if rows.is_empty() {
-        cx.said = Some(says);
+        cx.said = Some(message);
         return Vec::new();
     }
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));
     cx.nodes.form = Form::new(COLUMNS, fields.collect());
-    cx.nodes.pasted = Some(says);
+    cx.nodes.pasted = Some(message);
     cx.nodes.aliases = aliases.into_iter().collect();
     cx.nodes.ways.clear();
     // Select the first row with a mistake, so that Enter can correct it.
     let form = &cx.nodes.form;
-    let wrong = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(Wrong::Empty));
-    let typo = (0..self::rows(form)).find(wrong);
+    let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(Wrong::Empty));
+    let typo = (0..self::rows(form)).find(invalid);
     cx.nodes.form.at = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
     access::named(cx, &users).unwrap_or_else(|| try_rows(cx))
 }

@@ -59,32 +59,32 @@ impl Review {
     #[must_use]
     pub fn is_short(&self, cx: &Context) -> bool {
         let is_new = !cx.serves && cx.changes.is_empty() && cx.run.findings.is_empty();
-        let sets_up = cx.run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
-        cx.practice() && is_new && sets_up && !self.in_full
+        let is_setup = cx.run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
+        cx.practice() && is_new && is_setup && !self.in_full
     }
 
     /// The choices, in the order shown.
     #[must_use]
     pub fn verdicts(&self, cx: &Context) -> Vec<Verdict> {
-        let saves = cx.saves_plan() && !self.is_short(cx);
-        let all = [Verdict::NotYet, Verdict::Save, Verdict::Go, Verdict::Guided].into_iter();
-        all.filter(|verdict| *verdict != Verdict::Save || saves).collect()
+        let can_save = cx.saves_plan() && !self.is_short(cx);
+        let actions = [Verdict::NotYet, Verdict::Save, Verdict::Go, Verdict::Guided].into_iter();
+        actions.filter(|action| *action != Verdict::Save || can_save).collect()
     }
 
     /// Selects the default choice. On real machines, that changes nothing; on practice machines, it
     /// is the guided mode. If a cluster already runs there, only a repair is left to do.
     fn select_default(&mut self, cx: &mut Context) {
-        let all = self.verdicts(cx);
-        let wanted = if cx.practice() && cx.serves {
+        let actions = self.verdicts(cx);
+        let preferred = if cx.practice() && cx.serves {
             Verdict::Go
         } else if cx.practice() {
             Verdict::Guided
-        } else if all.contains(&Verdict::Save) {
+        } else if actions.contains(&Verdict::Save) {
             Verdict::Save
         } else {
             Verdict::NotYet
         };
-        self.choice = all.iter().position(|v| *v == wanted).unwrap_or_default();
+        self.choice = actions.iter().position(|action| *action == preferred).unwrap_or_default();
     }
 
     fn selected(&self, cx: &Context) -> Verdict {
@@ -103,8 +103,12 @@ impl Review {
     }
 
     /// Quits once the plan is saved, or says why it was not.
-    pub(crate) fn saved(&mut self, cx: &mut Context, how: Result<String, String>) -> Vec<Effect> {
-        match how {
+    pub(crate) fn saved(
+        &mut self,
+        cx: &mut Context,
+        result: Result<String, String>,
+    ) -> Vec<Effect> {
+        match result {
             Ok(file) => {
                 self.saved = Some(file);
                 vec![Effect::Order(Order::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
@@ -239,6 +243,6 @@ fn go() -> Vec<Effect> {
 /// The warnings from preflight.
 #[must_use]
 pub fn looks(cx: &Context) -> Vec<&str> {
-    let looks = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
-    looks.map(|f| f.says.as_str()).collect()
+    let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
+    warnings.map(|f| f.says.as_str()).collect()
 }

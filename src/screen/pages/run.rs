@@ -35,11 +35,11 @@ impl Page for Run {
                 "{name} cannot be reached ({reason}). The machine itself keeps running."
             );
         }
-        if let Some(aim) = cx.run_until {
-            return format!("Paused: every node stops after {}. p continues.", aim.title());
+        if let Some(last_step) = cx.run_until {
+            return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
         let Some(step) = cx.step() else { return "All steps are done.".to_owned() };
-        let doing = match step {
+        let activity = match step {
             Step::Preflight => "Checking every machine. Nothing is changed.",
             Step::Members => "Changing the member list.",
             Step::Certificates => "Copying the certificates and the key.",
@@ -52,9 +52,9 @@ impl Page for Run {
             Step::Reset => "Undoing the setup. Data is moved aside, never deleted.",
         };
         if cx.run.went && step != Step::Verify {
-            format!("{doing} q stops safely.")
+            format!("{activity} q stops safely.")
         } else {
-            doing.to_owned()
+            activity.to_owned()
         }
     }
 
@@ -65,8 +65,8 @@ impl Page for Run {
         ];
         if cx.run.went && cx.running() {
             key_hints.push(KeyHint::new(&[Command::Guided], "guided"));
-            let word = if cx.run_until.is_some() { "continue" } else { "pause" };
-            key_hints.push(KeyHint::new(&[Command::Pause], word));
+            let label = if cx.run_until.is_some() { "continue" } else { "pause" };
+            key_hints.push(KeyHint::new(&[Command::Pause], label));
         }
         if cx.can.by_hand {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));

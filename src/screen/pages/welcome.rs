@@ -93,9 +93,9 @@ impl Welcome {
     }
 
     /// Selects a choice, if it is offered.
-    pub fn select(&mut self, cx: &Context, chosen: &Chosen) {
-        if let Some(at) = self.choices(cx).iter().position(|choice| choice == chosen) {
-            self.choice = at;
+    pub fn select(&mut self, cx: &Context, item: &Chosen) {
+        if let Some(index) = self.choices(cx).iter().position(|choice| choice == item) {
+            self.choice = index;
         }
     }
 
@@ -109,13 +109,13 @@ impl Welcome {
         }
         let cluster = |known: &Known| Chosen::Known(known.name.clone(), known.unfinished);
         let worst = known.first();
-        let chosen = worst
+        let item = worst
             .filter(|known| known.verdict != Verdict::Ok)
             .map(cluster)
             .or(unfinished.as_ref().map(|_| Chosen::GoOn))
             .or(worst.map(cluster))
             .unwrap_or(Chosen::Practise);
-        self.select(cx, &chosen);
+        self.select(cx, &item);
     }
 
     /// The first check that keeps practice from starting.
@@ -125,11 +125,11 @@ impl Welcome {
     }
 
     /// Adds or updates a cluster: the worst first, then the newest. Keeps the user's selection.
-    pub fn known(&mut self, cx: &Context, news: Known) {
+    pub fn known(&mut self, cx: &Context, cluster: Known) {
         let before = self.selected(cx);
         let list = &mut self.known;
-        list.retain(|known| known.name != news.name);
-        list.push(news);
+        list.retain(|known| known.name != cluster.name);
+        list.push(cluster);
         list.sort_by_key(|known| Reverse((known.verdict, known.unfinished, known.at.clone())));
         match before {
             Some(before) if self.touched => self.select(cx, &before),
@@ -169,7 +169,7 @@ impl Welcome {
 
 impl Page for Welcome {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let word = match self.selected(cx) {
+        let label = match self.selected(cx) {
             Some(Chosen::Practise) => "practice",
             Some(Chosen::Own | Chosen::Made(_)) => "start",
             Some(Chosen::Watch) => "watch",
@@ -178,7 +178,7 @@ impl Page for Welcome {
             None => "choose",
         };
         vec![
-            KeyHint::new(&[Command::Enter], word),
+            KeyHint::new(&[Command::Enter], label),
             KeyHint::arrows_up_down("choose"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Quit], "quit"),
@@ -187,12 +187,12 @@ impl Page for Welcome {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let last = self.choices(cx).len().saturating_sub(1);
-        let at = self.choice;
+        let index = self.choice;
         self.waits = false;
         self.touched |= matches!(command, Command::Up | Command::Down | Command::Enter);
         match command {
-            Command::Up => self.choice = at.saturating_sub(1),
-            Command::Down => self.choice = (at + 1).min(last),
+            Command::Up => self.choice = index.saturating_sub(1),
+            Command::Down => self.choice = (index + 1).min(last),
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
             Command::Enter => match self.selected(cx) {
                 Some(Chosen::Own) => return vec![Effect::Open(Open::Next)],
@@ -201,8 +201,8 @@ impl Page for Welcome {
                     let draft = self.unfinished.take();
                     return draft.map(|draft| draft.take_up(cx)).unwrap_or_default();
                 }
-                chosen => {
-                    cx.chosen = chosen;
+                item => {
+                    cx.chosen = item;
                     return vec![Effect::Exit(Exit::Chosen)];
                 }
             },

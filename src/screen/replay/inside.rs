@@ -23,23 +23,23 @@ pub(crate) fn open(model: &mut Model, opened: Opened) {
     if model.behind.is_some() || !model.dialogs.is_empty() {
         return;
     }
-    let under = std::mem::take(model);
-    let over = Model::from(Context {
-        now: under.now,
-        offset: under.offset,
-        look: under.look,
-        window: under.window,
+    let parent = std::mem::take(model);
+    let nested = Model::from(Context {
+        now: parent.now,
+        offset: parent.offset,
+        look: parent.look,
+        window: parent.window,
         ..Context::default()
     });
-    *model = super::open(over, State { inside: true, ..state }, run, true);
-    model.behind = Some(Box::new(under));
+    *model = super::open(nested, State { inside: true, ..state }, run, true);
+    model.behind = Some(Box::new(parent));
 }
 
 /// Closes the replay: the screen below has kept up with its run.
 pub(crate) fn leave(model: &mut Model) {
-    let Some(under) = model.behind.take() else { return };
+    let Some(parent) = model.behind.take() else { return };
     let (now, window) = (model.now, model.window);
-    *model = *under;
+    *model = *parent;
     (model.now, model.window) = (now, window);
 }
 
@@ -49,9 +49,9 @@ pub(crate) fn meanwhile(model: &mut Model, msg: Msg) -> ControlFlow<Vec<Effect>,
         Msg::Run(_) | Msg::RunGone | Msg::Shell(_) | Msg::ShellEnded(_) | Msg::Overheard(_) => {
             let now = model.now;
             match &mut model.behind {
-                Some(under) => {
-                    under.now = now;
-                    ControlFlow::Break(update(under, msg))
+                Some(parent) => {
+                    parent.now = now;
+                    ControlFlow::Break(update(parent, msg))
                 }
                 None => ControlFlow::Continue(msg),
             }

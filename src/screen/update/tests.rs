@@ -26,8 +26,8 @@ fn ctrl_c(model: &mut Model) -> Vec<Effect> {
 }
 
 /// A run of two nodes, checked and ready to start.
-fn ready(setting: RunMode) -> Model {
-    let mut model = Model::from(Context { setting, ..Context::default() });
+fn ready(mode: RunMode) -> Model {
+    let mut model = Model::from(Context { setting: mode, ..Context::default() });
     let members = ["n1", "n2"].map(|name| MemberPlan {
         name: name.parse().unwrap(),
         address: format!("192.0.2.{}", &name[1..]).parse().unwrap(),
@@ -178,13 +178,13 @@ fn every_end_of_a_run_opens_the_cluster_page() {
 #[test]
 fn a_password_is_hidden_and_sent_once() {
     let mut model = running();
-    let ask = Prompt::Password {
+    let prompt = Prompt::Password {
         user: "ops".to_owned(),
         host: "n1".to_owned(),
         hop: false,
         again: false,
     };
-    update(&mut model, Msg::Asked { id: 7, ask });
+    update(&mut model, Msg::Asked { id: 7, ask: prompt });
     for ch in "q?s3cret".chars() {
         assert!(press(&mut model, KeyCode::Char(ch)).is_empty());
     }
@@ -201,17 +201,17 @@ fn a_password_is_hidden_and_sent_once() {
 #[test]
 fn enter_alone_does_not_accept_an_unknown_host_key() {
     let mut model = running();
-    let ask = Prompt::HostKey {
+    let prompt = Prompt::HostKey {
         host: "n1".to_owned(),
         address: None,
         key_type: "ssh-ed25519".to_owned(),
         fingerprint: "SHA256:x".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 1, ask: ask.clone() });
+    update(&mut model, Msg::Asked { id: 1, ask: prompt.clone() });
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 1, reply: Reply::No }]));
-    update(&mut model, Msg::Asked { id: 2, ask });
+    update(&mut model, Msg::Asked { id: 2, ask: prompt });
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 2, reply: Reply::Yes }]));
@@ -229,21 +229,21 @@ fn a_key_that_does_nothing_says_so_until_the_next_key() {
 #[test]
 fn a_pasted_fingerprint_is_compared_as_a_whole() {
     let mut model = running();
-    let ask = Prompt::HostKey {
+    let prompt = Prompt::HostKey {
         host: "n1".to_owned(),
         address: None,
         key_type: "ssh-ed25519".to_owned(),
         fingerprint: "SHA256:abc".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 1, ask });
-    for (text, at) in [
+    update(&mut model, Msg::Asked { id: 1, ask: prompt });
+    for (text, index) in [
         ("256 SHA256:abc root@n1 (ED25519)\n", 1),
         ("256 SHA256:abcd root@n1 (ED25519)\n", 0),
         ("256 SHA256:ab root@n1 (ED25519)\n", 0),
     ] {
         update(&mut model, Msg::Paste(text.to_owned()));
-        assert_eq!(model.dialogs.front().map(Dialog::at), Some(at), "{text}");
+        assert_eq!(model.dialogs.front().map(Dialog::at), Some(index), "{text}");
     }
 }
 
@@ -287,13 +287,13 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         undo: None,
     };
     let (by, outcome) = (By::Quorate, StepOutcome::Failed);
-    for what in [
+    for run_event in [
         RunEvent::StepStarted { node: node.clone(), step },
         RunEvent::Planned { node: node.clone(), step, tasks: vec![task] },
         RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms: 1, by },
         RunEvent::Judged { ended: Ended::Incomplete },
     ] {
-        event(&mut model, 9, what);
+        event(&mut model, 9, run_event);
     }
     assert_eq!(model.page, PageId::Cluster);
     let effects = press(&mut model, KeyCode::Char('s'));
@@ -376,8 +376,8 @@ fn every_hint_has_a_key_on_every_page() {
         PageId::Cluster,
     ] {
         model.page = page;
-        for offer in key_hints(&model) {
-            for command in offer.commands {
+        for hint in key_hints(&model) {
+            for command in hint.commands {
                 assert!(key_of(*command).is_some(), "{page:?} {command:?}");
             }
         }

@@ -5,8 +5,8 @@ use ratatui::buffer::Buffer;
 pub(crate) fn make(buf: &mut Buffer) {
     for cell in &mut buf.content {
         if !cell.symbol().is_ascii() {
-            let sign = stand_in(cell.symbol());
-            cell.set_symbol(sign);
+            let symbol = stand_in(cell.symbol());
+            cell.set_symbol(symbol);
         }
     }
 }

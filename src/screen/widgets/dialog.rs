@@ -28,10 +28,10 @@ pub(crate) fn draw(
     body: Rect,
     buf: &mut Buffer,
 ) -> Option<Position> {
-    let (title, words) = question(model, dialog);
+    let (title, paragraphs) = question(model, dialog);
     let width = MOST.0.min(body.width);
-    let room = usize::from(width.saturating_sub(4));
-    let lines: Vec<_> = words.iter().flat_map(|w| text::wrap(w, room, "", "")).collect();
+    let available = usize::from(width.saturating_sub(4));
+    let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
     let answers = if dialog.typing() { 1 } else { dialog.choices().len() };
     let height = cells(lines.len() + answers + 3).min(MOST.1).min(body.height);
     let area = Rect {
@@ -49,16 +49,16 @@ pub(crate) fn draw(
         writer.line(format!(" {line}"));
     }
     writer.down_to(cells(answers));
-    if let Dialog::Ask(asked) = dialog
+    if let Dialog::Ask(pending) = dialog
         && dialog.typing()
     {
-        return Some(typed(&field::seen(asked), asked.typed.0.cursor(), inner, &mut writer));
+        return Some(typed(&field::seen(pending), pending.typed.0.cursor(), inner, &mut writer));
     }
     if let Dialog::Type { typed: line, .. } = dialog {
         return Some(typed(line.0.value(), line.0.cursor(), inner, &mut writer));
     }
-    for (at, choice) in dialog.choices().iter().enumerate() {
-        let (pointer, style) = theme.pointer(at == dialog.at());
+    for (index, choice) in dialog.choices().iter().enumerate() {
+        let (pointer, style) = theme.pointer(index == dialog.at());
         writer.line(Line::from(vec![pointer, Span::styled(choice.title(), style)]));
     }
     None
@@ -66,8 +66,8 @@ pub(crate) fn draw(
 
 /// Writes the line being typed; returns the cursor's position.
 fn typed(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
-    let room = usize::from(inner.width).saturating_sub(4);
-    let [before, under, after] = field::around(line, cursor, room);
+    let available = usize::from(inner.width).saturating_sub(4);
+    let [before, under, after] = field::around(line, cursor, available);
     let column = cells(3 + text::width(&before));
     writer.line(format!(" > {before}{under}{after}"));
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))
@@ -123,7 +123,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             }))
             .collect(),
         ),
-        Dialog::Choose { about: About::Compare(seen), .. } => compare(model, seen),
+        Dialog::Choose { about: About::Compare(presented), .. } => compare(model, presented),
         Dialog::Choose { about: About::Aside { file }, .. } => (
             "There is already a cluster file",
             vec![
@@ -158,48 +158,50 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
 /// A file that another node offers, as it will be written.
 fn file(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
     let Remedy::File { from, path, owner, lines } = remedy else { return ("", Vec::new()) };
-    let mut words = vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
-    let said: Vec<_> = lines.iter().filter(|line| !line.trim().is_empty()).collect();
-    words.extend(said.iter().take(FILE).map(|line| text::fit(line, usize::from(MOST.0) - 5)));
-    if said.len() > FILE {
-        words.push(format!("… and {} more lines", said.len() - FILE));
+    let mut paragraphs =
+        vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
+    let content: Vec<_> = lines.iter().filter(|line| !line.trim().is_empty()).collect();
+    paragraphs
+        .extend(content.iter().take(FILE).map(|line| text::fit(line, usize::from(MOST.0) - 5)));
+    if content.len() > FILE {
+        paragraphs.push(format!("… and {} more lines", content.len() - FILE));
     }
     if lines.iter().any(|line| line.contains("…@")) {
-        words.push("It also contains a login, which is copied but never shown.".to_owned());
+        paragraphs.push("It also contains a login, which is copied but never shown.".to_owned());
     }
-    words.push(format!("Nothing else changes on {node}."));
-    ("Write this file?", words)
+    paragraphs.push(format!("Nothing else changes on {node}."));
+    ("Write this file?", paragraphs)
 }
 
 /// A new key to compare, or both keys if it has changed.
-fn compare(model: &Model, seen: &PresentedHostKey) -> (&'static str, Vec<String>) {
-    let (host, fingerprint) = (&seen.host, &seen.fingerprint);
-    match &seen.standing {
-        Standing::Changed { at, known } => (
+fn compare(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<String>) {
+    let (host, fingerprint) = (&presented.host, &presented.fingerprint);
+    match &presented.standing {
+        Standing::Changed { at: location, known } => (
             "The host key has changed",
             vec![
-                format!("{host} had the key {known} ({}). Now it shows", model.place(at)),
+                format!("{host} had the key {known} ({}). Now it shows", model.place(location)),
                 fingerprint.clone(),
                 "The machine was reinstalled, or someone is intercepting the connection. If you know \
                  why, remove the old key:"
                     .to_owned(),
-                format!("ssh-keygen -R '{host}' -f {}", model.path(&at.file)),
+                format!("ssh-keygen -R '{host}' -f {}", model.path(&location.file)),
             ],
         ),
-        Standing::Revoked(at) => (
+        Standing::Revoked(location) => (
             "This key was revoked",
-            vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.place(at))],
+            vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.place(location))],
         ),
         Standing::New | Standing::Known(_) => {
             let key = model.access.keys.get(host);
-            let ask = Prompt::HostKey {
+            let prompt = Prompt::HostKey {
                 host: host.clone(),
-                address: seen.address,
-                key_type: seen.key_type.clone(),
+                address: presented.address,
+                key_type: presented.key_type.clone(),
                 fingerprint: fingerprint.clone(),
                 replaces: key.and_then(|key| key.replaces.clone()),
             };
-            asked(model, &ask)
+            asked(model, &prompt)
         }
     }
 }
@@ -224,40 +226,40 @@ fn asked(model: &Model, ask: &Prompt) -> (&'static str, Vec<String>) {
     let again = |again: &bool| if *again { "That did not work. " } else { "" };
     match ask {
         Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
-            let mut words = vec![
+            let mut paragraphs = vec![
                 match replaces {
                     None => format!("{host} is new to this computer. Its {key_type} key is"),
                     Some(_) => format!("{host} is a new machine. Its {key_type} key is"),
                 },
                 fingerprint.clone(),
             ];
-            words.push(
+            paragraphs.push(
                 "On its console, ssh-keygen -lf /etc/ssh/ssh_host_*.pub prints the same. Paste that \
                  here to compare."
                     .to_owned(),
             );
-            words.push(match replaces {
+            paragraphs.push(match replaces {
                 None => {
                     format!("A machine posing as {host} would receive the cluster's private keys.")
                 }
                 Some(known) => format!("The old machine had {known}."),
             });
-            ("Is this the machine you mean?", words)
+            ("Is this the machine you mean?", paragraphs)
         }
-        Prompt::Passphrase { file, again: wrong } => {
-            ("Passphrase", vec![format!("{}Passphrase for {}:", again(wrong), model.path(file))])
+        Prompt::Passphrase { file, again: retry } => {
+            ("Passphrase", vec![format!("{}Passphrase for {}:", again(retry), model.path(file))])
         }
-        Prompt::Password { user, host, again: wrong, .. } => {
-            ("Password", vec![format!("{}Password for {user} on {host}:", again(wrong))])
+        Prompt::Password { user, host, again: retry, .. } => {
+            ("Password", vec![format!("{}Password for {user} on {host}:", again(retry))])
         }
-        Prompt::Interactive { host, prompt, again: wrong, .. } => {
-            ("The server asks", vec![format!("{}{host}: {prompt}", again(wrong))])
+        Prompt::Interactive { host, prompt, again: retry, .. } => {
+            ("The server asks", vec![format!("{}{host}: {prompt}", again(retry))])
         }
-        Prompt::SudoPassword { user, host, again: wrong } => (
+        Prompt::SudoPassword { user, host, again: retry } => (
             "sudo password",
             vec![format!(
                 "{}sudo on {host} needs the password for {user}. It is tried on this machine first.",
-                again(wrong)
+                again(retry)
             )],
         ),
     }

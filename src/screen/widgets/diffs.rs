@@ -14,13 +14,13 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let name = &node.plan.name;
     writer.rule(&format!("{name} · changes to files"), theme.strong);
     let mut skip = cx.scrolled;
-    let room = writer.width().saturating_sub(4);
+    let available = writer.width().saturating_sub(4);
     for file in cx.run.files.iter().filter(|file| &file.node == name) {
         let title = Span::styled(format!(" {}  {}", file.path, counted(file)), theme.strong);
         prose::line(&mut writer, Line::from(title), &mut skip);
         for line in &file.diff {
             let style = sign(line, theme);
-            for line in text::broken(line, room) {
+            for line in text::broken(line, available) {
                 let line = Line::from(vec!["   ".into(), Span::styled(line, style)]);
                 prose::line(&mut writer, line, &mut skip);
             }
@@ -45,7 +45,7 @@ pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'
     let half = writer.width() / 2;
     let rows = file.diff.len().div_ceil(2);
     for row in 0..rows {
-        let cell = |at: usize| file.diff.get(at).map(String::as_str).unwrap_or_default();
+        let cell = |index: usize| file.diff.get(index).map(String::as_str).unwrap_or_default();
         let mut line = signed(cell(row), half.saturating_sub(3), theme);
         let pad = half.saturating_sub(line.width());
         line.push_span(" ".repeat(pad));
@@ -56,19 +56,20 @@ pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'
 
 /// `17 lines added, none removed`.
 pub(crate) fn counted(file: &FileChange) -> String {
-    let some = |count: usize| if count == 0 { "none".to_owned() } else { count.to_string() };
+    let count_or_none =
+        |count: usize| if count == 0 { "none".to_owned() } else { count.to_string() };
     match file.counts() {
         (0, 0) => "unchanged".to_owned(),
         (1, 0) if file.diff.len() == 1 => "new file".to_owned(),
         (0, 1) => "1 line removed".to_owned(),
-        (0, gone) => format!("{gone} lines removed"),
-        (1, gone) => format!("1 line added, {} removed", some(gone)),
-        (come, gone) => format!("{come} lines added, {} removed", some(gone)),
+        (0, removed) => format!("{removed} lines removed"),
+        (1, removed) => format!("1 line added, {} removed", count_or_none(removed)),
+        (added, removed) => format!("{added} lines added, {} removed", count_or_none(removed)),
     }
 }
 
-fn signed(line: &str, room: usize, theme: &Theme) -> Line<'static> {
-    Line::from(vec![" ".into(), Span::styled(text::fit(line, room), sign(line, theme))])
+fn signed(line: &str, available: usize, theme: &Theme) -> Line<'static> {
+    Line::from(vec![" ".into(), Span::styled(text::fit(line, available), sign(line, theme))])
 }
 
 fn sign(line: &str, theme: &Theme) -> Style {

@@ -26,27 +26,31 @@ pub fn lines(model: &Model) -> Vec<String> {
     if !model.ended_well() {
         return stopped(model, name, started.intent);
     }
-    let all = model.run.nodes.len();
-    let at = model.judged_at().map(|at| format!(" at {at}")).unwrap_or_default();
-    let took = text::duration(model.run.ms);
+    let total = model.run.nodes.len();
+    let time = model.judged_at().map(|time| format!(" at {time}")).unwrap_or_default();
+    let duration = text::duration(model.run.ms);
     let mut lines = member_table::lines(&model.run);
     // Below the table, because its lines wrap at 80 columns and fill the window.
     lines.push(match proof(&model.run) {
         Proof::Healthy => {
-            format!("{name} is healthy: {all} of {all} members up{at}. Done in {took}.")
+            format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
         }
-        Proof::Agrees => format!("{name} is up: {all} of {all} members agree{at}. Done in {took}."),
-        Proof::Nothing => format!("{name} needs attention: not every member could be checked{at}."),
+        Proof::Agrees => {
+            format!("{name} is up: {total} of {total} members agree{time}. Done in {duration}.")
+        }
+        Proof::Nothing => {
+            format!("{name} needs attention: not every member could be checked{time}.")
+        }
     });
     lines.extend(live::ill(model).map(|status| format!("Since then: {}", status.says())));
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
-    let called = model.called();
-    lines.push(format!("  Open a shell  quorate shell {first} {called}"));
-    lines.push(format!("  Check again   quorate check {called}"));
+    let cluster_arg = model.called();
+    lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
+    lines.push(format!("  Check again   quorate check {cluster_arg}"));
     if model.setting == RunMode::Practice {
         let dir = model.elsewhere.as_ref().map(|dir| format!(" --dir {}", dir.display()));
         let dir = dir.unwrap_or_default();
-        lines.push(format!("The {} practice machines are still running.", number(all)));
+        lines.push(format!("The {} practice machines are still running.", number(total)));
         lines.push(format!("  Shut down     quorate practice stop{dir}"));
         lines.push(format!("  Remove        quorate practice delete{dir}"));
     }
@@ -54,18 +58,18 @@ pub fn lines(model: &Model) -> Vec<String> {
 }
 
 fn stopped(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
-    let took = text::duration(model.run.ms);
-    let what = match intent {
+    let duration = text::duration(model.run.ms);
+    let run_kind = match intent {
         Intent::Reset => "Reset",
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };
-    let says = model.pages.cluster.trouble.fault(model).map(|fault| fault.says);
-    let says = says.unwrap_or_else(|| faults::headline(model).to_owned());
-    let goes_on = if intent == Intent::Reset { "reset" } else { "up" };
+    let message = model.pages.cluster.trouble.fault(model).map(|fault| fault.says);
+    let message = message.unwrap_or_else(|| faults::headline(model).to_owned());
+    let subcommand = if intent == Intent::Reset { "reset" } else { "up" };
     vec![
-        format!("{what} of {name} ended after {took}. {says}"),
+        format!("{run_kind} of {name} ended after {duration}. {message}"),
         format!("  Changed       {}", faults::changed(model)),
-        format!("  To continue   quorate {goes_on} {}", model.called()),
+        format!("  To continue   quorate {subcommand} {}", model.called()),
     ]
 }

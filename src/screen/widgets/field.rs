@@ -9,17 +9,18 @@ use crate::{
 };
 
 /// The field in exactly that many cells, with at least one of them blank.
-pub(crate) fn spans(form: &Form, at: usize, cells: usize, theme: &Theme) -> Vec<Span<'static>> {
-    let Some(field) = form.fields.get(at) else { return vec![" ".repeat(cells).into()] };
-    let room = cells.saturating_sub(1);
+pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> Vec<Span<'static>> {
+    let Some(field) = form.fields.get(index) else { return vec![" ".repeat(cells).into()] };
+    let available = cells.saturating_sub(1);
     let value = field.input.value();
-    let marked = form.at == at;
-    if !marked || !form.editing() {
-        let style = if marked { theme.marked } else { Style::new() };
+    let selected = form.at == index;
+    if !selected || !form.editing() {
+        let style = if selected { theme.marked } else { Style::new() };
         // Paths differ at their ends.
-        let shown = if field.path { text::fit_end(value, room) } else { text::fit(value, room) };
+        let shown =
+            if field.path { text::fit_end(value, available) } else { text::fit(value, available) };
         // An empty field must be visible, too, if it is selected.
-        let shown = if marked && shown.is_empty() { " ".to_owned() } else { shown };
+        let shown = if selected && shown.is_empty() { " ".to_owned() } else { shown };
         let pad = " ".repeat(cells.saturating_sub(text::width(&shown)));
         return vec![Span::styled(shown, style), pad.into()];
     }
@@ -35,12 +36,12 @@ pub(crate) fn edited(
     [plain, under_cursor]: [Style; 2],
 ) -> Vec<Span<'static>> {
     let [before, under, after] = around(text, cursor, cells.saturating_sub(1));
-    let taken: usize = [&before, &under, &after].into_iter().map(|part| text::width(part)).sum();
+    let used: usize = [&before, &under, &after].into_iter().map(|part| text::width(part)).sum();
     vec![
         Span::styled(before, plain),
         Span::styled(under, under_cursor),
         Span::styled(after, plain),
-        " ".repeat(cells.saturating_sub(taken)).into(),
+        " ".repeat(cells.saturating_sub(used)).into(),
     ]
 }
 
@@ -49,16 +50,16 @@ pub(crate) fn around(text: &str, cursor: usize, cells: usize) -> [String; 3] {
     let mut chars = text.chars();
     let before: String = chars.by_ref().take(cursor).collect();
     let under = chars.next().map_or_else(|| " ".to_owned(), String::from);
-    let left = cells.saturating_sub(text::width(&under));
-    let before = text::fit_end(&before, left);
-    let after = text::fit(chars.as_str(), left.saturating_sub(text::width(&before)));
+    let remaining = cells.saturating_sub(text::width(&under));
+    let before = text::fit_end(&before, remaining);
+    let after = text::fit(chars.as_str(), remaining.saturating_sub(text::width(&before)));
     [before, under, after]
 }
 
 /// An answer as it is shown: dots, unless the server allows an echo.
-pub(crate) fn seen(asked: &Asked) -> String {
-    let typed = asked.typed.0.value();
-    match asked.ask {
+pub(crate) fn seen(pending: &Asked) -> String {
+    let typed = pending.typed.0.value();
+    match pending.ask {
         Prompt::Interactive { echo: true, .. } => typed.to_owned(),
         _ => "•".repeat(typed.chars().count()),
     }

@@ -28,21 +28,21 @@ pub(crate) fn rows(cx: &Context) -> usize {
 
 /// Draws the grid in at most that many rows. If there is no room, the quorum is left out first,
 /// then the titles, then the nodes furthest from the selected one.
-pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, most: usize) {
+pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_rows: usize) {
     let nodes = &cx.run.nodes;
     let columns = Columns::of(cx, writer.width());
-    if most > nodes.len() {
+    if max_rows > nodes.len() {
         for (step, column, _) in columns.steps() {
             writer.put(cells(column), title(step));
         }
         writer.blank();
     }
-    let shown = nodes.len().min(most);
+    let shown = nodes.len().min(max_rows);
     let first = (cx.node + 1).saturating_sub(shown).min(nodes.len() - shown);
-    for (at, node) in nodes.iter().enumerate().skip(first).take(shown) {
-        row(node, theme, at == cx.node, &columns, writer);
+    for (index, node) in nodes.iter().enumerate().skip(first).take(shown) {
+        row(node, theme, index == cx.node, &columns, writer);
     }
-    if most >= rows(cx) {
+    if max_rows >= rows(cx) {
         quorum(cx, theme, writer);
     }
 }
@@ -78,23 +78,23 @@ impl Columns {
         let name = (names.max().unwrap_or_default() + 2).clamp(NAME, widest);
         let planned = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
         // Only an existing cluster changes its members.
-        let is_there = |node: &NodeState| {
+        let has_members_step = |node: &NodeState| {
             node.step == Some(Step::Members) || node.outcome(Step::Members).is_some()
         };
-        let changes = !cx.changes.is_empty() || cx.run.nodes.iter().any(is_there);
+        let changes = !cx.changes.is_empty() || cx.run.nodes.iter().any(has_members_step);
         let members = changes.then_some(Step::Members).into_iter();
         let steps = planned.iter().copied().filter(|s| *s != Step::Preflight);
         let steps: Vec<_> = members.chain(steps).collect();
-        let room = width.saturating_sub(3 + name + LAST);
-        let each = (room / steps.len().saturating_sub(1).max(1)).min(STEP);
-        Self { name, steps, each }
+        let available = width.saturating_sub(3 + name + LAST);
+        let step_width = (available / steps.len().saturating_sub(1).max(1)).min(STEP);
+        Self { name, steps, each: step_width }
     }
 
     /// Each step with its column and width; the last one takes the rest.
     fn steps(&self) -> impl Iterator<Item = (Step, usize, Option<usize>)> {
         let last = self.steps.len().saturating_sub(1);
-        self.steps.iter().enumerate().map(move |(at, step)| {
-            (*step, 3 + self.name + at * self.each, (at < last).then_some(self.each))
+        self.steps.iter().enumerate().map(move |(index, step)| {
+            (*step, 3 + self.name + index * self.each, (index < last).then_some(self.each))
         })
     }
 }
@@ -119,8 +119,9 @@ fn row(
         let running = node.undoing.is_some_and(|undone| undone <= step)
             || node.outcome(step).is_none() && node.step == Some(step);
         // A running step can use the cells of the steps after it.
-        let room = if running { rest } else { width.map_or(rest, |width| rest.min(width - 1)) };
-        writer.put(cells(column), cell(node, step, theme, width.unwrap_or(LAST), room));
+        let available =
+            if running { rest } else { width.map_or(rest, |width| rest.min(width - 1)) };
+        writer.put(cells(column), cell(node, step, theme, width.unwrap_or(LAST), available));
         if running && !has_bar(node) {
             break;
         }
@@ -130,7 +131,7 @@ fn row(
 
 /// How far preflight is, before anything is changed on the node.
 fn found(node: &NodeState, theme: &Theme) -> Line<'static> {
-    let running = |words: String| Line::from(vec![theme.running(), Span::raw(format!(" {words}"))]);
+    let running = |text: String| Line::from(vec![theme.running(), Span::raw(format!(" {text}"))]);
     match (&node.link, node.outcome(Step::Preflight)) {
         (_, Some(StepOutcome::Failed | StepOutcome::Differs)) => {
             Line::from(vec![theme.wrong(), " needs attention; nothing was changed".into()])
@@ -141,22 +142,30 @@ fn found(node: &NodeState, theme: &Theme) -> Line<'static> {
         (Link::Idle, _) => Line::raw("·"),
         (Link::Connecting, _) => running(format!("connecting to {}", node.plan.address)),
         (Link::Up { user, .. }, _) => match &node.seen {
-            Some(seen) => running(format!("{}, logged in as {user}; checking", seen.system)),
+            Some(survey) => running(format!("{}, logged in as {user}; checking", survey.system)),
             None => running(format!("logged in as {user}; checking")),
         },
     }
 }
 
-fn cell(node: &NodeState, step: Step, theme: &Theme, width: usize, room: usize) -> Line<'static> {
+fn cell(
+    node: &NodeState,
+    step: Step,
+    theme: &Theme,
+    width: usize,
+    available: usize,
+) -> Line<'static> {
     if node.undoing.is_some_and(|undone| undone <= step) {
         return Line::from(vec![theme.running(), " undoing".into()]);
     }
     let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
-    let Some((_, outcome, took)) = ended else { return running(node, step, theme, width, room) };
+    let Some((_, outcome, took_ms)) = ended else {
+        return running(node, step, theme, width, available);
+    };
     match outcome {
         StepOutcome::Done | StepOutcome::Unchanged => {
-            let words = detail(node, step, *took);
-            Line::from(vec![theme.ok(), Span::raw(text::fit(&words, room.saturating_sub(1)))])
+            let text = detail(node, step, *took_ms);
+            Line::from(vec![theme.ok(), Span::raw(text::fit(&text, available.saturating_sub(1)))])
         }
         StepOutcome::Failed => Line::from(vec![theme.wrong(), " failed".into()]),
         StepOutcome::Differs => Line::from(vec![theme.warning(), " differs".into()]),
@@ -165,8 +174,8 @@ fn cell(node: &NodeState, step: Step, theme: &Theme, width: usize, room: usize) 
 }
 
 /// A detail worth showing for a finished step.
-fn detail(node: &NodeState, step: Step, took: u64) -> String {
-    let seen = node.seen.as_ref();
+fn detail(node: &NodeState, step: Step, took_ms: u64) -> String {
+    let survey = node.seen.as_ref();
     match step {
         _ if node.by_hand.contains(&step) => " by you".to_owned(),
         Step::Certificates => {
@@ -178,13 +187,13 @@ fn detail(node: &NodeState, step: Step, took: u64) -> String {
             }
         }
         Step::Install => {
-            let version = seen.and_then(|s| s.installed.or(s.offered));
+            let version = survey.and_then(|s| s.installed.or(s.offered));
             version.map(|version| format!(" {version}")).unwrap_or_default()
         }
-        Step::Start => format!(" up {}", text::seconds(took)),
+        Step::Start => format!(" up {}", text::seconds(took_ms)),
         Step::Verify => {
-            let answer = node.member.as_ref().map(|m| text::millis(m.took_us));
-            answer.map(|answer| format!(" {answer}")).unwrap_or_default()
+            let latency = node.member.as_ref().map(|m| text::millis(m.took_us));
+            latency.map(|latency| format!(" {latency}")).unwrap_or_default()
         }
         _ => String::new(),
     }
@@ -199,14 +208,14 @@ fn running(
     step: Step,
     theme: &Theme,
     width: usize,
-    room: usize,
+    available: usize,
 ) -> Line<'static> {
     if node.step != Some(step) {
         return Line::raw("·");
     }
     if let Link::Lost(reason) = &node.link {
-        let words = text::fit(&format!(" connection lost: {reason}"), room.saturating_sub(1));
-        return Line::from(vec![theme.wrong(), Span::raw(words)]);
+        let text = text::fit(&format!(" connection lost: {reason}"), available.saturating_sub(1));
+        return Line::from(vec![theme.wrong(), Span::raw(text)]);
     }
     if begun(node, step).is_some() {
         return Line::raw("· in progress");
@@ -215,41 +224,42 @@ fn running(
         return bar(*percent, width, theme);
     }
     let tasks: Vec<_> = node.tasks.iter().filter(|t| t.plan.id.step == step).collect();
-    let now = tasks.iter().position(|t| t.running);
-    let doing = match (&node.progress, now.and_then(|now| Some((now, tasks.get(now)?)))) {
-        (Some((_, doing)), _) => doing.clone(),
-        (None, Some(_)) if step == Step::Start => "starting together".to_owned(),
-        (None, Some((_, task))) if tasks.len() == 1 => task.plan.title.clone(),
-        (None, Some((now, task))) => {
-            format!("{} of {}: {}", now + 1, tasks.len(), task.plan.title)
-        }
-        (None, None) => "checking".to_owned(),
-    };
-    let words = text::fit(&format!(" {doing}"), room.saturating_sub(1));
-    Line::from(vec![theme.running(), Span::raw(words)])
+    let current = tasks.iter().position(|t| t.running);
+    let activity =
+        match (&node.progress, current.and_then(|current| Some((current, tasks.get(current)?)))) {
+            (Some((_, activity)), _) => activity.clone(),
+            (None, Some(_)) if step == Step::Start => "starting together".to_owned(),
+            (None, Some((_, task))) if tasks.len() == 1 => task.plan.title.clone(),
+            (None, Some((current, task))) => {
+                format!("{} of {}: {}", current + 1, tasks.len(), task.plan.title)
+            }
+            (None, None) => "checking".to_owned(),
+        };
+    let text = text::fit(&format!(" {activity}"), available.saturating_sub(1));
+    Line::from(vec![theme.running(), Span::raw(text)])
 }
 
 /// A progress bar and its percentage, in a column of that many cells.
 fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     let number = format!("{percent:>3}%");
     let cells = BAR.min(width.saturating_sub(number.len() + 1));
-    let full = usize::from(percent.min(100)) * cells / 100;
+    let filled = usize::from(percent.min(100)) * cells / 100;
     Line::from(vec![
-        Span::styled("█".repeat(full), theme.busy),
-        Span::raw("░".repeat(cells - full)),
+        Span::styled("█".repeat(filled), theme.busy),
+        Span::raw("░".repeat(cells - filled)),
         Span::raw(number),
     ])
 }
 
 /// A dot for each member, and what the number of members up means.
 fn quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let (all, need) = (cx.run.nodes.len(), cx.run.quorum());
+    let (total, needed) = (cx.run.nodes.len(), cx.run.quorum());
     // An existing cluster was up before the run started anything.
-    let serves = |n: &NodeState| {
-        let looked_at = n.quorum.is_some() || n.outcome(Step::Start).is_some();
-        !cx.changes.is_empty() && !looked_at && n.seen.as_ref().is_some_and(NodeSeen::runs)
+    let was_up = |n: &NodeState| {
+        let checked = n.quorum.is_some() || n.outcome(Step::Start).is_some();
+        !cx.changes.is_empty() && !checked && n.seen.as_ref().is_some_and(NodeSeen::runs)
     };
-    let is_up = |n: &NodeState| n.up() || serves(n);
+    let is_up = |n: &NodeState| n.up() || was_up(n);
     let up = cx.run.nodes.iter().filter(|n| is_up(n)).count();
     let mut line = Line::from("   quorum   ");
     for node in &cx.run.nodes {
@@ -259,19 +269,19 @@ fn quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             Span::raw("○ ")
         });
     }
-    let (count, means) = match up {
-        0 => (format!("0 of {all} up, {need} needed"), ""),
-        up if up < need => {
-            (format!("{up} of {all} up, {need} needed"), ". Not stuck: waiting for the others.")
+    let (count, meaning) = match up {
+        0 => (format!("0 of {total} up, {needed} needed"), ""),
+        up if up < needed => {
+            (format!("{up} of {total} up, {needed} needed"), ". Not stuck: waiting for the others.")
         }
-        up if up < all => {
-            (format!("{up} of {all} up"), ": there is a quorum, so they can elect a leader")
+        up if up < total => {
+            (format!("{up} of {total} up"), ": there is a quorum, so they can elect a leader")
         }
-        up => (format!("{up} of {all} up"), ""),
+        up => (format!("{up} of {total} up"), ""),
     };
     line.push_span(format!("  {count}"));
-    if line.width() + text::width(means) < writer.width() {
-        line.push_span(means);
+    if line.width() + text::width(meaning) < writer.width() {
+        line.push_span(meaning);
     }
     writer.line(line);
 }

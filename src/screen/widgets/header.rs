@@ -31,8 +31,8 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     let mut writer = RowWriter::new(parts.way, buf);
     writer.put(0, "─".repeat(usize::from(parts.way.width)));
     match checked_at(model) {
-        Some(at) => {
-            let checked = format!(" checked {at} ");
+        Some(time) => {
+            let checked = format!(" checked {time} ");
             writer.put(cells(width.saturating_sub(checked.len() + 2)), checked);
         }
         None => writer.put(0, stations(model, theme, width)),
@@ -40,14 +40,14 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     RowWriter::new(parts.rule, buf).put(0, "─".repeat(usize::from(parts.rule.width)));
     if let Some(area) = parts.side {
         let column = area.x - 1;
-        let ends = parts.bottom_pane.is_none();
+        let reaches_bottom = parts.bottom_pane.is_none();
         let title = text::fit(&title(model), usize::from(area.width).saturating_sub(4));
         let title = Line::from(vec!["┬─ ".into(), Span::styled(title, theme.strong), " ".into()]);
         RowWriter::new(parts.way, buf).put(column, title);
         for y in area.top()..area.bottom() {
             buf.set_string(column, y, "│", Style::new());
         }
-        if ends {
+        if reaches_bottom {
             RowWriter::new(parts.rule, buf).put(column, "┴");
         }
     }
@@ -65,13 +65,13 @@ fn title(model: &Model) -> String {
 fn name(model: &Model) -> String {
     let Some(started) = &model.run.started else {
         if wizard::is_open(model) {
-            let (name, all) = (etcd::name(model), nodes::rows(&model.nodes.form));
-            return format!(" quorate  {name} · {all} members · quorum {}", quorum(all));
+            let (name, total) = (etcd::name(model), nodes::rows(&model.nodes.form));
+            return format!(" quorate  {name} · {total} members · quorum {}", quorum(total));
         }
         return format!(" quorate  {}", env!("CARGO_PKG_VERSION"));
     };
-    let (all, quorum) = (model.run.nodes.len(), model.run.quorum());
-    format!(" quorate  {} · {all} members · quorum {quorum}", started.cluster)
+    let (total, quorum) = (model.run.nodes.len(), model.run.quorum());
+    format!(" quorate  {} · {total} members · quorum {quorum}", started.cluster)
 }
 
 /// Whose machines these are, the state, and the elapsed time.
@@ -80,27 +80,27 @@ fn standing(model: &Model, theme: &Theme) -> Line<'static> {
     if !started && matches!(model.page, PageId::Welcome | PageId::Building) {
         return Line::raw("no changes yet");
     }
-    let mut whose = match &model.setting {
+    let mut mode = match &model.setting {
         RunMode::Live => Span::styled("LIVE", theme.strong.add_modifier(Modifier::REVERSED)),
         RunMode::Practice => Span::styled("PRACTICE", theme.strong),
         RunMode::Replay(day) => Span::raw(format!("REPLAY of {day}")),
     };
     if !started {
-        return Line::from(vec![whose, " · no changes yet".into()]);
+        return Line::from(vec![mode, " · no changes yet".into()]);
     }
-    let about = is_about_cluster(model).then(|| cluster::standing(model)).flatten();
+    let health = is_about_cluster(model).then(|| cluster::standing(model)).flatten();
     if let Some(replay) = &model.replay {
         if !replay.follows {
-            let then = format!(" · {}", replay::where_it_is(replay));
-            return Line::from(vec![whose, then.into()]);
+            let position = format!(" · {}", replay::where_it_is(replay));
+            return Line::from(vec![mode, position.into()]);
         }
-        whose = Span::styled("READ-ONLY", theme.strong);
+        mode = Span::styled("READ-ONLY", theme.strong);
     }
-    if let Some(state) = about {
-        return Line::from(vec![whose, format!(" · {state}").into()]);
+    if let Some(state) = health {
+        return Line::from(vec![mode, format!(" · {state}").into()]);
     }
     let elapsed = text::right(&text::elapsed(model.run_ms()), 5);
-    Line::from(vec![whose, Span::raw(format!(" · {} · {elapsed}", state(model)))])
+    Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state(model)))])
 }
 
 fn state(model: &Model) -> String {
@@ -115,12 +115,12 @@ fn state(model: &Model) -> String {
         return if proof(run) == Proof::Nothing { "needs attention" } else { "healthy" }.to_owned();
     }
     // After a check of an existing cluster, its health is what matters.
-    let looked = run.started.as_ref().is_some_and(|s| s.intent == Intent::Check);
+    let is_check = run.started.as_ref().is_some_and(|s| s.intent == Intent::Check);
     let up = run.nodes.iter().filter(|node| node.up()).count();
-    if looked && run.ended.is_some() && up > 0 && up < run.nodes.len() {
+    if is_check && run.ended.is_some() && up > 0 && up < run.nodes.len() {
         return if up < run.quorum() { "no writes" } else { "degraded" }.to_owned();
     }
-    let word = match (run.went, model.running()) {
+    let label = match (run.went, model.running()) {
         (_, true) if model.page == PageId::ByHand => "by hand",
         (false, true) if run.nodes.iter().any(|n| !n.by_hand.is_empty()) => "running",
         (false, _) => "no changes yet",
@@ -128,7 +128,7 @@ fn state(model: &Model) -> String {
         (true, true) => "running",
         (true, false) => "stopped safely",
     };
-    word.to_owned()
+    label.to_owned()
 }
 
 /// When the cluster was checked, if the page is about that. It then has no steps.
@@ -142,28 +142,28 @@ fn is_about_cluster(model: &Model) -> bool {
 
 /// The steps with all their names if they fit, otherwise only with the current one's.
 fn stations(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
-    let way = model.stations();
-    let full = line(&way, theme, |_| true);
+    let steps = model.stations();
+    let full = line(&steps, theme, |_| true);
     if full.width() < width {
         return full;
     }
-    line(&way, theme, |mark| matches!(mark, StepStatus::Here | StepStatus::Wrong))
+    line(&steps, theme, |status| matches!(status, StepStatus::Here | StepStatus::Wrong))
 }
 
 fn line(
-    way: &[(StepStatus, &'static str)],
+    steps: &[(StepStatus, &'static str)],
     theme: &Theme,
-    named: impl Fn(StepStatus) -> bool,
+    shows_name: impl Fn(StepStatus) -> bool,
 ) -> Line<'static> {
     let mut line = Line::default();
-    for (mark, name) in way {
+    for (status, name) in steps {
         line.push_span("─ ");
-        line.push_span(theme.status(*mark));
+        line.push_span(theme.status(*status));
         line.push_span(" ");
-        if named(*mark) {
+        if shows_name(*status) {
             line.push_span(Span::styled(
                 *name,
-                if *mark == StepStatus::Here { theme.strong } else { Style::new() },
+                if *status == StepStatus::Here { theme.strong } else { Style::new() },
             ));
             line.push_span(" ");
         }

@@ -21,11 +21,11 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let lines: Vec<_> = lines.collect();
     // Leave room for the symbols and a blank line.
     let rows = writer.left().saturating_sub(3);
-    let cut = lines.len() > rows;
-    for line in lines.into_iter().take(rows.saturating_sub(usize::from(cut))) {
+    let truncated = lines.len() > rows;
+    for line in lines.into_iter().take(rows.saturating_sub(usize::from(truncated))) {
         writer.line(line);
     }
-    if cut {
+    if truncated {
         writer.line(" … PgDn: more keys and a glossary");
     }
     writer.down_to(2);
@@ -47,7 +47,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
 fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     let key_hints = key_hints::below(model);
     let keys = KEYS.iter().filter_map(|key| {
-        let offer = key_hints.iter().find(|o| o.commands.contains(&key.command))?;
+        let offer = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
         let word = if offer.word.is_empty() { key.means.into() } else { offer.word.clone() };
         let name = Span::styled(text::fill(key.name, MEANS - 3), theme.strong);
         Some(Line::from(vec!["   ".into(), name, word.into_owned().into()]))
@@ -58,13 +58,13 @@ fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
 
 fn words(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let title = Line::from(Span::styled(" Glossary", theme.strong));
-    let words = lesson::words().iter().flat_map(|(word, means)| {
-        let lines = text::wrap(means, cells.saturating_sub(MEANS + 1), "", "");
+    let entries = lesson::words().iter().flat_map(|(word, definition)| {
+        let lines = text::wrap(definition, cells.saturating_sub(MEANS + 1), "", "");
         let names = std::iter::once(*word).chain(std::iter::repeat(""));
         names.zip(lines).map(|(name, line)| {
             let name = Span::styled(text::fill(name, MEANS - 3), theme.strong);
             Line::from(vec!["   ".into(), name, line.into()])
         })
     });
-    [Line::default(), title].into_iter().chain(words).collect()
+    [Line::default(), title].into_iter().chain(entries).collect()
 }

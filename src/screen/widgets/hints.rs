@@ -11,15 +11,19 @@ use crate::screen::{KeyHint, Model, input::keymap::Command, key_hints, status_li
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let width = usize::from(parts.says.width);
     RowWriter::new(parts.says, buf).put(1, text::fit(&status_line(model), width.saturating_sub(2)));
-    let key_hints: Vec<_> = key_hints(model).into_iter().filter(|o| !o.word.is_empty()).collect();
-    let ends = [Command::Back, Command::Help, Command::Quit];
+    let key_hints: Vec<_> =
+        key_hints(model).into_iter().filter(|entry| !entry.word.is_empty()).collect();
+    let trailing = [Command::Back, Command::Help, Command::Quit];
     // Always in this order, and at the right end.
-    let ending = |command: &Command| key_hints.iter().find(|o| o.commands.contains(command));
-    let right = hints(ends.iter().filter_map(ending), theme);
+    let hint_for =
+        |command: &Command| key_hints.iter().find(|entry| entry.commands.contains(command));
+    let right = hints(trailing.iter().filter_map(hint_for), theme);
     let column = width.saturating_sub(right.width() + 1);
     let mut left = Line::default();
-    for offer in key_hints.iter().filter(|o| !o.commands.iter().any(|c| ends.contains(c))) {
-        let hint = hints(std::iter::once(offer), theme);
+    for key_hint in
+        key_hints.iter().filter(|entry| !entry.commands.iter().any(|c| trailing.contains(c)))
+    {
+        let hint = hints(std::iter::once(key_hint), theme);
         // The help lists what does not fit.
         if 1 + left.width() + hint.width() + 3 > column {
             break;
@@ -34,12 +38,12 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
 
 fn hints<'o>(key_hints: impl Iterator<Item = &'o KeyHint>, theme: &Theme) -> Line<'static> {
     let mut line = Line::default();
-    for offer in key_hints {
+    for hint in key_hints {
         if !line.spans.is_empty() {
             line.push_span("   ");
         }
-        line.push_span(Span::styled(offer.keys(), theme.strong));
-        line.push_span(format!(" {}", offer.word));
+        line.push_span(Span::styled(hint.keys(), theme.strong));
+        line.push_span(format!(" {}", hint.word));
     }
     line
 }

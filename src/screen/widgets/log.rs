@@ -16,12 +16,12 @@ pub(crate) fn beside_the_grid(
     }
     writer.rule("Latest output", theme.strong);
     let names = cx.run.nodes.iter().map(|node| text::width(node.plan.name.as_str()));
-    let name = names.max().unwrap_or_default();
+    let name_width = names.max().unwrap_or_default();
     for node in &cx.run.nodes {
         let last = node.log.iter().rev().map(|line| line.trim()).find(|line| !line.is_empty());
-        let line = format!("   {}  ", text::fill(node.plan.name.as_str(), name));
-        let room = writer.width().saturating_sub(text::width(&line) + 1);
-        writer.line(line + &text::fit(last.unwrap_or("·"), room));
+        let line = format!("   {}  ", text::fill(node.plan.name.as_str(), name_width));
+        let available = writer.width().saturating_sub(text::width(&line) + 1);
+        writer.line(line + &text::fit(last.unwrap_or("·"), available));
     }
 }
 
@@ -42,17 +42,17 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if log.is_empty() {
         writer.line("   No output yet.");
     }
-    let (room, cells) = (writer.left(), writer.width().saturating_sub(4));
+    let (available, cells) = (writer.left(), writer.width().saturating_sub(4));
     // Long lines are cut below a page, but broken over it.
-    let over = cx.overlay == Some(Overlay::Log);
-    let (lines, scrolled): (Vec<_>, _) = if over {
+    let is_overlay = cx.overlay == Some(Overlay::Log);
+    let (lines, scrolled): (Vec<_>, _) = if is_overlay {
         (log.iter().flat_map(|line| text::broken(line, cells)).collect(), cx.scrolled)
     } else {
-        let last = log.len().saturating_sub(room);
+        let last = log.len().saturating_sub(available);
         (log.iter().skip(last).map(|line| text::fit(line, cells + 1)).collect(), 0)
     };
-    let from = lines.len().saturating_sub(room + scrolled);
-    for line in lines.iter().skip(from).take(room) {
+    let from = lines.len().saturating_sub(available + scrolled);
+    for line in lines.iter().skip(from).take(available) {
         writer.line(format!("   {line}"));
     }
 }

@@ -15,8 +15,8 @@ use crate::{
 /// The members, as listed by the first one that answered, or as planned until then; and whether
 /// that etcd knows learners.
 pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
-    let asked = run.nodes.iter().find_map(|n| n.member.as_ref());
-    if let Some(member) = asked {
+    let responder = run.nodes.iter().find_map(|n| n.member.as_ref());
+    if let Some(member) = responder {
         return (member.knows.clone(), member.version.knows_learners());
     }
     let plans = run.nodes.iter().map(|n| &n.plan);
@@ -33,10 +33,10 @@ pub fn lines(run: &RunState) -> Vec<String> {
 
 pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
     writer.rule("Member table", Style::new());
-    let whole = lines(&cx.run);
-    let fits = whole.first().is_some_and(|line| text::width(line) < writer.width());
+    let full_table = lines(&cx.run);
+    let fits = full_table.first().is_some_and(|line| text::width(line) < writer.width());
     let lines = if fits {
-        whole.into_iter().map(|line| format!(" {line}")).collect()
+        full_table.into_iter().map(|line| format!(" {line}")).collect()
     } else {
         let (mut members, learners) = members(&cx.run);
         members.sort_by_key(|member| member.id);
@@ -61,8 +61,9 @@ pub(crate) fn narrow(members: &[KnownMember], last: Option<Last<'_>>, width: usi
     let status =
         |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
     let state = members.iter().map(|m| status(m).len()).max().unwrap_or_default() + 2;
-    let widest =
-        |of: &dyn Fn(&KnownMember) -> usize| members.iter().map(of).max().unwrap_or_default();
+    let widest = |measure: &dyn Fn(&KnownMember) -> usize| {
+        members.iter().map(measure).max().unwrap_or_default()
+    };
     let title = last.map_or("", |(title, _)| title);
     let last = |member: &KnownMember| last.map(|(_, cell)| cell(member)).unwrap_or_default();
     let longest = widest(&|m| text::width(&m.name)).max(4) + 2;
@@ -71,8 +72,8 @@ pub(crate) fn narrow(members: &[KnownMember], last: Option<Last<'_>>, width: usi
     let one_row =
         (ID + state + longest + 1 + widest(&|m| last(m).len())).saturating_add(address) <= width;
     let line = |cells: [&str; 5]| {
-        let [id, status, called, address, last] = cells;
-        let lead = format!("   {id:<18}{status:<state$}{}", text::fill(called, name));
+        let [id, status, member_name, address, last] = cells;
+        let lead = format!("   {id:<18}{status:<state$}{}", text::fill(member_name, name));
         let rest = width.saturating_sub(text::width(&lead) + text::width(last));
         format!("{lead}{}{last}", text::fill(address, rest)).trim_end().to_owned()
     };
@@ -83,15 +84,15 @@ pub(crate) fn narrow(members: &[KnownMember], last: Option<Last<'_>>, width: usi
         let id = member.id.to_string();
         lines.push(line([&id, status(member), &member.name, &address, &last(member)]));
         if !one_row {
-            let cut = text::width(&member.name) > name;
+            let truncated = text::width(&member.name) > name;
             let more = [
                 ("name  ", member.name.clone()),
                 ("peer  ", member.peer_urls.join(",")),
                 ("client", member.client_urls.join(",")),
             ];
-            for (what, words) in more.into_iter().skip(usize::from(!cut)) {
-                let words = format!("     {what} {words}");
-                lines.extend(text::broken(&words, width.saturating_sub(1)));
+            for (label, text) in more.into_iter().skip(usize::from(!truncated)) {
+                let text = format!("     {label} {text}");
+                lines.extend(text::broken(&text, width.saturating_sub(1)));
             }
         }
     }
@@ -104,8 +105,8 @@ fn shared_address(member: &KnownMember) -> Option<String> {
     let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice()) else {
         return None;
     };
-    let ((host, _), (same, port)) = (peer.rsplit_once(':')?, client.rsplit_once(':')?);
-    (host == same).then(|| format!("{peer},{port}"))
+    let ((host, _), (client_host, port)) = (peer.rsplit_once(':')?, client.rsplit_once(':')?);
+    (host == client_host).then(|| format!("{peer},{port}"))
 }
 
 #[cfg(test)]

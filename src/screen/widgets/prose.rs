@@ -15,14 +15,14 @@ pub(crate) fn write(
     indent: usize,
     skip: &mut usize,
 ) {
-    for (at, block) in blocks.iter().enumerate() {
-        if at > 0 {
+    for (index, block) in blocks.iter().enumerate() {
+        if index > 0 {
             line(writer, Line::default(), skip);
         }
-        for written in lines(block, writer.width().saturating_sub(indent + 1)) {
-            let mut whole = Line::from(" ".repeat(indent));
-            whole.extend(written.spans);
-            line(writer, whole, skip);
+        for rendered in lines(block, writer.width().saturating_sub(indent + 1)) {
+            let mut indented = Line::from(" ".repeat(indent));
+            indented.extend(rendered.spans);
+            line(writer, indented, skip);
         }
     }
 }
@@ -43,26 +43,26 @@ pub(crate) fn lines(block: &Block<'_>, cells: usize) -> Vec<Line<'static>> {
             let lines = code.lines().flat_map(|line| text::broken(&format!("  {line}"), cells));
             lines.map(Line::raw).collect()
         }
-        Block::Text(words) => wrapped(words, cells),
+        Block::Text(text) => wrapped(text, cells),
     }
 }
 
 /// Wraps text; words in `*`, `**` or backticks become bold.
-fn wrapped(words: &str, cells: usize) -> Vec<Line<'static>> {
+fn wrapped(text: &str, cells: usize) -> Vec<Line<'static>> {
     let mut lines = vec![Line::default()];
-    let mut marked = false;
-    for word in words.replace("**", "*").split_whitespace() {
+    let mut bold = false;
+    for word in text.replace("**", "*").split_whitespace() {
         let mut spans = Vec::new();
         let mut piece = String::new();
         for ch in word.chars() {
             if matches!(ch, '*' | '`') {
-                push(&mut spans, &mut piece, marked);
-                marked = !marked;
+                push(&mut spans, &mut piece, bold);
+                bold = !bold;
             } else {
                 piece.push(ch);
             }
         }
-        push(&mut spans, &mut piece, marked);
+        push(&mut spans, &mut piece, bold);
         let width: usize = spans.iter().map(Span::width).sum();
         let Some(last) = lines.last_mut() else { break };
         if last.width() > 0 && last.width() + 1 + width > cells {
@@ -77,9 +77,9 @@ fn wrapped(words: &str, cells: usize) -> Vec<Line<'static>> {
     lines
 }
 
-fn push(spans: &mut Vec<Span<'static>>, piece: &mut String, marked: bool) {
+fn push(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool) {
     if !piece.is_empty() {
-        let style = if marked { Style::new().add_modifier(Modifier::BOLD) } else { Style::new() };
+        let style = if bold { Style::new().add_modifier(Modifier::BOLD) } else { Style::new() };
         spans.push(Span::styled(std::mem::take(piece), style));
     }
 }
@@ -92,8 +92,8 @@ mod tests {
     #[test]
     fn emphasis_becomes_bold_without_its_marks() {
         let lines = lines(&Block::Text("A **unit** is `what\nsystemd` starts"), 12);
-        let words: Vec<String> = lines.iter().map(ToString::to_string).collect();
-        assert_eq!(words, ["A unit is", "what systemd", "starts"]);
+        let text: Vec<String> = lines.iter().map(ToString::to_string).collect();
+        assert_eq!(text, ["A unit is", "what systemd", "starts"]);
         let bold: Vec<_> = lines
             .iter()
             .flat_map(|l| &l.spans)

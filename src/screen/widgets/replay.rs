@@ -21,39 +21,40 @@ pub(crate) fn bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
         (whole, 0) => format!("{whole}×"),
         (whole, rest) => format!("{whole}.{}×", format!("{rest:02}").trim_end_matches('0')),
     };
-    let how = if replay.plays.is_some() { "playing" } else { "paused" };
-    let words = format!(" {} {how} ", text::right(&speed, 5));
-    let room = usize::from(area.width).saturating_sub(text::width(&words) + 4);
+    let state = if replay.plays.is_some() { "playing" } else { "paused" };
+    let text = format!(" {} {state} ", text::right(&speed, 5));
+    let available = usize::from(area.width).saturating_sub(text::width(&text) + 4);
     let length = replay.length().max(1);
     let cell = |ms: u64| {
-        let last = room.saturating_sub(1) as u64;
+        let last = available.saturating_sub(1) as u64;
         usize::try_from(ms.min(length).saturating_mul(last) / length).unwrap_or_default()
     };
-    let here = cell(replay.at);
+    let current = cell(replay.at);
     let chapters: Vec<_> = replay.chapters.iter().map(|(chapter, _)| cell(chapter.ms)).collect();
-    let sign = |at: usize| match (at == here, at < here, chapters.contains(&at)) {
+    let symbol = |index: usize| match (index == current, index < current, chapters.contains(&index))
+    {
         (true, ..) => '●',
         (_, true, true) => '┿',
         (_, true, false) => '━',
         (_, false, true) => '┼',
         (_, false, false) => '─',
     };
-    let line: String = (0..room).map(sign).collect();
+    let line: String = (0..available).map(symbol).collect();
     let mut writer = RowWriter::new(area, buf);
     writer.put(3, line);
-    writer.put(cells(room + 3), Line::from(vec![Span::styled(words, theme.strong)]));
+    writer.put(cells(available + 3), Line::from(vec![Span::styled(text, theme.strong)]));
 }
 
 /// The chapters, with the current one selected.
 pub(crate) fn chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
-    let here = replay.chapter();
+    let current = replay.chapter();
     writer.blank();
     // If they do not all fit, show those around the current one.
-    let room = writer.left().saturating_sub(7).max(1);
-    let skip = here.unwrap_or_default().saturating_sub(room / 2);
-    let skip = skip.min(replay.chapters.len().saturating_sub(room));
-    for (at, (chapter, _)) in replay.chapters.iter().enumerate().skip(skip).take(room) {
-        let status = here.map_or(StepStatus::Ahead, |here| StepStatus::at(at, here));
+    let available = writer.left().saturating_sub(7).max(1);
+    let skip = current.unwrap_or_default().saturating_sub(available / 2);
+    let skip = skip.min(replay.chapters.len().saturating_sub(available));
+    for (index, (chapter, _)) in replay.chapters.iter().enumerate().skip(skip).take(available) {
+        let status = current.map_or(StepStatus::Ahead, |current| StepStatus::at(index, current));
         let style = if status == StepStatus::Here { theme.strong } else { Style::new() };
         let time = text::right(&text::elapsed(chapter.ms), 5);
         let title = text::fit(&chapter.title, writer.width().saturating_sub(11));
@@ -70,6 +71,6 @@ pub(crate) fn chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>)
         writer.words(" Read-only: the run is in another terminal.");
         return;
     }
-    let open = "Look around: every node, log, command and lesson (w) of this run is here.";
-    writer.wrapped(" ", " ", open, Style::new());
+    let tip = "Look around: every node, log, command and lesson (w) of this run is here.";
+    writer.wrapped(" ", " ", tip, Style::new());
 }

@@ -36,9 +36,9 @@ impl<'a> RowWriter<'a> {
 
     /// The rows of a list to show, so that the selected one is visible and `below` rows stay free.
     pub(crate) fn visible(&self, rows: usize, selected: usize, below: usize) -> Range<usize> {
-        let room = self.left().saturating_sub(below).max(1);
-        let first = selected.saturating_sub(room - 1).min(rows.saturating_sub(room));
-        first..rows.min(first + room)
+        let available = self.left().saturating_sub(below).max(1);
+        let first = selected.saturating_sub(available - 1).min(rows.saturating_sub(available));
+        first..rows.min(first + available)
     }
 
     /// Leaves a row blank.
@@ -68,9 +68,9 @@ impl<'a> RowWriter<'a> {
         let line = line.into();
         let (mut x, end) = (x, x + self.area.width - column);
         for span in &line {
-            let (style, room) = (line.style.patch(span.style), usize::from(end - x));
+            let (style, available) = (line.style.patch(span.style), usize::from(end - x));
             if !span.content.bytes().all(|b| matches!(b, b' '..=b'~')) {
-                (x, _) = self.buf.set_stringn(x, y, &span.content, room, style);
+                (x, _) = self.buf.set_stringn(x, y, &span.content, available, style);
                 continue;
             }
             // Each printable ASCII character is one cell. Measuring them took a fifth of the
@@ -78,35 +78,35 @@ impl<'a> RowWriter<'a> {
             for (c, x) in span.content.chars().zip(x..end) {
                 self.buf[(x, y)].set_char(c).set_style(style);
             }
-            x += cells(span.content.len().min(room));
+            x += cells(span.content.len().min(available));
         }
     }
 
     /// Writes wrapped text.
-    pub(crate) fn words(&mut self, words: &str) {
-        self.wrapped("", "", words, Style::new());
+    pub(crate) fn words(&mut self, text: &str) {
+        self.wrapped("", "", text, Style::new());
     }
 
     /// Writes wrapped text, with `first` before the first line and `rest` before the others.
-    pub(crate) fn wrapped(&mut self, first: &str, rest: &str, words: &str, style: Style) {
-        for (at, line) in text::wrap(words, self.width(), first, rest).into_iter().enumerate() {
-            let lead = if at == 0 { first } else { rest };
+    pub(crate) fn wrapped(&mut self, first: &str, rest: &str, text: &str, style: Style) {
+        for (index, line) in text::wrap(text, self.width(), first, rest).into_iter().enumerate() {
+            let lead = if index == 0 { first } else { rest };
             self.cut |= self.left() == 0;
-            let words = line.get(lead.len()..).unwrap_or_default().to_owned();
+            let text = line.get(lead.len()..).unwrap_or_default().to_owned();
             // Skip blank cells: there may already be a symbol.
             if !lead.trim_end().is_empty() {
                 self.put(0, lead.trim_end().to_owned());
             }
-            self.put(cells(text::width(lead)), Span::styled(words, style));
+            self.put(cells(text::width(lead)), Span::styled(text, style));
             self.blank();
         }
     }
 
     /// If something did not fit, says in the last row where to find it.
-    pub(crate) fn where_the_rest_is(&mut self, words: &str) {
+    pub(crate) fn where_the_rest_is(&mut self, text: &str) {
         if self.cut {
             self.row = self.area.height.saturating_sub(1);
-            self.line(text::fill(words, self.width()));
+            self.line(text::fill(text, self.width()));
         }
     }
 

@@ -10,7 +10,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = model.selected() else { return };
     writer.rule(&format!("{} · commands", node.plan.name), theme.strong);
     let mut skip = model.scrolled;
-    let room = writer.width().saturating_sub(6);
+    let available = writer.width().saturating_sub(6);
     // When working by hand, the user only wants to copy from the current step.
     let step = model.pages.by_hand.step.filter(|_| model.page == PageId::ByHand);
     for task in node.tasks.iter().filter(|t| step.is_none_or(|step| step == t.plan.id.step)) {
@@ -20,12 +20,13 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
             [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
         {
             prose::line(&mut writer, Line::raw(format!("   {label}")), &mut skip);
-            for line in script.lines().flat_map(|line| text::broken(line, room)) {
+            for line in script.lines().flat_map(|line| text::broken(line, available)) {
                 prose::line(&mut writer, Line::raw(format!("     {line}")), &mut skip);
             }
         }
-        for says in &task.says {
-            let line = Line::from(vec!["   ".into(), theme.warning(), format!(" {says}").into()]);
+        for message in &task.says {
+            let line =
+                Line::from(vec!["   ".into(), theme.warning(), format!(" {message}").into()]);
             prose::line(&mut writer, line, &mut skip);
         }
     }

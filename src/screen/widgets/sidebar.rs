@@ -23,14 +23,14 @@ pub(crate) fn title(model: &Model) -> String {
 
 /// Writes the sidebar; `titled` adds its title, if the header does not show it.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>, titled: bool) {
-    let covers = model.overlay == Some(Overlay::Why);
+    let is_overlay = model.overlay == Some(Overlay::Why);
     if titled {
         writer.line(Span::styled(format!(" {}", title(model)), theme.strong));
         writer.blank();
     }
-    let skip = if covers { model.scrolled } else { 0 };
+    let skip = if is_overlay { model.scrolled } else { 0 };
     model.front().draw_sidebar(model, theme, &mut writer, skip);
-    writer.where_the_rest_is(if covers { " … PgDn: more" } else { " … w: more" });
+    writer.where_the_rest_is(if is_overlay { " … PgDn: more" } else { " … w: more" });
 }
 
 /// Writes paragraphs, skipping the first `skip`.
@@ -62,7 +62,7 @@ pub(crate) fn lesson(
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
     let lesson = lesson_of(cx.lesson.or(step).unwrap_or(Step::Verify));
-    let head = |words: &'static str| Line::from(Span::styled(format!(" {words}"), theme.strong));
+    let head = |text: &'static str| Line::from(Span::styled(format!(" {text}"), theme.strong));
     let parts = [
         ("Why", &lesson.why, all),
         ("The lab", &lesson.lab, all),

@@ -17,14 +17,14 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
         return text.to_owned();
     }
     let mut cut = String::new();
-    let mut taken = 0;
-    for cluster in text.graphemes(true) {
-        taken += width(cluster);
+    let mut used = 0;
+    for grapheme in text.graphemes(true) {
+        used += width(grapheme);
         // Keep one cell for the `…`.
-        if taken + 1 > cells {
+        if used + 1 > cells {
             break;
         }
-        cut.push_str(cluster);
+        cut.push_str(grapheme);
     }
     if cells > 0 {
         cut.push('…');
@@ -38,13 +38,13 @@ pub(crate) fn fit_end(text: &str, cells: usize) -> String {
         return text.to_owned();
     }
     let mut from = text.len();
-    let mut taken = 1;
-    for (at, cluster) in text.grapheme_indices(true).rev() {
-        taken += width(cluster);
-        if taken > cells {
+    let mut used = 1;
+    for (offset, grapheme) in text.grapheme_indices(true).rev() {
+        used += width(grapheme);
+        if used > cells {
             break;
         }
-        from = at;
+        from = offset;
     }
     let end = text.get(from..).unwrap_or_default();
     if cells > 0 { format!("…{end}") } else { String::new() }
@@ -65,54 +65,54 @@ pub(crate) fn right(text: &str, cells: usize) -> String {
 
 /// Wraps text into lines of at most that many cells, and breaks words that are longer than a line.
 /// Names and paths are not broken at their hyphens.
-pub(crate) fn wrap(words: &str, cells: usize, first: &str, rest: &str) -> Vec<String> {
-    let room = cells.max(width(rest) + 1);
-    let options = textwrap::Options::new(room)
+pub(crate) fn wrap(text: &str, cells: usize, first: &str, rest: &str) -> Vec<String> {
+    let available = cells.max(width(rest) + 1);
+    let options = textwrap::Options::new(available)
         .word_splitter(textwrap::WordSplitter::NoHyphenation)
         .initial_indent(first)
         .subsequent_indent(rest);
-    textwrap::wrap(words, options).into_iter().map(std::borrow::Cow::into_owned).collect()
+    textwrap::wrap(text, options).into_iter().map(std::borrow::Cow::into_owned).collect()
 }
 
 /// Breaks a line of code or of a log into lines of at most that many cells. The lines that follow
 /// are indented a little further, to show that they belong together.
 pub(crate) fn broken(line: &str, cells: usize) -> Vec<String> {
-    let blanks = line.len() - line.trim_start_matches(' ').len();
-    let inset = " ".repeat((blanks + 2).min(cells / 2));
+    let indent = line.len() - line.trim_start_matches(' ').len();
+    let inset = " ".repeat((indent + 2).min(cells / 2));
     let mut lines = Vec::new();
-    let mut left = line.to_owned();
-    while width(&left) > cells {
-        let least = if lines.is_empty() { blanks } else { inset.len() };
-        let Some(at) = last_end(&left, cells, least) else { break };
-        let rest = left.split_off(at);
-        lines.push(left.trim_end().to_owned());
-        left = format!("{inset}{}", rest.trim_start_matches(' '));
+    let mut remaining = line.to_owned();
+    while width(&remaining) > cells {
+        let min_offset = if lines.is_empty() { indent } else { inset.len() };
+        let Some(offset) = last_end(&remaining, cells, min_offset) else { break };
+        let rest = remaining.split_off(offset);
+        lines.push(remaining.trim_end().to_owned());
+        remaining = format!("{inset}{}", rest.trim_start_matches(' '));
     }
-    lines.push(left);
+    lines.push(remaining);
     lines
 }
 
 /// Where to break that line, in bytes: after a space or a comma, else after a `=`, else where it is
 /// full.
-fn last_end(line: &str, cells: usize, least: usize) -> Option<usize> {
-    let (mut good, mut sign, mut any, mut taken) = (None, None, None, 0);
-    for (at, cluster) in line.grapheme_indices(true) {
-        let end = at + cluster.len();
-        taken += width(cluster);
+fn last_end(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
+    let (mut after_word, mut after_equals, mut any, mut used) = (None, None, None, 0);
+    for (offset, grapheme) in line.grapheme_indices(true) {
+        let end = offset + grapheme.len();
+        used += width(grapheme);
         // A space at the end needs no cell.
-        if taken - usize::from(cluster == " ") > cells {
+        if used - usize::from(grapheme == " ") > cells {
             break;
         }
-        if end > least {
+        if end > min_offset {
             any = Some(end);
-            match cluster {
-                " " | "," => good = Some(end),
-                "=" => sign = Some(end),
+            match grapheme {
+                " " | "," => after_word = Some(end),
+                "=" => after_equals = Some(end),
                 _ => {}
             }
         }
     }
-    good.or(sign).or(any)
+    after_word.or(after_equals).or(any)
 }
 
 /// Milliseconds as `0:21`, and from one hour as `1:02:03`.
@@ -156,8 +156,8 @@ pub(crate) fn bytes(bytes: u64) -> String {
 }
 
 /// `612 MB of 8 GB`, or only the size if there is no known limit.
-pub(crate) fn bytes_of(size: u64, most: Option<u64>) -> String {
-    let of = most.map_or_else(String::new, |most| format!(" of {}", bytes(most)));
+pub(crate) fn bytes_of(size: u64, limit: Option<u64>) -> String {
+    let of = limit.map_or_else(String::new, |limit| format!(" of {}", bytes(limit)));
     format!("{}{of}", bytes(size))
 }
 
@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn text_is_cut_between_characters_and_never_too_wide() {
-        for (text, cells, want) in [
+        for (text, cells, expected) in [
             ("icc-etcd-1", 10, "icc-etcd-1"),
             ("icc-etcd-1", 6, "icc-e…"),
             ("日本語", 4, "日…"),
@@ -175,21 +175,21 @@ mod tests {
             ("e\u{301}tcd", 2, "e\u{301}…"),
             ("x", 0, ""),
         ] {
-            assert_eq!(fit(text, cells), want, "{text:?} in {cells}");
+            assert_eq!(fit(text, cells), expected, "{text:?} in {cells}");
             assert_eq!(width(&fill(text, cells)), cells, "{text:?} in {cells}");
         }
     }
 
     #[test]
     fn the_end_of_a_path_is_kept() {
-        for (text, cells, want) in [
+        for (text, cells, expected) in [
             ("~/icc-certs", 11, "~/icc-certs"),
             ("~/icc-certs", 8, "…c-certs"),
             ("/日本語", 4, "…語"),
             ("ab", 1, "…"),
             ("ab", 0, ""),
         ] {
-            assert_eq!(fit_end(text, cells), want, "{text:?} in {cells}");
+            assert_eq!(fit_end(text, cells), expected, "{text:?} in {cells}");
         }
     }
 
@@ -203,14 +203,14 @@ mod tests {
 
     #[test]
     fn code_is_broken_after_a_word_an_address_or_a_flag() {
-        for (line, cells, want) in [
+        for (line, cells, expected) in [
             ("  apt-get install etcd", 22, vec!["  apt-get install etcd"]),
             ("  sudo systemctl status etcd", 18, vec!["  sudo systemctl", "    status etcd"]),
             ("  --key=/etc/etcd/key.pem", 20, vec!["  --key=", "    /etc/etcd/key.pe", "    m"]),
             ("a=1.1.1.1,2.2.2.2,3.3.3.3", 18, vec!["a=1.1.1.1,2.2.2.2,", "  3.3.3.3"]),
             ("日本語", 4, vec!["日本", "  語"]),
         ] {
-            assert_eq!(broken(line, cells), want, "{line:?} in {cells}");
+            assert_eq!(broken(line, cells), expected, "{line:?} in {cells}");
         }
         for cells in 0..20 {
             let all = broken("  --etcd-servers=https://10.0.0.1:2379,日本語 x", cells).concat();
@@ -222,8 +222,8 @@ mod tests {
     fn amounts_are_easy_to_read() {
         assert_eq!(elapsed(21_400), "0:21");
         assert_eq!(elapsed(3_723_000), "1:02:03");
-        let spoken = [17_900, 210_000, 3_723_000].map(duration);
-        assert_eq!(spoken, ["17 s", "3 min 30 s", "1 h 2 min"]);
+        let formatted = [17_900, 210_000, 3_723_000].map(duration);
+        assert_eq!(formatted, ["17 s", "3 min 30 s", "1 h 2 min"]);
         assert_eq!(seconds(2_149), "2.1 s");
         assert_eq!((millis(3_400).as_str(), millis(400).as_str()), ("3 ms", "0.4 ms"));
         assert_eq!(millis(u64::MAX), "18446744073709552 ms");

@@ -25,8 +25,8 @@ pub(crate) struct Theme {
 impl Theme {
     /// Uses the terminal's own 16 colors on its own background: readable on light, dark and
     /// solarized themes, and over SSH. Without color, bold and reverse remain.
-    pub(crate) fn new(colour: bool) -> Self {
-        let fg = |c| if colour { Style::new().fg(c) } else { Style::new() };
+    pub(crate) fn new(color: bool) -> Self {
+        let fg = |c| if color { Style::new().fg(c) } else { Style::new() };
         Self {
             strong: Style::new().add_modifier(Modifier::BOLD),
             marked: Style::new().add_modifier(Modifier::REVERSED),
@@ -72,7 +72,7 @@ impl Theme {
     }
 
     /// The pointer in front of a row, and the style of the row's name.
-    pub(crate) fn pointer(&self, marked: bool) -> (Span<'static>, Style) {
-        if marked { (Span::raw(" ▸ "), self.marked) } else { (Span::raw("   "), Style::new()) }
+    pub(crate) fn pointer(&self, selected: bool) -> (Span<'static>, Style) {
+        if selected { (Span::raw(" ▸ "), self.marked) } else { (Span::raw("   "), Style::new()) }
     }
 }

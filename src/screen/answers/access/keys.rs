@@ -32,9 +32,17 @@ pub struct Key {
 }
 
 impl Key {
-    pub(super) fn new(seen: PresentedHostKey) -> Self {
-        let (shown, asked, replaces) = Default::default();
-        Self { seen, shown, asked, replaces, accepted: false, put_off: false, same: None }
+    pub(super) fn new(presented: PresentedHostKey) -> Self {
+        let (shown, pending, replaces) = Default::default();
+        Self {
+            seen: presented,
+            shown,
+            asked: pending,
+            replaces,
+            accepted: false,
+            put_off: false,
+            same: None,
+        }
     }
 
     /// Whether it is new and not confirmed yet.
@@ -78,27 +86,33 @@ pub struct Row<'a> {
 #[must_use]
 pub fn rows(cx: &Context) -> Vec<Row<'_>> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let whose: Vec<_> =
+    let keys_by_member: Vec<_> =
         cx.access.keys.values().map(|key| (member_of(cx, &key.seen), key)).collect();
-    let way = whose.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
-        name: key.seen.host.clone(),
-        member: false,
-        key: Some(key),
-        tried: None,
-    });
-    let mut rows: Vec<_> = way.collect();
-    rows.extend(members.iter().map(|(name, address)| Row {
-        name: name.to_string(),
-        member: true,
-        key: whose.iter().find(|(member, _)| member.as_ref() == Some(name)).map(|(_, key)| *key),
-        tried: cx.nodes.tried.get(address),
+    let jump_hosts =
+        keys_by_member.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
+            name: key.seen.host.clone(),
+            member: false,
+            key: Some(key),
+            tried: None,
+        });
+    let mut rows: Vec<_> = jump_hosts.collect();
+    rows.extend(members.iter().map(|(name, address)| {
+        Row {
+            name: name.to_string(),
+            member: true,
+            key: keys_by_member
+                .iter()
+                .find(|(member, _)| member.as_ref() == Some(name))
+                .map(|(_, key)| *key),
+            tried: cx.nodes.tried.get(address),
+        }
     }));
     rows
 }
 
 /// The member that showed the key; `None` for a jump host.
-fn member_of(cx: &Context, seen: &PresentedHostKey) -> Option<MemberName> {
-    member_at(cx, bare(&seen.host), seen.address)
+fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<MemberName> {
+    member_at(cx, bare(&presented.host), presented.address)
 }
 
 /// The member that ssh knows by this name or address.
@@ -109,17 +123,17 @@ pub fn member_called(cx: &Context, host: &str) -> Option<MemberName> {
 
 fn member_at(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<MemberName> {
     let host = host.to_ascii_lowercase();
-    let called = |name: &MemberName| {
-        let way = cx.nodes.ways.get(name)?;
-        way.called.as_deref().or(way.host.as_deref()).map(str::to_ascii_lowercase)
+    let ssh_target = |name: &MemberName| {
+        let route = cx.nodes.ways.get(name)?;
+        route.called.as_deref().or(route.host.as_deref()).map(str::to_ascii_lowercase)
     };
     let members = nodes::members(&cx.nodes.form).ok()?;
-    let is = |(name, address): &(MemberName, Address)| {
+    let is_match = |(name, address): &(MemberName, Address)| {
         address_seen == Some(address.ip())
             || host.parse() == Ok(address.ip())
-            || called(name).as_deref() == Some(&host)
+            || ssh_target(name).as_deref() == Some(&host)
     };
-    members.into_iter().find(is).map(|(name, _)| name)
+    members.into_iter().find(is_match).map(|(name, _)| name)
 }
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.
@@ -130,9 +144,9 @@ pub fn twins(rows: &[Row<'_>]) -> Option<(String, String)> {
         .filter(|row| row.member)
         .filter_map(|row| Some((&row.name, row.key?)))
         .collect();
-    members.iter().enumerate().find_map(|(at, (first, key))| {
+    members.iter().enumerate().find_map(|(index, (first, key))| {
         let same = |(_, other): &&(&String, &Key)| other.seen.fingerprint == key.seen.fingerprint;
-        let (second, _) = members.get(at + 1..)?.iter().find(same)?;
+        let (second, _) = members.get(index + 1..)?.iter().find(same)?;
         Some(((*first).clone(), (*second).clone()))
     })
 }
@@ -156,29 +170,29 @@ pub(super) fn compare(cx: &mut Context) {
         .into_iter()
         .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.seen.clone())))
         .collect();
-    let names = |pasted: &PastedKey, name: &str, seen: &PresentedHostKey| {
-        pasted.words.iter().any(|word| word == name || word == bare(&seen.host))
+    let mentions = |pasted: &PastedKey, name: &str, presented: &PresentedHostKey| {
+        pasted.words.iter().any(|word| word == name || word == bare(&presented.host))
     };
     // A line that names a machine counts only for that machine; other lines count for all.
-    let (of_one, of_any): (Vec<_>, Vec<_>) = cx
-        .access
-        .pasted
-        .iter()
-        .partition(|pasted| shown.iter().any(|(name, seen)| names(pasted, name, seen)));
-    let is_shown =
-        |pasted: &PastedKey| shown.iter().any(|(_, seen)| seen.fingerprint == pasted.fingerprint);
-    let mut judged = Vec::new();
-    for (name, seen) in &shown {
-        let own = || of_one.iter().filter(|pasted| names(pasted, name, seen));
-        let fits =
-            |pasted: &PastedKey| pasted.kind.is_none() || pasted.kind == kind(&seen.key_type);
-        let is_same = |pasted: &&PastedKey| pasted.fingerprint == seen.fingerprint;
-        let same = own().chain(&of_any).any(is_same);
-        let other = own().any(|p| fits(p)) || of_any.iter().any(|p| !is_shown(p) && fits(p));
-        let verdict = if same { Some(true) } else { other.then_some(false) };
-        judged.push((seen.host.clone(), verdict));
+    let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted.iter().partition(|pasted| {
+        shown.iter().any(|(name, presented)| mentions(pasted, name, presented))
+    });
+    let is_shown = |pasted: &PastedKey| {
+        shown.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
+    };
+    let mut verdicts = Vec::new();
+    for (name, presented) in &shown {
+        let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
+        let same_type =
+            |pasted: &PastedKey| pasted.kind.is_none() || pasted.kind == kind(&presented.key_type);
+        let is_same = |pasted: &&PastedKey| pasted.fingerprint == presented.fingerprint;
+        let same = for_host().chain(&general).any(is_same);
+        let conflicts =
+            for_host().any(|p| fits(p)) || general.iter().any(|p| !is_shown(p) && fits(p));
+        let verdict = if same { Some(true) } else { conflicts.then_some(false) };
+        verdicts.push((presented.host.clone(), verdict));
     }
-    for (host, verdict) in judged {
+    for (host, verdict) in verdicts {
         if let Some(key) = cx.access.keys.get_mut(&host) {
             key.same = verdict;
             key.accepted |= key.open() && verdict == Some(true);

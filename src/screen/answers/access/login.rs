@@ -18,7 +18,7 @@ fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
     let mut effects = vec![Effect::StopTrying];
     let access = &mut cx.access;
     // An unlocked key works for any user, so passphrase prompts stay.
-    let passphrase = |ask: &Prompt| matches!(ask, Prompt::Passphrase { .. });
+    let passphrase = |prompt: &Prompt| matches!(prompt, Prompt::Passphrase { .. });
     let mut ids: Vec<_> =
         access.keys.values_mut().flat_map(|key| std::mem::take(&mut key.asked)).collect();
     ids.extend(access.secrets.iter().filter(|s| !passphrase(&s.ask)).map(|s| s.id));
@@ -42,14 +42,14 @@ fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
 /// Returns `None` if the SSH user stays the same.
 pub(crate) fn named(cx: &mut Context, users: &BTreeSet<String>) -> Option<Vec<Effect>> {
     let first = users.first()?;
-    let now = cx.access.user();
-    if users.len() == 1 && first == now {
+    let current = cx.access.user();
+    if users.len() == 1 && first == current {
         return None;
     }
-    if users.len() > 1 || !now.is_empty() {
-        let says =
+    if users.len() > 1 || !current.is_empty() {
+        let message =
             "This page has one user for all machines; cluster.toml can set ssh_user per member.";
-        cx.said = Some(says.to_owned());
+        cx.said = Some(message.to_owned());
     }
     (users.len() == 1).then(|| log_in_as(cx, first))
 }
@@ -57,20 +57,20 @@ pub(crate) fn named(cx: &mut Context, users: &BTreeSet<String>) -> Option<Vec<Ef
 /// Handles an edited user name. An invalid one stays in the field to be corrected.
 pub(crate) fn edited(cx: &mut Context, before: &str) -> Vec<Effect> {
     let user = cx.access.form.text(0).to_owned();
-    if let Err(why) = Login::of(&user) {
+    if let Err(error) = Login::of(&user) {
         cx.access.form.before = Some(before.to_owned());
-        cx.said = Some(format!("The user {why}."));
+        cx.said = Some(format!("The user {error}."));
         return Vec::new();
     }
     log_in_as(cx, &user)
 }
 
 /// Whether the prompt is for an SSH user that has been changed since.
-pub(super) fn is_late(cx: &Context, ask: &Prompt) -> bool {
-    let wanted = cx.access.user();
-    match ask {
+pub(super) fn is_late(cx: &Context, prompt: &Prompt) -> bool {
+    let expected = cx.access.user();
+    match prompt {
         Prompt::Password { user, hop: false, .. } | Prompt::SudoPassword { user, .. } => {
-            !wanted.is_empty() && user != wanted
+            !expected.is_empty() && user != expected
         }
         _ => false,
     }
@@ -80,9 +80,9 @@ pub(super) fn is_late(cx: &Context, ask: &Prompt) -> bool {
 #[must_use]
 pub fn refused(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let tried = || members.iter().filter_map(|(_, address)| cx.nodes.tried.get(address));
-    let refuses = |tried: &Tried| matches!(tried, Tried::Out { at: Gate::Login, .. });
-    tried().any(refuses) && !tried().any(|tried| *tried == Tried::Trying)
+    let login = || members.iter().filter_map(|(_, address)| cx.nodes.tried.get(address));
+    let refuses = |login: &Tried| matches!(login, Tried::Out { at: Gate::Login, .. });
+    login().any(refuses) && !login().any(|login| *login == Tried::Trying)
 }
 
 #[cfg(test)]
@@ -125,8 +125,8 @@ mod tests {
         for n in 1..=2 {
             let address = format!("10.0.0.{n}").parse().unwrap();
             let reason = "not let in as root".to_owned();
-            let tried = Tried::Out { at: Gate::Login, reason };
-            update(model, Msg::Tried { address, tried });
+            let login = Tried::Out { at: Gate::Login, reason };
+            update(model, Msg::Tried { address, tried: login });
         }
     }
 
@@ -152,9 +152,9 @@ mod tests {
         let cluster = etcd::cluster(&model).unwrap();
         assert_eq!(cluster.login.user.as_deref(), Some("debian"));
         // The user is saved with the answers.
-        let mut again = Model::default();
-        Draft::of(&model).unwrap().take_up(&mut again);
-        assert_eq!(again.access.user(), "debian");
+        let mut restored = Model::default();
+        Draft::of(&model).unwrap().take_up(&mut restored);
+        assert_eq!(restored.access.user(), "debian");
         // If the field is empty, ssh decides again.
         model.access.at = At::Login;
         press(&mut model, KeyCode::Enter);
@@ -167,7 +167,7 @@ mod tests {
     fn an_invalid_user_is_reported_and_stays_in_the_field() {
         let mut model = refused_twice();
         assert!(type_in(&mut model, "de bian").is_empty());
-        assert!(model.said.as_deref().is_some_and(|said| said.contains("contains ' '")));
+        assert!(model.said.as_deref().is_some_and(|message| message.contains("contains ' '")));
         assert!(model.typing() && model.access.user().is_empty());
         press(&mut model, KeyCode::Esc);
         assert!(!model.typing() && model.access.form.text(0).is_empty());
@@ -181,22 +181,22 @@ mod tests {
     #[test]
     fn prompts_for_the_previous_user_are_declined() {
         let mut model = refused_twice();
-        let ask = |user: &str| {
+        let prompt = |user: &str| {
             let (user, host) = (user.to_owned(), "10.0.0.1".to_owned());
             Prompt::Password { user, host, hop: false, again: false }
         };
-        update(&mut model, Msg::Asked { id: 3, ask: ask("root") });
+        update(&mut model, Msg::Asked { id: 3, ask: prompt("root") });
         press(&mut model, KeyCode::Up);
         assert_eq!(model.access.at, At::Login);
-        let no = |effects: &[Effect], wanted| {
-            let no =
-                |e: &Effect| matches!(e, Effect::Reply { id, reply: Reply::No } if *id == wanted);
-            effects.iter().any(no)
+        let declines = |effects: &[Effect], expected| {
+            let declines =
+                |e: &Effect| matches!(e, Effect::Reply { id, reply: Reply::No } if *id == expected);
+            effects.iter().any(declines)
         };
-        assert!(no(&type_in(&mut model, "debian"), 3));
+        assert!(declines(&type_in(&mut model, "debian"), 3));
         assert!(model.access.secrets.is_empty());
-        assert!(no(&update(&mut model, Msg::Asked { id: 4, ask: ask("root") }), 4));
-        update(&mut model, Msg::Asked { id: 5, ask: ask("debian") });
+        assert!(declines(&update(&mut model, Msg::Asked { id: 4, ask: prompt("root") }), 4));
+        update(&mut model, Msg::Asked { id: 5, ask: prompt("debian") });
         assert_eq!((model.access.secrets.len(), &model.access.at), (1, &At::Secret));
     }
 
@@ -209,7 +209,7 @@ mod tests {
         }
         let (mut model, effects) = pasted("debian@10.0.0.1 admin@10.0.0.2");
         assert_eq!(tries(&effects), [None, None]);
-        assert!(model.said.as_deref().is_some_and(|said| said.contains("ssh_user")));
+        assert!(model.said.as_deref().is_some_and(|message| message.contains("ssh_user")));
         let effects = update(&mut model, Msg::Paste("admin@10.0.0.1 admin@10.0.0.2".to_owned()));
         assert_eq!((tries(&effects), model.said.take()), (vec![Some("admin"); 2], None));
     }
@@ -217,8 +217,8 @@ mod tests {
     #[test]
     fn a_user_typed_before_an_address_becomes_the_ssh_user() {
         let (mut model, _) = pasted("10.0.0.1 10.0.0.2");
-        let typed = |model: &mut Model, at, text: &str| {
-            model.nodes.form.at = at;
+        let typed = |model: &mut Model, index, text: &str| {
+            model.nodes.form.at = index;
             press(model, KeyCode::Enter);
             (0..20).for_each(|_| drop(press(model, KeyCode::Backspace)));
             let users: Vec<_> =
@@ -230,7 +230,7 @@ mod tests {
         assert_eq!((model.nodes.form.text(1), model.access.user()), ("10.0.0.1", "debian"));
         assert_eq!((typed(&mut model, 2, "debian@n2").len(), model.said.clone()), (1, None));
         assert_eq!(typed(&mut model, 3, "admin@10.0.0.2"), both("admin"));
-        assert!(model.said.as_deref().is_some_and(|said| said.contains("ssh_user")));
+        assert!(model.said.as_deref().is_some_and(|message| message.contains("ssh_user")));
         // An invalid user stays in the field, and its row says what is wrong.
         typed(&mut model, 3, "-x@10.0.0.2");
         assert_eq!((model.nodes.form.text(3), model.access.user()), ("-x@10.0.0.2", "admin"));

@@ -38,7 +38,7 @@ pub fn kind(word: &str) -> Option<&'static str> {
 /// Every key in the text. A line without a key counts as the shell prompt for the keys after it.
 fn read_keys(text: &str) -> Vec<PastedKey> {
     let mut keys = Vec::new();
-    let mut before = Vec::new();
+    let mut prompt_words = Vec::new();
     for line in text.split(['\r', '\n']) {
         let tokens: Vec<_> = line.split_whitespace().collect();
         let words: Vec<_> = line
@@ -52,12 +52,12 @@ fn read_keys(text: &str) -> Vec<PastedKey> {
         let bare = tokens.iter().find_map(|token| fingerprint(token));
         let Some(fingerprint) = public.or(bare) else {
             if !words.is_empty() {
-                before = words;
+                prompt_words = words;
             }
             continue;
         };
         let kind = tokens.iter().find_map(|token| kind(token));
-        let words = words.into_iter().chain(before.iter().cloned()).collect();
+        let words = words.into_iter().chain(prompt_words.iter().cloned()).collect();
         keys.push(PastedKey { fingerprint, kind, words });
     }
     keys
@@ -66,9 +66,9 @@ fn read_keys(text: &str) -> Vec<PastedKey> {
 /// The fingerprint in a word, without punctuation or padding.
 fn fingerprint(word: &str) -> Option<String> {
     let (_, after) = word.split_once("SHA256:")?;
-    let is_sum = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '+' | '/');
-    let sum: String = after.chars().take_while(is_sum).collect();
-    (sum.len() == SUM).then(|| format!("SHA256:{sum}"))
+    let is_base64 = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '+' | '/');
+    let digest: String = after.chars().take_while(is_base64).collect();
+    (digest.len() == SUM).then(|| format!("SHA256:{digest}"))
 }
 
 /// Takes pasted host keys; `None` if there are none and the text belongs in a text field.
@@ -78,8 +78,8 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         if cx.dialogs.is_empty() && (cx.access.form.editing() || super::typing(cx)) {
             return None;
         }
-        let says = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
-        cx.said = Some(says.to_owned());
+        let message = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
+        cx.said = Some(message.to_owned());
         return Some(Vec::new());
     }
     cx.access.pasted.extend(pasted);
@@ -87,8 +87,8 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     keys::compare(cx);
     let effects = keys::answer(cx);
     let settled = before.saturating_sub(to_go(cx));
-    let wrong = cx.access.keys.values().filter(|key| key.differs()).count();
-    cx.said = Some(match (settled, wrong) {
+    let mismatches = cx.access.keys.values().filter(|key| key.differs()).count();
+    cx.said = Some(match (settled, mismatches) {
         (0, 0) => "None of the new keys is in what you pasted.".to_owned(),
         (n, 0) => format!("{} what you pasted. Accepted.", keys_match(n)),
         (0, n) => format!("Not what you pasted: {n} of the keys. Nothing is sent there."),
@@ -118,16 +118,16 @@ mod tests {
     #[test]
     fn pasted_keys_are_read_in_all_common_formats() {
         let parsed: PublicKey = KEY.parse().unwrap();
-        let sum = host_keys::fingerprint(&parsed);
+        let digest = host_keys::fingerprint(&parsed);
         for (text, kind) in [
-            (format!("256 {sum} root@n1 (ED25519)"), Some("ED25519")),
+            (format!("256 {digest} root@n1 (ED25519)"), Some("ED25519")),
             (
-                format!("root@n1:~# ssh-keygen -lf x.pub\r\n256 {sum} no comment (ED25519)\r\n"),
+                format!("root@n1:~# ssh-keygen -lf x.pub\r\n256 {digest} no comment (ED25519)\r\n"),
                 Some("ED25519"),
             ),
-            (format!("icc-etcd-2: {sum}="), None),
-            (sum.clone(), None),
-            (format!("  ({sum}),"), None),
+            (format!("icc-etcd-2: {digest}="), None),
+            (digest.clone(), None),
+            (format!("  ({digest}),"), None),
             (KEY.to_owned(), Some("ED25519")),
             (format!("{KEY} root@n1"), Some("ED25519")),
             (format!("n1,10.0.0.1 {KEY}"), Some("ED25519")),
@@ -136,7 +136,7 @@ mod tests {
         ] {
             let keys = read_keys(&text);
             assert_eq!(keys.len(), 1, "{text}");
-            assert_eq!((&keys[0].fingerprint, keys[0].kind), (&sum, kind), "{text}");
+            assert_eq!((&keys[0].fingerprint, keys[0].kind), (&digest, kind), "{text}");
         }
     }
 
@@ -158,8 +158,9 @@ mod tests {
 
     #[test]
     fn machine_names_come_from_the_line_itself_and_the_prompt_before_it() {
-        let sum = format!("SHA256:{}", "a".repeat(SUM));
-        let keys = read_keys(&format!("ops@icc-etcd-2:~$ sudo x\n256 {sum} y (RSA)\n[N3] {sum}"));
+        let digest = format!("SHA256:{}", "a".repeat(SUM));
+        let keys =
+            read_keys(&format!("ops@icc-etcd-2:~$ sudo x\n256 {digest} y (RSA)\n[N3] {digest}"));
         assert!(keys[0].words.iter().any(|word| word.starts_with("icc-etcd-2")), "{keys:?}");
         assert_eq!(keys[0].kind, Some("RSA"));
         assert!(keys[1].words.iter().any(|word| word == "n3"), "{keys:?}");

@@ -36,22 +36,22 @@ pub(crate) fn undo(cx: &mut Context) -> bool {
 /// Sends what was typed to the login that asked for it, or says why it has to wait.
 pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
     let Some(front) = cx.access.secrets.front() else { return Vec::new() };
-    if let Some(says) = held_back(cx, &front.ask) {
-        cx.said = Some(says);
-        let leads_on = |secret: &Asked| held_back(cx, &secret.ask).is_none();
-        if let Some(at) = cx.access.secrets.iter().position(leads_on)
-            && let Some(first) = cx.access.secrets.remove(at)
+    if let Some(message) = held_back(cx, &front.ask) {
+        cx.said = Some(message);
+        let can_send = |secret: &Asked| held_back(cx, &secret.ask).is_none();
+        if let Some(index) = cx.access.secrets.iter().position(can_send)
+            && let Some(first) = cx.access.secrets.remove(index)
         {
             cx.access.secrets.push_front(first);
-            let says = "This one first: other machines can only be reached through it.";
-            cx.said = Some(says.to_owned());
+            let message = "This one first: other machines can only be reached through it.";
+            cx.said = Some(message.to_owned());
         }
         return Vec::new();
     }
     let Some(mut secret) = cx.access.secrets.pop_front() else { return Vec::new() };
-    let key = matches!(secret.ask, Prompt::Passphrase { .. });
+    let is_passphrase = matches!(secret.ask, Prompt::Passphrase { .. });
     let typed = Secret::from(secret.typed.0.value_and_reset());
-    if typed.reveal().is_empty() && !key {
+    if typed.reveal().is_empty() && !is_passphrase {
         cx.said = Some("Type it first, or press Esc to go back.".to_owned());
         cx.access.secrets.push_front(secret);
         return Vec::new();
@@ -64,8 +64,8 @@ pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// Why the answer cannot be sent yet, as a sentence.
-fn held_back(cx: &Context, ask: &Prompt) -> Option<String> {
-    let hop = match ask {
+fn held_back(cx: &Context, prompt: &Prompt) -> Option<String> {
+    let hop = match prompt {
         // It stays on this computer, where it unlocks a key file.
         Prompt::Passphrase { .. } => return None,
         Prompt::Password { hop, .. } | Prompt::Interactive { hop, .. } => *hop,
@@ -80,17 +80,24 @@ fn held_back(cx: &Context, ask: &Prompt) -> Option<String> {
             ));
         }
     }
-    let put_off = |key: &Key| key.open() && key.put_off;
-    let way_is_shut = rows.iter().any(|row| !row.member && row.key.is_some_and(put_off));
-    let late = rows.iter().find(|row| {
-        let behind = || {
-            cx.nodes.ways.iter().any(|(name, way)| name.as_str() == row.name && !way.via.is_empty())
+    let is_skipped = |key: &Key| key.open() && key.put_off;
+    let jump_host_skipped = rows.iter().any(|row| !row.member && row.key.is_some_and(is_skipped));
+    let pending = rows.iter().find(|row| {
+        let behind_jump_host = || {
+            cx.nodes
+                .ways
+                .iter()
+                .any(|(name, route)| name.as_str() == row.name && !route.via.is_empty())
         };
         match row.key {
             Some(key) => key.open() && !key.put_off && row.tried == Some(&Tried::Trying),
             // Machines behind a jump host show their keys only after the login to the jump host.
-            None => row.tried == Some(&Tried::Trying) && !hop && !(way_is_shut && behind()),
+            None => {
+                row.tried == Some(&Tried::Trying)
+                    && !hop
+                    && !(jump_host_skipped && behind_jump_host())
+            }
         }
     });
-    late.map(|row| format!("Waiting for the key of {}. Nothing has been sent.", row.name))
+    pending.map(|row| format!("Waiting for the key of {}. Nothing has been sent.", row.name))
 }

@@ -25,8 +25,8 @@ pub(super) fn focus(cx: &mut Context) {
     if cx.access.moved || cx.access.form.editing() {
         return;
     }
-    let open = rows(cx).into_iter().find(|row| row.key.is_some_and(Key::waits));
-    cx.access.at = match open {
+    let waiting = rows(cx).into_iter().find(|row| row.key.is_some_and(Key::waits));
+    cx.access.at = match waiting {
         Some(row) => At::Row(row.name),
         None if !cx.access.secrets.is_empty() => At::Secret,
         None if login::refused(cx) => At::Login,

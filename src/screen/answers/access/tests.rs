@@ -30,8 +30,8 @@ fn opened() -> (Model, Vec<Effect>) {
     update(&mut model, Msg::Paste("n1 10.0.0.1\nn2 10.0.0.2\nn3 10.0.0.3".to_owned()));
     for n in 1..=3 {
         let reason = "its host key is not known".to_owned();
-        let tried = Tried::Out { at: Gate::NewKey, reason };
-        update(&mut model, Msg::Tried { address: address(n), tried });
+        let login = Tried::Out { at: Gate::NewKey, reason };
+        update(&mut model, Msg::Tried { address: address(n), tried: login });
     }
     model.nodes.form.at = model.nodes.form.fields.len();
     let effects = press(&mut model, KeyCode::Enter);
@@ -63,16 +63,21 @@ fn asking() -> Model {
     model
 }
 
-fn password(again: bool) -> Prompt {
-    Prompt::Password { user: "ops".to_owned(), host: "10.0.0.1".to_owned(), hop: false, again }
+fn password(retry: bool) -> Prompt {
+    Prompt::Password {
+        user: "ops".to_owned(),
+        host: "10.0.0.1".to_owned(),
+        hop: false,
+        again: retry,
+    }
 }
 
 fn yes(effects: &[Effect]) -> Vec<u64> {
-    let yes = |effect: &Effect| match effect {
+    let accepted_id = |effect: &Effect| match effect {
         Effect::Reply { id, reply: Reply::Yes } => Some(*id),
         _ => None,
     };
-    effects.iter().filter_map(yes).collect()
+    effects.iter().filter_map(accepted_id).collect()
 }
 
 fn secrets(effects: &[Effect]) -> Vec<(u64, Vec<u8>)> {
@@ -91,25 +96,25 @@ fn unasked(effects: &[Effect]) -> bool {
 fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     let (mut model, effects) = opened();
     assert!(matches!(effects.first(), Some(Effect::BeAsked(true))), "before anything is tried");
-    let begun = effects.iter().filter(|e| matches!(e, Effect::Try { .. })).count();
-    assert_eq!(begun, 3, "all at once");
+    let started = effects.iter().filter(|e| matches!(e, Effect::Try { .. })).count();
+    assert_eq!(started, 3, "all at once");
     for n in 1..=3 {
         let (user, root) = ("ops".to_owned(), "sudo".to_owned());
-        let tried = Tried::In { user, with: With::Password, root, took_ms: Some(1), facts: None };
-        update(&mut model, Msg::Tried { address: address(n), tried });
+        let login = Tried::In { user, with: With::Password, root, took_ms: Some(1), facts: None };
+        update(&mut model, Msg::Tried { address: address(n), tried: login });
     }
     assert!(!asks(&model));
     // The time includes the user's typing, so it says nothing about the machine.
-    let took = |tried: &Tried| matches!(tried, Tried::In { took_ms: None, .. });
-    assert!(model.nodes.tried.values().all(took));
+    let is_untimed = |login: &Tried| matches!(login, Tried::In { took_ms: None, .. });
+    assert!(model.nodes.tried.values().all(is_untimed));
     let effects = press(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     assert!(unasked(&effects));
     press(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Nodes, "it is passed on the way back, too");
     model.setting = RunMode::Practice;
-    let tried = Tried::Out { at: Gate::NewKey, reason: String::new() };
-    update(&mut model, Msg::Tried { address: address(1), tried });
+    let login = Tried::Out { at: Gate::NewKey, reason: String::new() };
+    update(&mut model, Msg::Tried { address: address(1), tried: login });
     assert!(!asks(&model));
 }
 
@@ -155,7 +160,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
     }
     let mut model = asking();
     update(&mut model, Msg::Paste("hello".to_owned()));
-    assert!(model.said.as_deref().is_some_and(|said| said.contains("No fingerprint")));
+    assert!(model.said.as_deref().is_some_and(|message| message.contains("No fingerprint")));
     // A paste also works before the key is shown, and while the comparison is open.
     let (mut model, _) = opened();
     update(&mut model, Msg::Paste(sum('a')));
@@ -169,13 +174,13 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
 #[test]
 fn promise_a_changed_key_is_never_accepted() {
     let (mut model, _) = opened();
-    let at = Place { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
-    let standing = Standing::Changed { at, known: sum('z') };
+    let location = Place { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
+    let standing = Standing::Changed { at: location, known: sum('z') };
     let (host, key_type) = ("10.0.0.2".to_owned(), "ssh-ed25519".to_owned());
     let fingerprint = sum('b');
-    let seen =
+    let presented =
         PresentedHostKey { host, address: None, key_type, fingerprint, standing, user: None };
-    update(&mut model, Msg::KeySeen(seen));
+    update(&mut model, Msg::KeySeen(presented));
     // Not even if the pasted fingerprint matches.
     assert!(yes(&update(&mut model, Msg::Paste(sum('b')))).is_empty());
     for _ in 0..3 {
@@ -211,7 +216,9 @@ fn no_password_is_sent_before_the_keys_are_settled() {
     // Letters that are commands elsewhere are text here.
     type_in(&mut model, "qwhr");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
-    assert!(model.said.as_deref().is_some_and(|said| said.contains("Compare the keys first")));
+    assert!(
+        model.said.as_deref().is_some_and(|message| message.contains("Compare the keys first"))
+    );
     update(&mut model, Msg::Paste(format!("{}\n{}\n{}", sum('a'), sum('b'), sum('c'))));
     assert_eq!(model.access.at, At::Secret, "what is left");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(4, b"qwhr".to_vec())]);
@@ -248,21 +255,21 @@ fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
 fn a_login_that_failed_before_the_page_opened_is_retried_once() {
     let (mut model, _) = opened();
     model.access.began.remove(&address(1));
-    let out = || Tried::Out { at: Gate::Login, reason: "not let in".to_owned() };
-    let effects = update(&mut model, Msg::Tried { address: address(1), tried: out() });
+    let refused = || Tried::Out { at: Gate::Login, reason: "not let in".to_owned() };
+    let effects = update(&mut model, Msg::Tried { address: address(1), tried: refused() });
     assert!(matches!(effects.as_slice(), [Effect::Try { .. }]));
-    assert!(update(&mut model, Msg::Tried { address: address(1), tried: out() }).is_empty());
+    assert!(update(&mut model, Msg::Tried { address: address(1), tried: refused() }).is_empty());
     let row = rows(&model).into_iter().find(|row| row.name == "n1").unwrap();
     assert_eq!(row_status(&row, &model), "Cannot log in to n1; its row shows why. r tries again.");
     model.access.at = At::Continue;
-    let again = press(&mut model, KeyCode::Char('r'));
-    assert!(matches!(again.as_slice(), [Effect::Try { .. }]), "r tries it again");
+    let retry = press(&mut model, KeyCode::Char('r'));
+    assert!(matches!(retry.as_slice(), [Effect::Try { .. }]), "r tries it again");
 }
 
 #[test]
 fn a_jump_hosts_key_is_confirmed_once_for_all_members() {
     let (mut model, _) = opened();
-    let ask = || Prompt::HostKey {
+    let prompt = || Prompt::HostKey {
         host: "bastion".to_owned(),
         address: None,
         key_type: "ssh-ed25519".to_owned(),
@@ -270,7 +277,7 @@ fn a_jump_hosts_key_is_confirmed_once_for_all_members() {
         replaces: None,
     };
     for id in [11, 12, 13] {
-        update(&mut model, Msg::Asked { id, ask: ask() });
+        update(&mut model, Msg::Asked { id, ask: prompt() });
     }
     assert_eq!(rows(&model).first().map(|row| row.name.clone()), Some("bastion".to_owned()));
     assert_eq!(to_go(&model), 1);
@@ -289,7 +296,11 @@ fn no_password_is_sent_before_every_machine_has_shown_its_key() {
     update(&mut model, Msg::Asked { id: 7, ask: password(false) });
     type_in(&mut model, "secret");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
-    assert!(model.said.as_deref().is_some_and(|said| said.contains("n3")), "{:?}", model.said);
+    assert!(
+        model.said.as_deref().is_some_and(|message| message.contains("n3")),
+        "{:?}",
+        model.said
+    );
     // The typed text stays. A passphrase never leaves this computer, so it need not wait.
     let file = PathBuf::from("/home/ops/.ssh/id_ed25519");
     update(&mut model, Msg::Asked { id: 8, ask: Prompt::Passphrase { file, again: false } });
@@ -297,8 +308,8 @@ fn no_password_is_sent_before_every_machine_has_shown_its_key() {
     type_in(&mut model, "open");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(8, b"open".to_vec())]);
     // An unreachable machine does not hold up the others.
-    let tried = Tried::Out { at: Gate::Reach, reason: "it does not answer".to_owned() };
-    update(&mut model, Msg::Tried { address: address(3), tried });
+    let login = Tried::Out { at: Gate::Reach, reason: "it does not answer".to_owned() };
+    update(&mut model, Msg::Tried { address: address(3), tried: login });
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(7, b"secret".to_vec())]);
 }
 
@@ -317,8 +328,8 @@ fn a_jump_host_gets_its_password_before_the_machines_behind_it_show_their_keys()
     update(&mut model, Msg::Asked { id: 7, ask: password(false) });
     type_in(&mut model, "secret");
     let (user, host) = ("ops".to_owned(), "bastion".to_owned());
-    let ask = Prompt::Password { user, host, hop: true, again: false };
-    update(&mut model, Msg::Asked { id: 8, ask });
+    let prompt = Prompt::Password { user, host, hop: true, again: false };
+    update(&mut model, Msg::Asked { id: 8, ask: prompt });
     // The jump host comes first, and never gets what was typed for another machine.
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
@@ -333,22 +344,22 @@ fn a_jump_host_gets_its_password_before_the_machines_behind_it_show_their_keys()
 #[test]
 fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
     let mut model = asking();
-    let says = |model: &mut Model, ms| {
+    let status_at = |model: &mut Model, ms| {
         update(model, Msg::Tick(std::time::Duration::from_millis(ms)));
-        (status_line(model), model.still_for().map(|still| still.as_millis()))
+        (status_line(model), model.still_for().map(|redraw_ms| redraw_ms.as_millis()))
     };
-    for (ms, ago, still) in [
+    for (ms, ago, redraw_ms) in [
         (400, "just now", 600),
         (40_300, "40 s ago", 700),
         (61_000, "1 min ago", 59_000),
         (3_600_000, "1 h ago", 3_600_000),
     ] {
-        let want = format!("n1 showed this key {ago}. Nothing secret has been sent to it.");
-        assert_eq!(says(&mut model, ms), (want, Some(still)));
+        let expected = format!("n1 showed this key {ago}. Nothing secret has been sent to it.");
+        assert_eq!(status_at(&mut model, ms), (expected, Some(redraw_ms)));
     }
     // Showing the key again resets its age. With no age on the screen, nothing is redrawn.
     update(&mut model, Msg::Asked { id: 1, ask: key_of(1, sum('a')) });
-    assert!(says(&mut model, 3_600_000).0.contains("just now"));
+    assert!(status_at(&mut model, 3_600_000).0.contains("just now"));
     press(&mut model, KeyCode::Enter);
     assert_eq!(model.still_for(), None, "the comparison lies over it");
     press(&mut model, KeyCode::Esc);

@@ -56,41 +56,41 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
     let form = &cx.nodes.form;
     let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
     let members: Vec<_> = members.collect();
-    let tried = |address: Address| cx.nodes.tried.get(&address);
+    let login = |address: Address| cx.nodes.tried.get(&address);
     let mut clocks: Vec<_> = members
         .iter()
-        .filter_map(|(_, address)| facts(tried(*address)?))
+        .filter_map(|(_, address)| facts(login(*address)?))
         .map(|f| f.ahead_ms)
         .collect();
     clocks.sort_unstable();
-    let middle = clocks.get(clocks.len() / 2).copied().unwrap_or_default();
+    let median_ms = clocks.get(clocks.len() / 2).copied().unwrap_or_default();
     let identity = cluster(cx).ok().map(|cluster| Identity::predict(&cluster));
     members
         .into_iter()
         .map(|(name, address)| {
-            let standing = match tried(address) {
+            let survey = match login(address) {
                 None | Some(Tried::Trying) => Standing::Asked,
                 Some(Tried::Out { reason, .. }) => Standing::Unknown(reason),
                 Some(Tried::In { facts: None, .. }) => Standing::Unknown("no answer"),
                 Some(Tried::In { facts: Some(facts), .. }) => {
-                    Standing::Seen(Box::new(seen(&name, facts, middle, identity.as_ref())))
+                    Standing::Seen(Box::new(seen(&name, facts, median_ms, identity.as_ref())))
                 }
             };
-            Machine { name, standing }
+            Machine { name, standing: survey }
         })
         .collect()
 }
 
-fn facts(tried: &Tried) -> Option<&Facts> {
-    match tried {
+fn facts(login: &Tried) -> Option<&Facts> {
+    match login {
         Tried::In { facts, .. } => facts.as_deref(),
         _ => None,
     }
 }
 
-fn seen(name: &MemberName, facts: &Facts, middle: i64, identity: Option<&Identity>) -> Seen {
-    let off = facts.ahead_ms - middle;
-    let (there, foreign) = already(name, facts, identity);
+fn seen(name: &MemberName, facts: &Facts, median_ms: i64, identity: Option<&Identity>) -> Seen {
+    let offset_ms = facts.ahead_ms - median_ms;
+    let (existing, foreign) = already(name, facts, identity);
     Seen {
         system: facts.system(),
         etcd: match (facts.installed, facts.offered) {
@@ -100,27 +100,27 @@ fn seen(name: &MemberName, facts: &Facts, middle: i64, identity: Option<&Identit
             (None, None) => "no etcd".to_owned(),
         },
         free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| room(kib << 10)),
-        clock: format!("{}.{} s", off.abs() / 1000, off.abs() % 1000 / 100),
-        skewed: off.abs() > 1000,
-        there,
+        clock: format!("{}.{} s", offset_ms.abs() / 1000, offset_ms.abs() % 1000 / 100),
+        skewed: offset_ms.abs() > 1000,
+        there: existing,
         foreign,
     }
 }
 
 /// Describes any etcd already on the machine, and says whether it is foreign.
 fn already(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
-    let runs = facts.etcd_runs();
+    let is_running = facts.etcd_runs();
     match (&facts.data, identity) {
         (Some(Data::Of(member, cluster)), Some(planned)) => {
             let same = *cluster == planned.cluster && planned.members.get(name) == Some(member);
             if same {
-                (format!("this member{}", if runs { ", up" } else { "" }), false)
+                (format!("this member{}", if is_running { ", up" } else { "" }), false)
             } else {
                 ("another cluster".to_owned(), true)
             }
         }
         (Some(_), _) => ("data".to_owned(), true),
-        (None, _) if runs => ("etcd running".to_owned(), true),
+        (None, _) if is_running => ("etcd running".to_owned(), true),
         (None, _) if facts.installed.is_some() => ("packages".to_owned(), false),
         (None, _) => ("nothing".to_owned(), false),
     }
@@ -131,16 +131,20 @@ fn already(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (St
 pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     let mut notes = Vec::new();
     let Ok(cluster) = cluster(cx) else { return notes };
-    let known = cluster.members.iter().filter_map(|member| {
+    let surveys = cluster.members.iter().filter_map(|member| {
         let facts = facts(cx.nodes.tried.get(&member.address)?)?;
         Some((member.name.clone(), facts.clone()))
     });
-    let known: BTreeMap<_, _> = known.collect();
-    let all = cluster.members.len();
+    let surveys: BTreeMap<_, _> = surveys.collect();
+    let total = cluster.members.len();
     let release = purpose::chosen(&cx.etcd).ok().and_then(Purpose::version);
     let version = release.or_else(|| {
-        let versions: BTreeSet<_> = known.values().map(|f| f.installed.or(f.offered)).collect();
-        versions.first().copied().flatten().filter(|_| known.len() == all && versions.len() == 1)
+        let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
+        versions
+            .first()
+            .copied()
+            .flatten()
+            .filter(|_| surveys.len() == total && versions.len() == 1)
     });
     if let Some(version) = version {
         let kubeadm = if kubeadm::accepts(version) {
@@ -148,23 +152,23 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         } else {
             format!(". kubeadm would refuse it: \"{}\".", kubeadm::refusal())
         };
-        let says = format!("All {} will run etcd {version}{kubeadm}", number(all));
-        notes.push((Verdict::Ok, says));
+        let message = format!("All {} will run etcd {version}{kubeadm}", number(total));
+        notes.push((Verdict::Ok, message));
     }
-    if release.is_none() && known.values().any(|f| !f.has_lists && f.installed.is_none()) {
-        let says = "Some machines have no apt package lists yet. Install fetches them first.";
-        notes.push((Verdict::Look, says.to_owned()));
+    if release.is_none() && surveys.values().any(|f| !f.has_lists && f.installed.is_none()) {
+        let message = "Some machines have no apt package lists yet. Install fetches them first.";
+        notes.push((Verdict::Look, message.to_owned()));
     }
-    for finding in cross_node::across(&cluster, &known) {
+    for finding in cross_node::across(&cluster, &surveys) {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,
         };
         notes.push((Verdict::Look, format!("{} {remedy}", finding.says)));
     }
-    let count = nodes::count(all);
-    if all % 2 == 0 || all < 3 {
-        notes.push((Verdict::Look, format!("{all} members: {count}.")));
+    let count = nodes::count(total);
+    if total % 2 == 0 || total < 3 {
+        notes.push((Verdict::Look, format!("{total} members: {count}.")));
     }
     notes
 }

@@ -86,14 +86,14 @@ pub(crate) fn chooses(cx: &Context) -> bool {
 
 /// Handles Left, Right and Enter on the purpose row; returns whether the command was used.
 pub(crate) fn choose(state: &mut State, command: Command) -> bool {
-    let typed = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
+    let is_version = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
     match (command, state.form.text(PURPOSE)) {
         (Command::Left, LAB) => state.form.set(PURPOSE, KUBERNETES),
-        (Command::Left, _) if typed => state.form.set(PURPOSE, LAB),
+        (Command::Left, _) if is_version => state.form.set(PURPOSE, LAB),
         (Command::Right, KUBERNETES) => state.form.set(PURPOSE, LAB),
         // The third choice is a version, which has to be typed.
         (Command::Right, _) => begin(state),
-        (Command::Enter, _) if typed => state.form.begin(),
+        (Command::Enter, _) if is_version => state.form.begin(),
         (Command::Left, _) => {}
         _ => return false,
     }
@@ -102,9 +102,9 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
 
 /// Starts typing a version in place of the choice; Esc restores the choice.
 fn begin(state: &mut State) {
-    let typed = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
+    let is_version = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
     state.form.begin();
-    if !typed {
+    if !is_version {
         state.form.set(PURPOSE, "");
     }
 }

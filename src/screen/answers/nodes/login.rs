@@ -84,7 +84,7 @@ fn sketch(cx: &Context) -> Option<Cluster> {
 
 /// Repeats every login and survey that is not still running.
 pub(crate) fn try_again(cx: &mut Context) -> Vec<Effect> {
-    cx.nodes.tried.retain(|_, tried| *tried == Tried::Trying);
+    cx.nodes.tried.retain(|_, logins| *logins == Tried::Trying);
     cx.nodes.ways.clear();
     try_rows(cx)
 }
@@ -92,43 +92,43 @@ pub(crate) fn try_again(cx: &mut Context) -> Vec<Effect> {
 /// Tries every row not tried yet. If a row has only a name, looks for its address in ssh's
 /// configuration.
 pub(crate) fn try_rows(cx: &mut Context) -> Vec<Effect> {
-    let Some(sketch) = sketch(cx) else { return Vec::new() };
-    let State { form, tried, ways, aliases, .. } = &mut cx.nodes;
+    let Some(cluster) = sketch(cx) else { return Vec::new() };
+    let State { form, tried: logins, ways: routes, aliases, .. } = &mut cx.nodes;
     let mut effects = Vec::new();
     for row in 0..rows(form) {
         let (name, address) = match member(form, row) {
-            Ok((name, address)) if !tried.contains_key(&address) => (name, Some(address)),
+            Ok((name, address)) if !logins.contains_key(&address) => (name, Some(address)),
             Err(Wrong::Empty) => match form.text(row * COLUMNS).parse::<MemberName>() {
-                Ok(name) if !ways.contains_key(&name) => (name, None),
+                Ok(name) if !routes.contains_key(&name) => (name, None),
                 _ => continue,
             },
             _ => continue,
         };
         match address {
-            Some(address) => drop(tried.insert(address, Tried::Trying)),
-            None => drop(ways.insert(name.clone(), SshRoute::default())),
+            Some(address) => drop(logins.insert(address, Tried::Trying)),
+            None => drop(routes.insert(name.clone(), SshRoute::default())),
         }
         let alias = aliases.get(&name).map_or(name.as_str(), String::as_str).to_owned();
-        effects.push(Effect::Try { name, alias, address, sketch: Box::new(sketch.clone()) });
+        effects.push(Effect::Try { name, alias, address, sketch: Box::new(cluster.clone()) });
     }
     effects
 }
 
 /// Stores the SSH route to a member, and fills in its address if the row has none yet.
-pub(crate) fn found(cx: &mut Context, name: MemberName, way: SshRoute) -> Vec<Effect> {
+pub(crate) fn found(cx: &mut Context, name: MemberName, route: SshRoute) -> Vec<Effect> {
     let form = &mut cx.nodes.form;
     let row = (0..rows(form)).find(|row| form.text(row * COLUMNS) == name.as_str());
-    if let (Some(row), Some(address)) = (row, way.address) {
-        let at = row * COLUMNS + 1;
-        let typed = form.editing() && form.at == at;
-        if !typed
-            && form.text(at).is_empty()
-            && let Some(field) = form.fields.get_mut(at)
+    if let (Some(row), Some(address)) = (row, route.address) {
+        let index = row * COLUMNS + 1;
+        let is_editing = form.editing() && form.at == index;
+        if !is_editing
+            && form.text(index).is_empty()
+            && let Some(field) = form.fields.get_mut(index)
         {
             *field = Field::new("address", &address.to_string());
             cx.nodes.tried.entry(address).or_insert(Tried::Trying);
         }
     }
-    cx.nodes.ways.insert(name, way);
+    cx.nodes.ways.insert(name, route);
     Vec::new()
 }

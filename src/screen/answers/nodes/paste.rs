@@ -27,10 +27,10 @@ pub fn read_pasted(text: &str) -> Pasted {
     let (users, text) = &without_users(text);
     let mut aliases = Vec::new();
     let mut rows = if text.contains("=http") { initial_cluster(text) } else { lines(text) };
-    let mut named_here = false;
+    let mut default_names = false;
     if rows.is_empty() {
         rows = addresses(text);
-        named_here = !rows.is_empty();
+        default_names = !rows.is_empty();
     }
     if rows.is_empty() {
         aliases = words(text);
@@ -38,7 +38,7 @@ pub fn read_pasted(text: &str) -> Pasted {
         aliases.retain(|(name, alias)| name.as_str() != alias);
     }
     rows.truncate(MOST);
-    let says = match rows.len() {
+    let message = match rows.len() {
         0 => "No members found. Paste one line each, with a name and an address.".to_owned(),
         n if rows.iter().all(|(_, address)| address.is_empty()) => {
             format!("Pasted {n} names; looking them up in your SSH config")
@@ -46,19 +46,19 @@ pub fn read_pasted(text: &str) -> Pasted {
         n if text.contains("=http") => {
             format!("Pasted {n} members from ETCD_INITIAL_CLUSTER")
         }
-        n if named_here => {
+        n if default_names => {
             format!("Pasted {n} addresses; change the suggested names if you like")
         }
         n => format!("Pasted {n} members"),
     };
-    Pasted { rows, aliases, users: users.clone(), says }
+    Pasted { rows, aliases, users: users.clone(), says: message }
 }
 
 /// Splits `user@host`; `None` if either part is missing or the user is invalid.
 pub(crate) fn with_user(word: &str) -> Option<(&str, &str)> {
     let (user, host) = word.rsplit_once('@')?;
-    let some = !user.is_empty() && !host.trim().is_empty();
-    (some && Login::of(user).is_ok()).then_some((user, host))
+    let has_both = !user.is_empty() && !host.trim().is_empty();
+    (has_both && Login::of(user).is_ok()).then_some((user, host))
 }
 
 /// Every `user` from `user@host`, and the text without users and comments.
@@ -66,15 +66,15 @@ fn without_users(text: &str) -> (BTreeSet<String>, String) {
     let mut users = BTreeSet::new();
     let mut rest = String::new();
     for line in text.split_inclusive('\n') {
-        let said = line.split('#').next().unwrap_or_default();
-        for word in said.split_inclusive([' ', '\t', ',', ';', '\n']) {
+        let content = line.split('#').next().unwrap_or_default();
+        for word in content.split_inclusive([' ', '\t', ',', ';', '\n']) {
             let host = with_user(word).map(|(user, host)| {
                 users.insert(user.to_owned());
                 host
             });
             rest.push_str(host.unwrap_or(word));
         }
-        if said.len() < line.len() {
+        if content.len() < line.len() {
             rest.push('\n');
         }
     }
@@ -157,7 +157,7 @@ mod tests {
 
     #[test]
     fn member_lists_are_read_in_all_common_formats() {
-        let want = [("n1", "192.0.2.1"), ("n2", "192.0.2.2")];
+        let expected = [("n1", "192.0.2.1"), ("n2", "192.0.2.2")];
         for text in [
             "ETCD_INITIAL_CLUSTER=\"n1=https://192.0.2.1:2380,n2=https://192.0.2.2:2380\"",
             "n1=https://192.0.2.1:2380,n2=https://192.0.2.2:2380/",
@@ -166,14 +166,14 @@ mod tests {
         ] {
             let rows = read_pasted(text).rows;
             let rows: Vec<_> = rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
-            assert_eq!(rows, want, "{text}");
+            assert_eq!(rows, expected, "{text}");
         }
         assert_eq!(read_pasted("hello to the\nworld").rows, []);
     }
 
     #[test]
     fn addresses_without_names_get_default_names_in_any_layout() {
-        let want = [("icc-etcd-1", "198.18.30.32"), ("icc-etcd-2", "198.18.30.33")];
+        let expected = [("icc-etcd-1", "198.18.30.32"), ("icc-etcd-2", "198.18.30.33")];
         for text in [
             "198.18.30.32 198.18.30.33",
             "198.18.30.32, 198.18.30.33\n",
@@ -183,7 +183,7 @@ mod tests {
         ] {
             let pasted = read_pasted(text);
             let rows: Vec<_> = pasted.rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
-            assert_eq!(rows, want, "{text}");
+            assert_eq!(rows, expected, "{text}");
             assert!(pasted.aliases.is_empty() && pasted.says.contains("2 addresses"), "{text}");
         }
         // A missing colon is left for the row to report. IPv6 works, too.

@@ -30,9 +30,10 @@ pub fn member(form: &Form, row: usize) -> Result<(MemberName, Address), Wrong> {
     }
     let address = address.parse::<Address>().map_err(|error| match &error {
         AddressError::MissingColon { address, .. } | AddressError::HasPort { address, .. } => {
-            let mended = address.to_string().parse();
-            let says = format!("the address {error}");
-            mended.map_or(Wrong::Says(says.clone()), |mended| Wrong::Typo(mended, says))
+            let corrected = address.to_string().parse();
+            let message = format!("the address {error}");
+            corrected
+                .map_or(Wrong::Says(message.clone()), |corrected| Wrong::Typo(corrected, message))
         }
         _ => Wrong::Says(format!("the address {error}")),
     })?;
@@ -52,9 +53,11 @@ pub fn rows(form: &Form) -> usize {
 pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
     let mut members: Vec<(MemberName, Address)> = Vec::new();
     for row in 0..rows(form) {
-        let (name, address) = member(form, row).map_err(|wrong| match wrong {
+        let (name, address) = member(form, row).map_err(|error| match error {
             Wrong::Empty => format!("Row {} has no address yet. Del removes a row.", row + 1),
-            Wrong::Says(says) | Wrong::Typo(_, says) => format!("Row {}: {says}.", row + 1),
+            Wrong::Says(message) | Wrong::Typo(_, message) => {
+                format!("Row {}: {message}.", row + 1)
+            }
         })?;
         if let Some((other, _)) = members.iter().find(|(n, a)| *n == name || *a == address) {
             return Err(format!(
@@ -74,14 +77,18 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
 /// How many members can fail, and whether another number would be better.
 #[must_use]
 pub fn count(members: usize) -> String {
-    let (must, may) = (quorum(members), fault_tolerance(members));
+    let (needed, tolerance) = (quorum(members), fault_tolerance(members));
     match members {
         0 => "no members yet".to_owned(),
         1 => "none can fail; three, five or seven are better".to_owned(),
         2 => "both needed, none can fail: worse than one".to_owned(),
-        n if n % 2 == 0 => format!("{must} needed, {may} can fail: no better than {}", n - 1),
-        n if n > 7 => format!("{must} needed, {may} can fail; more than seven only make it slower"),
-        _ => format!("{must} needed, {may} can fail"),
+        n if n % 2 == 0 => {
+            format!("{needed} needed, {tolerance} can fail: no better than {}", n - 1)
+        }
+        n if n > 7 => {
+            format!("{needed} needed, {tolerance} can fail; more than seven only make it slower")
+        }
+        _ => format!("{needed} needed, {tolerance} can fail"),
     }
 }
 

@@ -34,15 +34,15 @@ fn ago(age: Duration) -> String {
 pub(super) fn still_for(cx: &Context) -> Option<Duration> {
     let covered = cx.said.is_some()
         || !cx.dialogs.is_empty()
-        || cx.overlay.is_some_and(|over| over != Overlay::Why);
+        || cx.overlay.is_some_and(|overlay| overlay != Overlay::Why);
     let age = key_age(&selected_row(cx).filter(|_| !covered)?, cx)?;
     let unit = match age.as_secs() {
         0..MINUTE => 1,
         MINUTE..HOUR => MINUTE,
         _ => HOUR,
     };
-    let into = Duration::new(age.as_secs() % unit, age.subsec_nanos());
-    Some(Duration::from_secs(unit).saturating_sub(into))
+    let into_unit = Duration::new(age.as_secs() % unit, age.subsec_nanos());
+    Some(Duration::from_secs(unit).saturating_sub(into_unit))
 }
 
 /// How long ago the host showed its key; `None` if the status line does not mention it.
@@ -54,7 +54,7 @@ fn key_age(row: &Row<'_>, cx: &Context) -> Option<Duration> {
 /// The status line for a machine's row.
 pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
     let name = &row.name;
-    let out = matches!(row.tried, Some(Tried::Out { .. }));
+    let failed = matches!(row.tried, Some(Tried::Out { .. }));
     match row.key.map(|key| (key, &key.seen.standing)) {
         Some((key, _)) if key.differs() => {
             format!("The key of {name} is not what you pasted. Nothing is sent to it.")
@@ -67,9 +67,9 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
             format!("The key of {name} has CHANGED. Nothing is sent to it. Enter shows both.")
         }
         Some((_, Standing::Revoked(_))) => format!("The key of {name} is revoked."),
-        _ if out => format!("Cannot log in to {name}; its row shows why. r tries again."),
-        Some((_, Standing::Known(at))) => {
-            format!("The key of {name} is known: {}.", cx.place(at))
+        _ if failed => format!("Cannot log in to {name}; its row shows why. r tries again."),
+        Some((_, Standing::Known(location))) => {
+            format!("The key of {name} is known: {}.", cx.place(location))
         }
         Some(_) => format!("You accepted the key of {name}. It is saved as ssh does it."),
         None => format!("{name} has not shown its key yet."),

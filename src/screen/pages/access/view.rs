@@ -28,37 +28,40 @@ const KEY: usize = 9;
 const BELOW: usize = 6;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let (all, open) = (rows(cx), to_go(cx));
-    let twins = twins(&all);
+    let (machines, unconfirmed) = (rows(cx), to_go(cx));
+    let twins = twins(&machines);
     writer.blank();
-    for (at, words) in intro(&all, open, twins.as_ref()).iter().enumerate() {
-        let sign = twins.as_ref().filter(|_| at == 0).map_or("   ", |_| " ! ");
-        let words = text::fit(words, writer.width().saturating_sub(3));
-        writer.line(Line::from(vec![Span::styled(sign, theme.look), words.into()]));
+    for (index, text) in intro(&machines, unconfirmed, twins.as_ref()).iter().enumerate() {
+        let symbol = twins.as_ref().filter(|_| index == 0).map_or("   ", |_| " ! ");
+        let text = text::fit(text, writer.width().saturating_sub(3));
+        writer.line(Line::from(vec![Span::styled(symbol, theme.look), text.into()]));
     }
     writer.blank();
     let head = format!("   {:<NAME$}{:<KEY$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
     writer.line(Span::styled(head, theme.strong));
-    let here = all.iter().position(|row| cx.access.at == At::Row(row.name.clone()));
-    let visible = writer.visible(all.len(), here.unwrap_or(0), BELOW);
-    let shown: Vec<_> = all.iter().enumerate().skip(visible.start).take(visible.len()).collect();
+    let current = machines.iter().position(|row| cx.access.at == At::Row(row.name.clone()));
+    let visible = writer.visible(machines.len(), current.unwrap_or(0), BELOW);
+    let shown: Vec<_> =
+        machines.iter().enumerate().skip(visible.start).take(visible.len()).collect();
     let cells = writer.width().saturating_sub(3 + NAME + KEY + 1);
-    let mut said: Vec<(bool, Vec<String>, Said)> = shown
+    let mut status: Vec<(bool, Vec<String>, Said)> = shown
         .iter()
-        .map(|(at, row)| (here == Some(*at), standing(cx, row, twins.as_ref(), theme)))
-        .map(|(marked, said)| (marked, said.lines(cells), said))
+        .map(|(index, row)| (current == Some(*index), standing(cx, row, twins.as_ref(), theme)))
+        .map(|(selected, status)| (selected, status.lines(cells), status))
         .collect();
     // Text too long for its row wraps into the spare rows, the selected row's first.
     let mut spare = writer.left().saturating_sub(BELOW + shown.len());
-    for marked in [true, false] {
-        for (_, lines, said) in said.iter_mut().filter(|(mark, ..)| *mark == marked) {
-            let more = lines.len().saturating_sub(1).min(spare);
-            spare -= more;
-            cut(lines, more + 1, cells.saturating_sub(said.inset()));
+    for selected in [true, false] {
+        for (_, lines, status) in
+            status.iter_mut().filter(|(is_selected, ..)| *is_selected == selected)
+        {
+            let extra = lines.len().saturating_sub(1).min(spare);
+            spare -= extra;
+            cut(lines, extra + 1, cells.saturating_sub(status.inset()));
         }
     }
-    for ((_, row), (marked, lines, said)) in shown.into_iter().zip(said) {
-        let (pointer, style) = theme.pointer(marked);
+    for ((_, row), (selected, lines, status)) in shown.into_iter().zip(status) {
+        let (pointer, style) = theme.pointer(selected);
         let mut line = Line::from(pointer);
         let name = text::fit(&row.name, NAME - 1);
         let pad = " ".repeat(NAME.saturating_sub(text::width(&name)));
@@ -66,27 +69,27 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let kind = row.key.map_or("", |key| kind(&key.seen.key_type).unwrap_or("other"));
         line.push_span(text::fill(kind, KEY));
         let column = line.width();
-        line.extend(said.sign.iter().flat_map(|sign| [sign.clone(), " ".into()]));
-        for (nth, words) in lines.into_iter().enumerate() {
+        line.extend(status.sign.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
+        for (nth, text) in lines.into_iter().enumerate() {
             if nth > 0 {
-                line = " ".repeat(column + said.inset()).into();
+                line = " ".repeat(column + status.inset()).into();
             }
-            line.push_span(Span::styled(words, said.style));
+            line.push_span(Span::styled(text, status.style));
             writer.line(std::mem::take(&mut line));
         }
     }
     writer.blank();
-    login::draw(cx, &all, theme, &mut writer);
-    let word = match open {
+    login::draw(cx, &machines, theme, &mut writer);
+    let label = match unconfirmed {
         0 => "Continue".to_owned(),
         1 => "Continue (1 key left)".to_owned(),
         n => format!("Continue ({n} keys left)"),
     };
-    buttons(&mut writer, theme, cx.access.at == At::Continue, word);
+    buttons(&mut writer, theme, cx.access.at == At::Continue, label);
 }
 
 /// The two lines above the table.
-fn intro(rows: &[Row<'_>], open: usize, twins: Option<&(String, String)>) -> [String; 2] {
+fn intro(rows: &[Row<'_>], unconfirmed: usize, twins: Option<&(String, String)>) -> [String; 2] {
     let changed = rows.iter().filter(|row| {
         row.key.is_some_and(|key| matches!(key.seen.standing, Standing::Changed { .. }))
     });
@@ -97,7 +100,7 @@ fn intro(rows: &[Row<'_>], open: usize, twins: Option<&(String, String)>) -> [St
             format!("On a clone, as root: {NEW_HOST_KEYS}"),
         ];
     }
-    match (open, changed) {
+    match (unconfirmed, changed) {
         (0, 0) => ["You answer each question once, for all machines.", ""],
         (0, _) => [
             "A machine's host key has changed. It was reinstalled, or someone is intercepting",
@@ -111,7 +114,7 @@ fn intro(rows: &[Row<'_>], open: usize, twins: Option<&(String, String)>) -> [St
             return [
                 format!(
                     "{} machines are new to this computer. Compare their keys before you",
-                    text::capital(&number(open))
+                    text::capital(&number(unconfirmed))
                 ),
                 "accept them: an impostor would receive the cluster's private keys.".to_owned(),
             ];
@@ -128,13 +131,13 @@ struct Said {
 }
 
 impl Said {
-    fn new(sign: Span<'static>, words: impl Into<String>, style: Style) -> Self {
-        Self { sign: Some(sign), words: words.into(), style }
+    fn new(symbol: Span<'static>, text: impl Into<String>, style: Style) -> Self {
+        Self { sign: Some(symbol), words: text.into(), style }
     }
 
     /// The width of the sign and the space after it, in cells.
     fn inset(&self) -> usize {
-        self.sign.as_ref().map_or(0, |sign| sign.width() + 1)
+        self.sign.as_ref().map_or(0, |symbol| symbol.width() + 1)
     }
 
     fn lines(&self, cells: usize) -> Vec<String> {
@@ -143,8 +146,8 @@ impl Said {
 }
 
 /// Keeps at most `most` lines. The last one takes the rest, truncated to fit.
-fn cut(lines: &mut Vec<String>, most: usize, cells: usize) {
-    let rest = lines.split_off(lines.len().min(most.saturating_sub(1)));
+fn cut(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
+    let rest = lines.split_off(lines.len().min(max_lines.saturating_sub(1)));
     lines.push(text::fit(&rest.join(" "), cells));
 }
 
@@ -164,20 +167,20 @@ fn standing(cx: &Context, row: &Row<'_>, twins: Option<&(String, String)>, theme
         (Standing::Changed { .. }, _) => {
             Said::new(theme.wrong(), "CHANGED, never accepted; Enter shows both keys", theme.bad)
         }
-        (Standing::Revoked(at), _) => {
-            Said::new(theme.wrong(), format!("revoked in {}", cx.place(at)), theme.bad)
+        (Standing::Revoked(location), _) => {
+            Said::new(theme.wrong(), format!("revoked in {}", cx.place(location)), theme.bad)
         }
         (_, Some(Tried::Out { at: Gate::Login | Gate::Root | Gate::Reach, reason })) => {
             Said::new(theme.warning(), reason, theme.look)
         }
         _ if twins.is_some_and(|(_, other)| *other == row.name) => {
-            let words = format!("same key as {}", twins.map_or("", |(one, _)| one));
-            Said::new(theme.warning(), words, theme.look)
+            let text = format!("same key as {}", twins.map_or("", |(one, _)| one));
+            Said::new(theme.warning(), text, theme.look)
         }
         _ if key.same == Some(true) => Said::new(theme.ok(), "matches what you pasted", plain),
         _ if key.accepted => Said::new(theme.ok(), "accepted by you", plain),
-        (Standing::Known(at), _) => {
-            Said::new(theme.ok(), format!("known, {}", cx.place(at)), plain)
+        (Standing::Known(location), _) => {
+            Said::new(theme.ok(), format!("known, {}", cx.place(location)), plain)
         }
         (Standing::New, _) => open(key, theme),
     }

@@ -18,29 +18,29 @@ const BAR: usize = 20;
 
 pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
-    let full = usize::from(page.percent.min(100)) * BAR / 100;
+    let filled = usize::from(page.percent.min(100)) * BAR / 100;
     writer.line(Line::from(vec![
         "   Building the machines   ".into(),
-        Span::styled("█".repeat(full), theme.busy),
-        "░".repeat(BAR - full).into(),
+        Span::styled("█".repeat(filled), theme.busy),
+        "░".repeat(BAR - filled).into(),
         format!(" {:>3} %", page.percent).into(),
         page.left(cx).map(about).unwrap_or_default().into(),
     ]));
     match &page.ended {
-        Some(Err(why)) => return went_wrong(why, theme, &mut writer),
+        Some(Err(error)) => return went_wrong(error, theme, &mut writer),
         Some(Ok(())) => writer.put(27, Line::from(vec![theme.ok(), " the machines are up".into()])),
         None => writer.put(27, text::fit(&page.doing, writer.width().saturating_sub(29))),
     }
     writer.blank();
     writer.blank();
-    let words =
+    let text =
         "While you wait, press 1 to 5 to switch members off and on. When do writes still succeed?";
-    writer.wrapped("   ", "   ", words, Style::new());
+    writer.wrapped("   ", "   ", text, Style::new());
     writer.blank();
     let mut line = Line::from("      ");
-    for (at, live) in page.live.iter().enumerate() {
-        line.push_span(format!("{} ", at + 1));
-        line.push_span(if *live { Span::styled("●", theme.good) } else { theme.wrong() });
+    for (index, up) in page.live.iter().enumerate() {
+        line.push_span(format!("{} ", index + 1));
+        line.push_span(if *up { Span::styled("●", theme.good) } else { theme.wrong() });
         line.push_span("    ");
     }
     writer.line(line);
@@ -49,15 +49,15 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
 }
 
 /// From 90 seconds on, minutes are precise enough.
-fn about(left: Duration) -> String {
-    match left.as_secs() {
+fn about(remaining: Duration) -> String {
+    match remaining.as_secs() {
         s @ ..90 => format!("   about {s} s"),
         s => format!("   about {} min", (s + 30) / 60),
     }
 }
 
 /// Shows the original error message.
-fn went_wrong(why: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn went_wrong(error: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     writer.line(Line::from(vec![
         "   ".into(),
@@ -65,7 +65,7 @@ fn went_wrong(why: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
         " The machines could not be built.".into(),
     ]));
     writer.blank();
-    for line in why.lines() {
+    for line in error.lines() {
         writer.wrapped("   ", "     ", line, Style::new());
     }
 }

@@ -56,7 +56,7 @@ fn control(ch: char) -> Vec<u8> {
 
 fn function(n: u8) -> Vec<u8> {
     let numbers = [15, 17, 18, 19, 20, 21, 23, 24];
-    let number = usize::from(n).checked_sub(5).and_then(|at| numbers.get(at));
+    let number = usize::from(n).checked_sub(5).and_then(|index| numbers.get(index));
     number.map(|number| format!("\x1b[{number}~").into_bytes()).unwrap_or_default()
 }
 
@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn keys_send_what_terminals_send() {
         let (none, ctrl, alt) = (KeyModifiers::NONE, KeyModifiers::CONTROL, KeyModifiers::ALT);
-        for (code, mods, want) in [
+        for (code, mods, expected) in [
             (KeyCode::Char('é'), none, "é".as_bytes()),
             (KeyCode::Char('c'), ctrl, b"\x03"),
             (KeyCode::Char('.'), alt, b"\x1b."),
@@ -85,7 +85,7 @@ mod tests {
             (KeyCode::F(5), none, b"\x1b[15~"),
             (KeyCode::CapsLock, none, b""),
         ] {
-            assert_eq!(bytes_of(&KeyEvent::new(code, mods), false), want, "{code:?}");
+            assert_eq!(bytes_of(&KeyEvent::new(code, mods), false), expected, "{code:?}");
         }
         assert_eq!(bytes_of(&KeyCode::Up.into(), true), b"\x1bOA");
     }

@@ -44,18 +44,18 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let mut writer = RowWriter::new(rule, buf);
     writer.put(0, "─".repeat(writer.width()));
     writer.put(2, Span::styled(format!(" root@{node} "), theme.strong));
-    let whose = match (page.again, page.in_shell) {
+    let focus_hint = match (page.again, page.in_shell) {
         (true, _) => "",
         (false, true) => " you are typing in this shell · F2 leaves it ",
         (false, false) => " F2: type in this shell ",
     };
-    let column = writer.width().saturating_sub(text::width(whose) + 1);
-    writer.put(u16::try_from(column).unwrap_or_default(), whose);
+    let column = writer.width().saturating_sub(text::width(focus_hint) + 1);
+    writer.put(u16::try_from(column).unwrap_or_default(), focus_hint);
     let (rows, columns) = by_hand::pane(cx.window.0, cx.window.1);
     let area = Rect { x: body.x + 3, y: rule.y + 1, width: columns, height: rows };
     if !page.opened && page.ended.is_none() {
-        let words = if page.again { NOT_KEPT } else { "…" };
-        RowWriter::new(area.intersection(body), buf).words(words);
+        let text = if page.again { NOT_KEPT } else { "…" };
+        RowWriter::new(area.intersection(body), buf).words(text);
         return;
     }
     let cursor = Cursor::default().visibility(page.in_shell && page.ended.is_none());
@@ -80,20 +80,20 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     let below = words(page, cx, theme, &lesson.by_hand, cells, note);
     let tasks = page.tasks(cx);
     // If the tasks do not all fit, the finished ones share one line.
-    let least = below.len().min(3);
-    let room = writer.left().saturating_sub(least);
-    let folded = tasks.len() > room;
-    let hold = tasks.iter().filter(|t| t.holds).count();
-    if folded && hold > 0 {
-        let all = tasks.len();
+    let reserved = below.len().min(3);
+    let available = writer.left().saturating_sub(reserved);
+    let folded = tasks.len() > available;
+    let done = tasks.iter().filter(|t| t.holds).count();
+    if folded && done > 0 {
+        let total = tasks.len();
         writer.line(Line::from(vec![
             "   ".into(),
             theme.ok(),
-            format!(" {hold} of {all} done").into(),
+            format!(" {done} of {total} done").into(),
         ]));
     }
     for task in tasks.iter().filter(|t| !folded || !t.holds) {
-        if writer.left() > least {
+        if writer.left() > reserved {
             writer.line(told(page, cx, task, theme, cells));
         }
     }
@@ -116,30 +116,30 @@ fn told(
     theme: &Theme,
     cells: usize,
 ) -> Line<'static> {
-    let known = checklist_item(&task.plan);
-    let so = known.as_ref().map_or(task.plan.title.as_str(), |t| t.so);
-    let says = task.says.first().cloned().unwrap_or_default();
-    let waits = page.waits(cx).filter(|_| task.plan.id.step == Step::Start);
-    let (sign, words) = match (waits, task.plan.id.name.as_str()) {
+    let item = checklist_item(&task.plan);
+    let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.so);
+    let message = task.says.first().cloned().unwrap_or_default();
+    let wait_time = page.waits(cx).filter(|_| task.plan.id.step == Step::Start);
+    let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
         (Some(since), "started") => {
             (theme.running(), format!("activating {since}. Not stuck: waiting for the others"))
         }
         (_, "ready") if task.plan.id.step == Step::Start && !task.holds => {
             let nodes = &cx.run.nodes;
             let up = |n: &NodeState| {
-                n.up() || waits.is_some() && Some(&n.plan.name) == page.node.as_ref()
+                n.up() || wait_time.is_some() && Some(&n.plan.name) == page.node.as_ref()
             };
             let count = nodes.iter().filter(|n| up(n)).count();
             let dots: Vec<_> = nodes.iter().map(|n| if up(n) { "●" } else { "○" }).collect();
-            let words = format!("{count} of {} up, {} needed", nodes.len(), cx.run.quorum());
-            ("·".into(), format!("{words}      quorum {}", dots.join(" ")))
+            let text = format!("{count} of {} up, {} needed", nodes.len(), cx.run.quorum());
+            ("·".into(), format!("{text}      quorum {}", dots.join(" ")))
         }
-        _ if task.holds => (theme.ok(), known.map_or("", |t| t.looks).to_owned()),
+        _ if task.holds => (theme.ok(), item.map_or("", |t| t.looks).to_owned()),
         _ if task.running => (theme.running(), "running".to_owned()),
-        _ => (theme.wrong(), says),
+        _ => (theme.wrong(), message),
     };
-    let words = text::fit(&words, cells.saturating_sub(SO));
-    Line::from(vec!["   ".into(), sign, format!(" {} {words}", text::fill(so, SO)).into()])
+    let text = text::fit(&text, cells.saturating_sub(SO));
+    Line::from(vec!["   ".into(), symbol, format!(" {} {text}", text::fill(goal, SO)).into()])
 }
 
 /// The lines below the checklist.
@@ -149,52 +149,53 @@ fn words(
     theme: &Theme,
     lesson: &[Block<'_>],
     cells: usize,
-    most: usize,
+    max_lines: usize,
 ) -> Vec<Line<'static>> {
-    let lines = |words: &str, style: Style, most: usize| -> Vec<Line<'static>> {
-        let wrapped = text::wrap(words, cells, "", "").into_iter().take(most);
+    let lines = |text: &str, style: Style, max_lines: usize| -> Vec<Line<'static>> {
+        let wrapped = text::wrap(text, cells, "", "").into_iter().take(max_lines);
         wrapped.map(|line| Line::from(vec!["   ".into(), Span::styled(line, style)])).collect()
     };
     if page.done(cx) {
         return lines(&format!("All done. {}", page.way_on()), theme.strong, 1);
     }
     if let Some((task, hint)) = page.open_task(cx).zip(page.hint)
-        && let Some(tick) = checklist_item(&task.plan)
+        && let Some(item) = checklist_item(&task.plan)
     {
-        let words = match (hint, tick.line) {
-            (Hint::Hint, _) => format!("Hint: {}", tick.hint),
+        let text = match (hint, item.line) {
+            (Hint::Hint, _) => format!("Hint: {}", item.hint),
             (Hint::Line, Some(line)) => format!("Line: {line}"),
             (Hint::Line, None) => {
                 "Line: it is a whole file. Press x to see it and copy from it.".to_owned()
             }
             (Hint::Done, _) => "quorate is doing it. Watch the checklist.".to_owned(),
         };
-        return lines(&words, theme.look, 2);
+        return lines(&text, theme.look, 2);
     }
-    let wrong = page.wrong(cx);
-    if !wrong.is_empty() {
+    let problems = page.wrong(cx);
+    if !problems.is_empty() {
         // Leave out this node's name: it is in the title line below.
-        let here = page.node.as_ref().map(|n| format!(" on {n}")).unwrap_or_default();
-        let most = if wrong.len() == 1 { 2 } else { 1 };
-        let told = wrong.iter().take(3).flat_map(|finding| {
-            let mut says = finding.says.replacen(&here, "", 1);
-            if most > 1 {
-                says = format!("{says} {}", finding.remedy);
+        let node_suffix = page.node.as_ref().map(|n| format!(" on {n}")).unwrap_or_default();
+        let max_lines = if problems.len() == 1 { 2 } else { 1 };
+        let rendered = problems.iter().take(3).flat_map(|finding| {
+            let mut message = finding.says.replacen(&node_suffix, "", 1);
+            if max_lines > 1 {
+                message = format!("{message} {}", finding.remedy);
             }
-            let mut told = lines(&text::fit(&says, cells * most), Style::new(), most);
-            if let Some(lead) = told.first_mut().and_then(|line| line.spans.first_mut()) {
+            let mut rendered =
+                lines(&text::fit(&message, cells * max_lines), Style::new(), max_lines);
+            if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
                 *lead = Span::styled(" ! ", theme.look);
             }
-            told
+            rendered
         });
-        return told.collect();
+        return rendered.collect();
     }
     let note = lesson.iter().find_map(|block| match block {
         Block::Text(note) => Some(*note),
         Block::Code(_) => None,
     });
     let note = note.unwrap_or_default().replace('\n', " ");
-    lines(&text::fit(&note, cells * most), Style::new(), most)
+    lines(&text::fit(&note, cells * max_lines), Style::new(), max_lines)
 }
 
 /// The sidebar: the problems in full, and how to get help.
@@ -205,9 +206,9 @@ pub(super) fn beside(
     writer: &mut RowWriter<'_>,
     skip: &mut usize,
 ) {
-    let room = writer.width().saturating_sub(2);
-    let mut words = |words: &str, style: Style| {
-        for line in text::wrap(words, room, "", "") {
+    let available = writer.width().saturating_sub(2);
+    let mut paragraph = |paragraph: &str, style: Style| {
+        for line in text::wrap(paragraph, available, "", "") {
             prose::line(writer, Line::from(Span::styled(format!(" {line}"), style)), skip);
         }
     };
@@ -236,20 +237,22 @@ pub(crate) fn checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: Row
     };
     writer.rule(&format!("{} · checks", node.plan.name), theme.strong);
     let mut skip = cx.scrolled;
-    let room = writer.width().saturating_sub(8);
+    let available = writer.width().saturating_sub(8);
     let mut write = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
     for task in page.tasks(cx) {
-        let sign = if task.holds { theme.ok() } else { theme.wrong() };
+        let symbol = if task.holds { theme.ok() } else { theme.wrong() };
         let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
-        write(Line::from(vec![" ".into(), sign, title]));
+        write(Line::from(vec![" ".into(), symbol, title]));
         // Output from before the task was done is out of date.
-        let says = task.says.iter().filter(|_| !task.holds);
-        for says in says.flat_map(|says| text::broken(&format!("     returned  {says}"), room)) {
-            write(Line::raw(says));
+        let message = task.says.iter().filter(|_| !task.holds);
+        for message in message
+            .flat_map(|message| text::broken(&format!("     returned  {message}"), available))
+        {
+            write(Line::raw(message));
         }
-        let silent = if task.holds { "exit 0: yes" } else { "exit 1: no" };
-        write(Line::raw(format!("     {silent}")));
-        for line in task.plan.holds.lines().flat_map(|line| text::broken(line, room)) {
+        let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
+        write(Line::raw(format!("     {exit_status}")));
+        for line in task.plan.holds.lines().flat_map(|line| text::broken(line, available)) {
             write(Line::raw(format!("     | {line}")));
         }
     }
@@ -260,7 +263,8 @@ pub(crate) fn checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: Row
             " ".into(),
             finding.says.clone().into(),
         ]));
-        for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), room, "", "") {
+        for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
+        {
             write(Line::raw(format!("     {line}")));
         }
     }

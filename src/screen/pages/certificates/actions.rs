@@ -19,14 +19,14 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     read(cx)
 }
 
-pub(super) fn enter(cx: &mut Context, here: At) -> Vec<Effect> {
-    match here {
+pub(super) fn enter(cx: &mut Context, focused: At) -> Vec<Effect> {
+    match focused {
         At::Folder => cx.certificates.form.begin(),
         // Only the CA team can fix a failed check, so select the request.
         At::Row(_) => {
             let request = At::Choice(Choice::Request);
-            let place = places(cx).iter().position(|place| *place == request);
-            cx.certificates.place = place.unwrap_or_default();
+            let item = places(cx).iter().position(|item| *item == request);
+            cx.certificates.place = item.unwrap_or_default();
         }
         At::Choice(Choice::Request) => return request(cx),
         At::Choice(Choice::Again) => return read(cx),
@@ -42,7 +42,7 @@ pub(super) fn enter(cx: &mut Context, here: At) -> Vec<Effect> {
         }
         At::Button => match source(cx) {
             Ok(_) => return vec![Effect::Open(Open::Next)],
-            Err(says) => cx.said = Some(says),
+            Err(message) => cx.said = Some(message),
         },
     }
     Vec::new()
@@ -51,21 +51,26 @@ pub(super) fn enter(cx: &mut Context, here: At) -> Vec<Effect> {
 /// Requests certificates for the members without a valid one. If all have one, requests new ones
 /// for all.
 fn request(cx: &mut Context) -> Vec<Effect> {
-    let columns = looked(cx).map(|looked| looked.columns.as_slice()).unwrap_or_default();
+    let columns = looked(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
     let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
     let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
-    let troubles = lacking.iter().flat_map(|column| {
-        let wrong = column.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
-        wrong.map(|row| told(column, row))
+    let problems = lacking.iter().flat_map(|column| {
+        let failures = column.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
+        failures.map(|row| told(column, row))
     });
-    let troubles = troubles.collect();
+    let problems = problems.collect();
     match etcd::cluster(cx) {
         Ok(cluster) => {
             let folder = cx.etcd.folder().to_owned();
-            vec![Effect::Request { cluster: Box::new(cluster), folder, members, troubles }]
+            vec![Effect::Request {
+                cluster: Box::new(cluster),
+                folder,
+                members,
+                troubles: problems,
+            }]
         }
-        Err(says) => {
-            cx.said = Some(says);
+        Err(message) => {
+            cx.said = Some(message);
             Vec::new()
         }
     }

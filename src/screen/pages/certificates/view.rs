@@ -43,8 +43,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     folder(cx, theme, &mut writer);
     writer.blank();
     match &cx.certificates.folder {
-        Folder::Unnamed => MADE.iter().for_each(|words| {
-            writer.wrapped("   ", "   ", words, Style::new());
+        Folder::Unnamed => MADE.iter().for_each(|text| {
+            writer.wrapped("   ", "   ", text, Style::new());
             writer.blank();
         }),
         Folder::Reading(_) => writer.line(Line::from(vec![
@@ -52,11 +52,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
             theme.running(),
             " reading every file".into(),
         ])),
-        Folder::Unread(_, says) => writer.wrapped("   ", "   ", says, Style::new()),
-        Folder::Read(_, looked) => {
-            table(cx, looked, theme, &mut writer);
+        Folder::Unread(_, message) => writer.wrapped("   ", "   ", message, Style::new()),
+        Folder::Read(_, contents) => {
+            table(cx, contents, theme, &mut writer);
             writer.blank();
-            words(cx, looked, &mut writer);
+            words(cx, contents, &mut writer);
         }
     }
     let has = |choice| places(cx).contains(&At::Choice(choice));
@@ -64,15 +64,15 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.down_to(rows);
     if has(Choice::Request) {
         let (pointer, style) = theme.pointer(at(cx) == At::Choice(Choice::Request));
-        let words = Span::styled("Write a request for the CA team", style);
-        writer.put(0, Line::from(vec![pointer, words]));
+        let text = Span::styled("Write a request for the CA team", style);
+        writer.put(0, Line::from(vec![pointer, text]));
         writer.put(38, "keys, CSRs and the text of the email");
         writer.blank();
     }
     let mut line = Line::default();
-    for (choice, words) in CHOICES.into_iter().filter(|(choice, _)| has(*choice)) {
+    for (choice, text) in CHOICES.into_iter().filter(|(choice, _)| has(*choice)) {
         let (pointer, style) = theme.pointer(at(cx) == At::Choice(choice));
-        line.extend([pointer, Span::styled(words, style), " ".into()]);
+        line.extend([pointer, Span::styled(text, style), " ".into()]);
     }
     if has(Choice::Other) {
         writer.put(0, line);
@@ -83,7 +83,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 
 fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let word = match looked(cx).map(count) {
-        Some((wrong, _)) if wrong > 0 => format!("Continue ({wrong} ✗ to fix)"),
+        Some((failures, _)) if failures > 0 => format!("Continue ({failures} ✗ to fix)"),
         _ => "Continue".to_owned(),
     };
     buttons(writer, theme, at(cx) == At::Button, word);
@@ -99,79 +99,87 @@ fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.line(line);
         return;
     }
-    let room = FIELD + writer.width().saturating_sub(80);
-    line.extend(field::spans(form, 0, room, theme));
-    let says = match (&cx.certificates.folder, looked(cx)) {
-        (_, Some(looked)) => counted(looked),
+    let available = FIELD + writer.width().saturating_sub(80);
+    line.extend(field::spans(form, 0, available, theme));
+    let message = match (&cx.certificates.folder, looked(cx)) {
+        (_, Some(contents)) => counted(contents),
         (Folder::Unnamed, _) => "for your own; if empty, quorate creates them".to_owned(),
         _ => String::new(),
     };
-    line.push_span(text::fit(&says, writer.width().saturating_sub(16 + room)));
+    line.push_span(text::fit(&message, writer.width().saturating_sub(16 + available)));
     writer.line(line);
 }
 
-fn counted(looked: &FolderContents) -> String {
-    let counts = &looked.counts;
+fn counted(contents: &FolderContents) -> String {
+    let counts = &contents.counts;
     let kinds = [
         (counts.roots, "root", "roots"),
         (counts.between, "intermediate", "intermediates"),
         (counts.leaves, "certificate", "certificates"),
         (counts.keys, "key", "keys"),
     ];
-    let some = kinds.iter().filter(|(n, ..)| *n > 0);
-    let words: Vec<_> =
-        some.map(|(n, one, many)| format!("{n} {}", if *n == 1 { one } else { many })).collect();
-    if words.is_empty() { "no certificates or keys in it".to_owned() } else { words.join(", ") }
+    let present = kinds.iter().filter(|(n, ..)| *n > 0);
+    let text: Vec<_> =
+        present.map(|(n, one, many)| format!("{n} {}", if *n == 1 { one } else { many })).collect();
+    if text.is_empty() { "no certificates or keys in it".to_owned() } else { text.join(", ") }
 }
 
 /// Says which keys were found outside the folder, next to the signing requests.
-fn requested(looked: &FolderContents) -> Option<String> {
-    let mut folders: Vec<_> = looked.requested.iter().filter_map(|file| file.parent()).collect();
+fn requested(contents: &FolderContents) -> Option<String> {
+    let mut folders: Vec<_> = contents.requested.iter().filter_map(|file| file.parent()).collect();
     folders.dedup();
     let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
-    let what = match looked.requested.as_slice() {
+    let keys = match contents.requested.as_slice() {
         [] => return None,
         [one] => one.file_name().unwrap_or_default().to_string_lossy().into_owned(),
         many => format!("{} keys", many.len()),
     };
-    Some(format!("Found in {}, with the requests: {what}.", folders.join(" and ")))
+    Some(format!("Found in {}, with the requests: {keys}.", folders.join(" and ")))
 }
 
-fn table(cx: &Context, looked: &FolderContents, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let each = (writer.width().saturating_sub(TABLE) / looked.columns.len().max(1)).clamp(4, 14);
+fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let column_width =
+        (writer.width().saturating_sub(TABLE) / contents.columns.len().max(1)).clamp(4, 14);
     let mut head = Line::from(" ".repeat(TABLE));
-    for column in &looked.columns {
+    for column in &contents.columns {
         // Names differ at the end, so keep that part.
         let name: Vec<char> = column.member.as_str().chars().collect();
-        let from = name.len().saturating_sub(each.saturating_sub(2));
+        let from = name.len().saturating_sub(column_width.saturating_sub(2));
         let name: String = name.into_iter().skip(from).collect();
         let name = name.trim_start_matches('-');
-        head.push_span(Span::styled(text::fill(name, each), theme.strong));
+        head.push_span(Span::styled(text::fill(name, column_width), theme.strong));
     }
     writer.line(head);
     for (row, check) in CHECKS.into_iter().enumerate() {
-        let marked = at(cx) == At::Row(row);
-        let (pointer, _) = theme.pointer(marked);
+        let selected = at(cx) == At::Row(row);
+        let (pointer, _) = theme.pointer(selected);
         writer.put(0, pointer);
         writer.put(3, check.title());
-        for (at, column) in looked.columns.iter().enumerate() {
-            let here = marked && at == cx.certificates.column;
-            let x = cells(TABLE + at * each);
-            writer.put(x, cell(column, row, each, here, theme));
+        for (index, column) in contents.columns.iter().enumerate() {
+            let focused = selected && index == cx.certificates.column;
+            let x = cells(TABLE + index * column_width);
+            writer.put(x, cell(column, row, column_width, focused, theme));
         }
         writer.blank();
     }
 }
 
-fn cell(column: &Column, row: usize, each: usize, here: bool, theme: &Theme) -> Line<'static> {
-    let found = CHECKS.get(row).and_then(|check| column.cell(*check));
-    let mut sign = theme.verdict(found.map_or(Verdict::Wrong, |found| found.verdict));
-    if here {
-        sign.style = theme.marked;
+fn cell(
+    column: &Column,
+    row: usize,
+    column_width: usize,
+    focused: bool,
+    theme: &Theme,
+) -> Line<'static> {
+    let requirement = CHECKS.get(row).and_then(|check| column.cell(*check));
+    let mut symbol =
+        theme.verdict(requirement.map_or(Verdict::Wrong, |requirement| requirement.verdict));
+    if focused {
+        symbol.style = theme.marked;
     }
-    let brief = found.map(|found| found.brief.as_str()).unwrap_or_default();
-    let brief = shortened(brief, each.saturating_sub(3));
-    Line::from(vec![sign, format!(" {brief}").into()])
+    let brief = requirement.map(|requirement| requirement.brief.as_str()).unwrap_or_default();
+    let brief = shortened(brief, column_width.saturating_sub(3));
+    Line::from(vec![symbol, format!(" {brief}").into()])
 }
 
 /// The text of a cell. A narrow column drops the unit: `364 d` becomes `364`, never `36…`.
@@ -183,15 +191,17 @@ fn shortened(brief: &str, cells: usize) -> String {
 
 /// The folder's other problems, if the window has room for them.
 pub(crate) fn other_problems(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(looked) = looked(cx).filter(|looked| !looked.troubles.is_empty()) else { return };
+    let Some(contents) = looked(cx).filter(|contents| !contents.troubles.is_empty()) else {
+        return;
+    };
     writer.rule("Other problems in this folder", theme.strong);
-    for (file, says) in &looked.troubles {
-        writer.line(format!("   {file} {says}."));
+    for (file, message) in &contents.troubles {
+        writer.line(format!("   {file} {message}."));
     }
 }
 
 /// Explains the selected cell, or else the worst one, and lists the folder's other problems.
-fn words(cx: &Context, looked: &FolderContents, writer: &mut RowWriter<'_>) {
+fn words(cx: &Context, contents: &FolderContents, writer: &mut RowWriter<'_>) {
     let mut lines: Vec<String> = Vec::new();
     match spoken(cx) {
         Some((column, None)) => lines.push(format!(
@@ -199,17 +209,17 @@ fn words(cx: &Context, looked: &FolderContents, writer: &mut RowWriter<'_>) {
             column.member
         )),
         Some((column, Some(cell))) if cell.verdict != Verdict::Ok => {
-            let right = cell.remedy.as_deref().map(|words| format!(" It needs {words}."));
-            lines.push(format!("{}.{}", told(column, cell), right.unwrap_or_default()));
+            let remedy = cell.remedy.as_deref().map(|text| format!(" It needs {text}."));
+            lines.push(format!("{}.{}", told(column, cell), remedy.unwrap_or_default()));
         }
         Some(_) | None => {}
     }
-    let odd = looked.troubles.iter().map(|(file, says)| format!("{file} {says}."));
+    let problems = contents.troubles.iter().map(|(file, message)| format!("{file} {message}."));
     // If a check failed, the other problems may explain it, so they come first.
-    if count(looked).0 > 0 {
-        lines.extend(odd.chain(requested(looked)));
+    if count(contents).0 > 0 {
+        lines.extend(problems.chain(requested(contents)));
     } else {
-        lines.extend(requested(looked).into_iter().chain(odd));
+        lines.extend(requested(contents).into_iter().chain(problems));
     }
     for line in lines {
         for row in text::wrap(&line, writer.width().saturating_sub(1), "   ", "   ") {
@@ -236,7 +246,7 @@ pub(super) fn title(cx: &Context) -> String {
 
 /// The sidebar: what the certificate contains, and what etcd needs.
 pub(super) fn more(cx: &Context) -> Vec<String> {
-    let why = "A member uses the same certificate to connect to the others (client) and to accept \
+    let explanation = "A member uses the same certificate to connect to the others (client) and to accept \
                their connections (server). Company templates for web servers lack the client part.";
     let Some((column, _)) = spoken(cx) else {
         return vec![
@@ -246,7 +256,7 @@ pub(super) fn more(cx: &Context) -> Vec<String> {
             "So a certificate must contain the member's address, and be valid for server and client."
                 .to_owned(),
             String::new(),
-            why.to_owned(),
+            explanation.to_owned(),
         ];
     };
     let facts = &column.facts;
@@ -262,7 +272,7 @@ pub(super) fn more(cx: &Context) -> Vec<String> {
         lines.extend(facts.files.iter().map(|file| format!("  in {file}")));
     }
     let need = match &cx.certificates.folder {
-        Folder::Read(wanted, _) => wanted.needs.iter().map(|(need, _)| need),
+        Folder::Read(request, _) => request.needs.iter().map(|(need, _)| need),
         _ => return lines,
     }
     .clone()
@@ -276,11 +286,11 @@ pub(super) fn more(cx: &Context) -> Vec<String> {
             "  Server AND Client Authentication".to_owned(),
         ]);
     }
-    if let Some(looked) = looked(cx).filter(|looked| !looked.troubles.is_empty()) {
+    if let Some(contents) = looked(cx).filter(|contents| !contents.troubles.is_empty()) {
         lines.extend([String::new(), "Other problems in this folder:".to_owned()]);
-        lines.extend(looked.troubles.iter().map(|(file, says)| format!("{file} {says}.")));
+        lines.extend(contents.troubles.iter().map(|(file, message)| format!("{file} {message}.")));
     }
-    lines.extend([String::new(), why.to_owned()]);
+    lines.extend([String::new(), explanation.to_owned()]);
     lines
 }
 #[cfg(test)]
@@ -289,14 +299,14 @@ mod tests {
 
     #[test]
     fn a_number_of_days_is_never_truncated() {
-        for (brief, cells, want) in [
+        for (brief, cells, expected) in [
             ("364 d", 6, "364 d"),
             ("364 d", 3, "364"),
             ("RSA 2048", 6, "RSA"),
             ("P-256", 3, "P-…"),
             ("", 3, ""),
         ] {
-            assert_eq!(shortened(brief, cells), want, "{brief} in {cells}");
+            assert_eq!(shortened(brief, cells), expected, "{brief} in {cells}");
         }
     }
 }

@@ -118,12 +118,12 @@ pub fn choices(cx: &Context) -> Vec<Next> {
     }
     // The drill replaces the table, which `t` shows anyway.
     let first = if can_drill(cx) { Next::Drill } else { Next::Table };
-    let connects = cx.can.keep && cx.ended_well();
+    let can_connect = cx.can.keep && cx.ended_well();
     let mut choices = Vec::new();
     choices
         .extend((cx.can.again && needs_repair(&cx.run) && cx.ended_well()).then_some(Next::Repair));
     choices.extend(certificates_end_soon(cx).then_some(Next::Renew));
-    choices.extend((connects && for_kubernetes(cx)).then_some(Next::Kubernetes));
+    choices.extend((can_connect && for_kubernetes(cx)).then_some(Next::Kubernetes));
     choices.push(first);
     if cx.can.archive {
         choices.push(Next::Report);
@@ -137,7 +137,7 @@ pub fn choices(cx: &Context) -> Vec<Next> {
     if cx.can.again {
         choices.push(Next::Again);
     }
-    choices.extend((connects && !for_kubernetes(cx)).then_some(Next::Kubernetes));
+    choices.extend((can_connect && !for_kubernetes(cx)).then_some(Next::Kubernetes));
     choices.extend(cx.can.again.then_some(Next::Change));
     choices.push(Next::Leave);
     choices
@@ -146,17 +146,17 @@ pub fn choices(cx: &Context) -> Vec<Next> {
 fn while_ill(cx: &Context) -> Vec<Next> {
     let log = cx.selected().is_some_and(|node| !live::log(cx, node.plan.name.as_str()).is_empty());
     // A repair would copy the certificates on this computer.
-    let renews = cx.can.again && cx.can.renew && cx.certificates_expired();
+    let can_renew = cx.can.again && cx.can.renew && cx.certificates_expired();
     let choices = [
-        (renews, Next::Renew),
-        (cx.can.again && !renews, Next::Repair),
+        (can_renew, Next::Renew),
+        (cx.can.again && !can_renew, Next::Repair),
         (cx.can.by_hand, Next::Shell),
         (log, Next::Log),
         (cx.can.again, Next::Again),
         (cx.can.again, Next::Change),
         (true, Next::Leave),
     ];
-    choices.into_iter().filter(|(can, _)| *can).map(|(_, next)| next).collect()
+    choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
 }
 
 /// How many choices share a row.
@@ -167,16 +167,17 @@ pub(super) fn in_a_row(cx: &Context) -> usize {
 /// Whether a check found something that `up` may fix.
 #[must_use]
 pub fn needs_repair(run: &RunState) -> bool {
-    let differs =
-        |node: &NodeState| node.ended.iter().any(|(_, how, _)| *how == StepOutcome::Differs);
-    let wrong = |finding: &Finding| finding.severity == Severity::Stop;
+    let differs = |node: &NodeState| {
+        node.ended.iter().any(|(_, outcome, _)| *outcome == StepOutcome::Differs)
+    };
+    let is_blocker = |finding: &Finding| finding.severity == Severity::Stop;
     run.started.as_ref().is_some_and(|started| started.intent == Intent::Check)
-        && (run.nodes.iter().any(differs) || run.findings.iter().any(wrong))
+        && (run.nodes.iter().any(differs) || run.findings.iter().any(is_blocker))
 }
 
 /// Whether the certificates expire soon, and can be renewed here.
 pub(super) fn certificates_end_soon(cx: &Context) -> bool {
-    let soon = cx.certificates_end().is_some_and(|(_, left)| left < i64::from(SOON));
+    let soon = cx.certificates_end().is_some_and(|(_, days_left)| days_left < i64::from(SOON));
     soon && cx.can.renew && cx.can.again
 }
 

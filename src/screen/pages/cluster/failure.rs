@@ -67,44 +67,44 @@ impl Trouble {
     /// The choices, in the order shown.
     #[must_use]
     pub fn ways(&self, cx: &Context) -> Vec<WayOut> {
-        let mut ways = Vec::new();
+        let mut actions = Vec::new();
         // Trying again would be the same.
         let refused = cx.run.ended == Some(Ended::Refused);
         if cx.can.again && cx.can.renew && cx.certificates_expired() {
-            ways.push(WayOut::Renew);
+            actions.push(WayOut::Renew);
         } else if cx.can.again && (needs_repair(&cx.run) || live::ill(cx).is_some() && !refused) {
-            ways.push(WayOut::Repair);
+            actions.push(WayOut::Repair);
         }
         if refused && cx.can.again && cx.run.findings.iter().any(|f| f.id == "lost-quorum") {
-            ways.push(WayOut::Recover);
+            actions.push(WayOut::Recover);
         }
         if !cx.run_gone && cx.run.ended.is_none() || cx.can.again {
-            ways.push(WayOut::Again);
+            actions.push(WayOut::Again);
         }
         if !cx.run_gone && !cx.run.over {
-            ways.extend((0..self.remedies(cx).len()).map(WayOut::Remedy));
+            actions.extend((0..self.remedies(cx).len()).map(WayOut::Remedy));
         }
         if self.fault(cx).and_then(|f| f.node).is_some() && cx.can.by_hand {
-            ways.push(WayOut::Shell);
+            actions.push(WayOut::Shell);
         }
         if cx.can.archive && cx.practice() {
-            ways.push(WayOut::Watch(cx.step().unwrap_or(Step::Preflight)));
+            actions.push(WayOut::Watch(cx.step().unwrap_or(Step::Preflight)));
         }
-        ways.push(WayOut::Leave);
+        actions.push(WayOut::Leave);
         let up = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
         // Undoing a setup resets the cluster, which would be the end of one that existed before.
         let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
         if up && is_setup && cx.run.went && cx.can.again {
-            ways.push(WayOut::TakeBack);
+            actions.push(WayOut::TakeBack);
         }
-        ways
+        actions
     }
 
     /// Selects the failed node, so that `l` shows its log.
     pub(crate) fn select_node(&mut self, cx: &mut Context) {
         let name = self.fault(cx).and_then(|f| f.node);
-        let at = name.and_then(|name| cx.run.nodes.iter().position(|n| n.plan.name == name));
-        cx.node = at.unwrap_or(cx.node);
+        let index = name.and_then(|name| cx.run.nodes.iter().position(|n| n.plan.name == name));
+        cx.node = index.unwrap_or(cx.node);
     }
 
     fn take(&mut self, cx: &mut Context) -> Vec<Effect> {
@@ -115,7 +115,7 @@ impl Trouble {
                 vec![Effect::Exit(Exit::Operate { operation: &RECOVER, node: cx.node })]
             }
             Some(WayOut::Again) => again(cx),
-            Some(WayOut::Remedy(at)) => self.remedy(cx, *at),
+            Some(WayOut::Remedy(index)) => self.remedy(cx, *index),
             Some(WayOut::Shell) => {
                 self.select_node(cx);
                 vec![Effect::Open(Open::Shell)]
@@ -131,9 +131,9 @@ impl Trouble {
     }
 
     /// Copies packages at once, because nothing else changes. A file is shown before it is written.
-    fn remedy(&mut self, cx: &mut Context, at: usize) -> Vec<Effect> {
+    fn remedy(&mut self, cx: &mut Context, index: usize) -> Vec<Effect> {
         let node = self.fault(cx).and_then(|f| f.node);
-        let Some((node, remedy)) = node.zip(self.remedies(cx).get(at).cloned()) else {
+        let Some((node, remedy)) = node.zip(self.remedies(cx).get(index).cloned()) else {
             return Vec::new();
         };
         if let Remedy::File { .. } = remedy {
@@ -153,32 +153,33 @@ impl Trouble {
 impl Trouble {
     /// There is no hurry, unless an existing cluster has lost members.
     pub(super) fn status_line(cx: &Context) -> String {
-        let (all, need) = (cx.run.nodes.len(), cx.run.quorum());
+        let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
         // Until the members are asked, the survey says whether etcd is running.
-        let runs = |n: &&NodeState| n.up() || n.seen.as_ref().is_some_and(NodeSeen::runs);
+        let is_running = |n: &&NodeState| n.up() || n.seen.as_ref().is_some_and(NodeSeen::runs);
         let exists = cx.run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
-        match cx.run.nodes.iter().filter(runs).count() {
+        match cx.run.nodes.iter().filter(is_running).count() {
             // Each etcd is running, but not for its clients.
-            up if up == all && live::ill(cx).is_some() => {
+            up if up == total && live::ill(cx).is_some() => {
                 return "Nothing changes until you say go.".to_owned();
             }
-            up if up == all || up == 0 && !exists => {}
+            up if up == total || up == 0 && !exists => {}
             0 => return "No member is up: there are no reads and no writes.".to_owned(),
-            up if up < need => {
-                return format!("Only {up} of {all} members are up, and writes need {need}.");
+            up if up < quorum => {
+                return format!("Only {up} of {total} members are up, and writes need {quorum}.");
             }
-            up => return format!("{up} of {all} members are up. Writes still work."),
+            up => return format!("{up} of {total} members are up. Writes still work."),
         }
-        let then = if cx.run.ended.is_some() { "Nothing is running." } else { "The others wait." };
-        format!("{then} You have all the time you want.")
+        let activity =
+            if cx.run.ended.is_some() { "Nothing is running." } else { "The others wait." };
+        format!("{activity} You have all the time you want.")
     }
 
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let word = match self.ways(cx).get(self.way) {
+        let label = match self.ways(cx).get(self.way) {
             Some(WayOut::Renew) => "renew",
             Some(WayOut::Repair | WayOut::Recover) => "see the plan",
             Some(WayOut::Again) => "try again",
-            Some(WayOut::Remedy(at)) => match self.remedies(cx).get(*at) {
+            Some(WayOut::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",
                 _ => "copy them",
             },
@@ -188,7 +189,7 @@ impl Trouble {
             _ => "leave",
         };
         let mut key_hints =
-            vec![KeyHint::new(&[Command::Enter], word), KeyHint::arrows_up_down("choose")];
+            vec![KeyHint::new(&[Command::Enter], label), KeyHint::arrows_up_down("choose")];
         if faults(cx).len() > 1 {
             key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "next problem"));
         }
@@ -231,8 +232,8 @@ impl Trouble {
     }
 
     /// Applies a remedy once the user has approved the file.
-    pub(super) fn answered(&mut self, about: About) -> Vec<Effect> {
-        match about {
+    pub(super) fn answered(&mut self, kind: About) -> Vec<Effect> {
+        match kind {
             About::Remedy { node, remedy } => self.taken(node, remedy),
             _ => Vec::new(),
         }
@@ -248,8 +249,8 @@ fn can_go_back(cx: &Context) -> bool {
 fn again(cx: &mut Context) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter();
     let failed: Vec<_> = nodes.filter(|n| n.failed()).map(|n| n.plan.name.clone()).collect();
-    let over = matches!(cx.run.ended, Some(Ended::Refused | Ended::Stopped));
-    if cx.run_gone || over || failed.is_empty() {
+    let ended = matches!(cx.run.ended, Some(Ended::Refused | Ended::Stopped));
+    if cx.run_gone || ended || failed.is_empty() {
         return vec![Effect::Exit(Exit::Again)];
     }
     let retries = failed.into_iter().map(|node| Effect::Order(Order::Retry(node)));
@@ -257,8 +258,8 @@ fn again(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// Says where the support bundle is, or why it was not saved.
-pub(crate) fn bundled(cx: &mut Context, how: Result<String, String>) {
-    cx.said = Some(match how {
+pub(crate) fn bundled(cx: &mut Context, result: Result<String, String>) {
+    cx.said = Some(match result {
         Ok(path) => format!("Support bundle saved: {path}"),
         Err(error) => format!("The support bundle was not saved: {error}."),
     });

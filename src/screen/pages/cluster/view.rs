@@ -37,38 +37,38 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
 }
 
 fn side_by_side(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let titles: Vec<_> = choices(cx).into_iter().map(|next| next.title(cx)).collect();
+    let titles: Vec<_> = choices(cx).into_iter().map(|action| action.title(cx)).collect();
     let row = in_a_row(cx);
-    for (nth, some) in titles.chunks(row).enumerate() {
+    for (nth, chunk) in titles.chunks(row).enumerate() {
         let mut line = Line::default();
-        for (at, title) in (nth * row..).zip(some) {
-            let (pointer, style) = theme.pointer(at == page.choice);
+        for (index, title) in (nth * row..).zip(chunk) {
+            let (pointer, style) = theme.pointer(index == page.choice);
             // Align each choice with the one above or below it.
-            let below = titles.get(at + row).or_else(|| titles.get(at.wrapping_sub(row)));
-            let wide = below.map_or(0, |title| text::width(title));
+            let below = titles.get(index + row).or_else(|| titles.get(index.wrapping_sub(row)));
+            let neighbor_width = below.map_or(0, |title| text::width(title));
             line.push_span(pointer);
             line.push_span(Span::styled(title.clone(), style));
-            line.push_span(" ".repeat(wide.saturating_sub(text::width(title))));
+            line.push_span(" ".repeat(neighbor_width.saturating_sub(text::width(title))));
         }
         writer.line(line);
     }
 }
 
 fn one_below_the_other(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    for (at, next) in choices(cx).into_iter().enumerate() {
-        let told = (next.title(cx), next.about(cx).into());
-        choice(writer, theme, at == page.choice, told, 38);
+    for (index, action) in choices(cx).into_iter().enumerate() {
+        let entry = (action.title(cx), action.about(cx).into());
+        choice(writer, theme, index == page.choice, entry, 38);
     }
 }
 
 /// The cluster's current health, and what it means.
 pub(super) fn now(status: &Status, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let sign = match status.health() {
+    let symbol = match status.health() {
         Health::Healthy => theme.ok(),
         Health::Degraded => theme.warning(),
         Health::NoWrites | Health::Unknown => theme.wrong(),
     };
-    writer.put(3, Line::from(sign));
+    writer.put(3, Line::from(symbol));
     writer.wrapped("     ", "     ", &status.says(), theme.strong);
 }
 
@@ -76,19 +76,19 @@ pub(super) fn now(status: &Status, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn causes(cx: &Context, writer: &mut RowWriter<'_>) {
     let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
     for member in live::down(cx) {
-        let why = live::why(cx, member).map(|why| why.says.clone());
-        let Some(why) = why.or_else(|| member.trouble()) else { continue };
-        match causes.iter_mut().find(|(known, _)| *known == why) {
+        let cause = live::why(cx, member).map(|cause| cause.says.clone());
+        let Some(cause) = cause.or_else(|| member.trouble()) else { continue };
+        match causes.iter_mut().find(|(known, _)| *known == cause) {
             Some((_, members)) => members.push(&member.name),
-            None => causes.push((why, vec![&member.name])),
+            None => causes.push((cause, vec![&member.name])),
         }
     }
     let causes: Vec<_> =
-        causes.into_iter().map(|(why, members)| (together(&members), why)).collect();
-    let widest = causes.iter().map(|(who, _)| text::width(who)).max().unwrap_or_default();
-    for (who, why) in causes {
-        let lead = format!("   {}   ", text::fill(&who, widest));
-        writer.wrapped(&lead, &" ".repeat(text::width(&lead)), &why, Style::new());
+        causes.into_iter().map(|(cause, members)| (together(&members), cause)).collect();
+    let widest = causes.iter().map(|(names, _)| text::width(names)).max().unwrap_or_default();
+    for (names, cause) in causes {
+        let lead = format!("   {}   ", text::fill(&names, widest));
+        writer.wrapped(&lead, &" ".repeat(text::width(&lead)), &cause, Style::new());
     }
 }
 
@@ -96,10 +96,10 @@ fn causes(cx: &Context, writer: &mut RowWriter<'_>) {
 fn together(names: &[&str]) -> String {
     let ends: Vec<_> =
         names.iter().map(|name| name.rsplit_once('-').unwrap_or(("", name))).collect();
-    let alike =
-        ends.windows(2).all(|two| matches!(two, [(a, _), (b, _)] if a == b && !a.is_empty()));
+    let same_prefix =
+        ends.windows(2).all(|pair| matches!(pair, [(a, _), (b, _)] if a == b && !a.is_empty()));
     match names {
-        [first, ..] if alike => {
+        [first, ..] if same_prefix => {
             let rest = ends.iter().skip(1).map(|(_, end)| format!(", -{end}"));
             (*first).to_owned() + &rest.collect::<String>()
         }
@@ -114,32 +114,35 @@ fn proved(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         return now(status, theme, writer);
     }
     let is_new = run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
-    let all = run.nodes.len();
-    let (sign, words) = match proof(run) {
+    let total = run.nodes.len();
+    let (symbol, text) = match proof(run) {
         Proof::Nothing => (
             theme.warning(),
             "Not every member answered as it should. The table shows which.".to_owned(),
         ),
-        Proof::Healthy if is_new => (theme.ok(), format!("Your cluster is up. {}", can_lose(all))),
-        Proof::Healthy | Proof::Agrees => (theme.ok(), all_up(all)),
+        Proof::Healthy if is_new => {
+            (theme.ok(), format!("Your cluster is up. {}", can_lose(total)))
+        }
+        Proof::Healthy | Proof::Agrees => (theme.ok(), all_up(total)),
     };
-    writer.put(3, Line::from(sign));
-    writer.wrapped("     ", "     ", &words, theme.strong);
+    writer.put(3, Line::from(symbol));
+    writer.wrapped("     ", "     ", &text, theme.strong);
 }
 
-fn can_lose(all: usize) -> String {
-    match (all, fault_tolerance(all)) {
+fn can_lose(total: usize) -> String {
+    match (total, fault_tolerance(total)) {
         (1, _) => "It has one member, which must not fail.".to_owned(),
         (2, _) => "Neither of its two members may fail.".to_owned(),
-        (_, spare) => format!("You can lose {} of its {} members.", number(spare), number(all)),
+        (_, spare) => format!("You can lose {} of its {} members.", number(spare), number(total)),
     }
 }
 
 /// In the order of the cluster file.
 fn members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (mut members, _) = member_table::members(&cx.run);
-    let place = |name: &str| cx.run.nodes.iter().position(|node| node.plan.name.as_str() == name);
-    members.sort_by_key(|member| (place(&member.name).is_none(), place(&member.name)));
+    let position =
+        |name: &str| cx.run.nodes.iter().position(|node| node.plan.name.as_str() == name);
+    members.sort_by_key(|member| (position(&member.name).is_none(), position(&member.name)));
     let widest =
         members.iter().map(|member| role(cx, member).len()).max().unwrap_or_default().max(4);
     let role = |member: &KnownMember| format!("{:widest$}", role(cx, member));
@@ -151,14 +154,14 @@ fn members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn role(cx: &Context, member: &KnownMember) -> &'static str {
-    let now = live::member(cx, &member.name).map(|asked| asked.said.as_ref().ok());
+    let latest = live::member(cx, &member.name).map(|status| status.said.as_ref().ok());
     let node = cx.run.nodes.iter().find(|node| node.plan.name.as_str() == member.name);
-    let seen = now.unwrap_or_else(|| node.and_then(|node| node.member.as_ref()));
-    match (seen, node) {
+    let report = latest.unwrap_or_else(|| node.and_then(|node| node.member.as_ref()));
+    match (report, node) {
         _ if member.learner => "learner",
         (None, Some(_)) => "down",
-        (Some(seen), Some(node)) if seen.id != node.plan.id => "new ID",
-        (Some(seen), _) if seen.leader == Some(seen.id) => "leader",
+        (Some(report), Some(node)) if report.id != node.plan.id => "new ID",
+        (Some(report), _) if report.leader == Some(report.id) => "leader",
         _ => "",
     }
 }
@@ -169,7 +172,7 @@ fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         return kept(cx, theme, writer, true);
     }
     let run = &cx.run;
-    let all = run.nodes.len();
+    let total = run.nodes.len();
     version(cx, theme, writer);
     let paths: Vec<_> = run.nodes.iter().flat_map(|n| &n.paths).collect();
     let fault = paths.iter().find(|p| p.fault.is_some());
@@ -178,7 +181,7 @@ fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         None => writer.line(format!(
             "   Connections   all {} work: every member can reach the other {}",
             paths.len(),
-            number(all.saturating_sub(1))
+            number(total.saturating_sub(1))
         )),
         Some(p) => writer.line(Line::from(vec![
             "   Connections   ".into(),
@@ -192,18 +195,18 @@ fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if let Some(version) = cx.version().filter(|_| writer.left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
     }
-    if let Some(words) = done_by_you(run) {
-        let room = writer.width().saturating_sub(17);
-        writer.line(format!("   Done by you   {}", text::fit(&words, room)));
+    if let Some(text) = done_by_you(run) {
+        let available = writer.width().saturating_sub(17);
+        writer.line(format!("   Done by you   {}", text::fit(&text, available)));
     }
     if let [first, rest @ ..] = run.findings.as_slice() {
         let more =
             if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
-        let room = writer.width().saturating_sub(20 + text::width(&more));
+        let available = writer.width().saturating_sub(20 + text::width(&more));
         writer.line(Line::from(vec![
             "   Warning       ".into(),
             theme.warning(),
-            format!(" {}{more}", text::fit(&first.says, room)).into(),
+            format!(" {}{more}", text::fit(&first.says, available)).into(),
         ]));
     }
 }
@@ -211,8 +214,8 @@ fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let members = || {
         cx.run.nodes.iter().filter_map(|node| {
-            let now = live::member(cx, node.plan.name.as_str());
-            now.and_then(|asked| asked.said.as_ref().ok()).or(node.member.as_ref())
+            let latest = live::member(cx, node.plan.name.as_str());
+            latest.and_then(|status| status.said.as_ref().ok()).or(node.member.as_ref())
         })
     };
     let versions: BTreeSet<_> = members().map(|member| member.version).collect();
@@ -230,27 +233,27 @@ fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 /// When the certificates expire, and how fast the slowest disk is. `apart` gives each its own row.
-fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, apart: bool) {
+fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, separate_rows: bool) {
     let mut line = Line::default();
-    if let Some((day, left)) = cx.certificates_end() {
-        let soon = left < i64::from(SOON);
+    if let Some((day, days_left)) = cx.certificates_end() {
+        let soon = days_left < i64::from(SOON);
         line.push_span("   Certificates  ");
-        line.push_span(match left {
+        line.push_span(match days_left {
             ..0 => Span::styled(format!("expired {day}"), theme.bad),
-            _ if soon => format!("expire {day}, in {left} days").into(),
+            _ if soon => format!("expire {day}, in {days_left} days").into(),
             _ => format!("expire {day}").into(),
         });
         line.push_span(if soon { Span::styled("  ! ", theme.look) } else { "    ".into() });
     }
     if let Some((us, _)) = cx.run.nodes.iter().filter_map(|n| n.fsync).max() {
-        if apart && !line.spans.is_empty() {
+        if separate_rows && !line.spans.is_empty() {
             writer.line(std::mem::take(&mut line));
         }
         line.push_span(if line.spans.is_empty() { "   Disk          " } else { "Disk  " });
         line.push_span(format!("99% of writes within {}", text::millis(us)));
         if us > 10_000 {
             line.push_span(Span::styled(" !", theme.look));
-            if apart {
+            if separate_rows {
                 let fine = if cx.practice() { "; fine for practice" } else { "" };
                 line.push_span(format!(" (goal: 10 ms{fine})"));
             }
@@ -264,11 +267,11 @@ fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, apart: bool) {
 /// Where the files for Kubernetes go. Indented lines are names and commands, so they keep their
 /// line breaks.
 pub(crate) fn kubernetes(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>) {
-    let room = writer.width().saturating_sub(4);
+    let available = writer.width().saturating_sub(4);
     let lines = page.kubernetes.lines().flat_map(|line| match line {
         "" => vec![String::new()],
-        _ if line.starts_with(' ') => text::broken(line, room),
-        _ => text::wrap(line, room, "", ""),
+        _ if line.starts_with(' ') => text::broken(line, available),
+        _ => text::wrap(line, available, "", ""),
     });
     writer.blank();
     for line in lines.skip(cx.scrolled) {

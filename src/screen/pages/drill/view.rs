@@ -38,21 +38,21 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWri
     }
     writer.blank();
     if let Some(drill) = &cx.run.drill {
-        let beyond = drill.most > cx.run.nodes.len() - cx.run.quorum();
-        bars(drill, beyond, theme, &mut writer);
+        let quorum_lost = drill.most > cx.run.nodes.len() - cx.run.quorum();
+        bars(drill, quorum_lost, theme, &mut writer);
         if roomy {
             writer.blank();
         }
-        if let Some(words) = verdict(drill, no_quorum(cx)) {
-            writer.line(Span::styled(format!("   {words}"), theme.strong));
+        if let Some(text) = verdict(drill, no_quorum(cx)) {
+            writer.line(Span::styled(format!("   {text}"), theme.strong));
         }
     }
     writer.down_to(1);
     let mut line = Line::default();
-    for (at, next) in choices(cx).into_iter().enumerate() {
-        let (pointer, style) = theme.pointer(at == page.choice);
+    for (index, action) in choices(cx).into_iter().enumerate() {
+        let (pointer, style) = theme.pointer(index == page.choice);
         line.push_span(pointer);
-        line.push_span(Span::styled(next.title(), style));
+        line.push_span(Span::styled(action.title(), style));
         line.push_span("  ");
     }
     writer.line(line);
@@ -60,13 +60,13 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWri
 
 /// Says what can happen, and that a timer restarts the member.
 fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
-    let (all, quorum) = (cx.run.nodes.len(), cx.run.quorum());
+    let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
     let drill = cx.run.drill.as_ref().filter(|d| !d.ended);
     let stopped = drill.map_or(0, |d| d.stopped().count()).max(1);
-    let may = all - quorum;
-    let whose = drill.and_then(|d| d.stopped().last().map(|m| m.node.clone()));
-    let whose = whose.or_else(|| leader(cx)).map(|n| n.to_string()).unwrap_or_default();
-    let verdict = if stopped <= may { "safe" } else { "no quorum" };
+    let tolerance = total - quorum;
+    let target = drill.and_then(|d| d.stopped().last().map(|m| m.node.clone()));
+    let target = target.or_else(|| leader(cx)).map(|n| n.to_string()).unwrap_or_default();
+    let verdict = if stopped <= tolerance { "safe" } else { "no quorum" };
     writer.line(if page.breaks {
         "   Stop members one by one while clients read and write. What happens?"
     } else {
@@ -76,9 +76,9 @@ fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
         "   ",
         "   ",
         &format!(
-            "{} can fail and you stop {}: {verdict}. A timer on {whose} restarts it after 60 s, even \
+            "{} can fail and you stop {}: {verdict}. A timer on {target} restarts it after 60 s, even \
              if you close this window.",
-            text::capital(&number(may)),
+            text::capital(&number(tolerance)),
             number(stopped)
         ),
         Style::new(),
@@ -88,24 +88,27 @@ fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
 fn member(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
     let name = text::fill(node.plan.name.as_str(), 12);
     let clock = |ms: u64| {
-        let at = cx.clock(ms).unwrap_or_default();
-        text::fill(&format!("{at}.{}", ms % 1000 / 100), 12)
+        let time = cx.clock(ms).unwrap_or_default();
+        text::fill(&format!("{time}.{}", ms % 1000 / 100), 12)
     };
     let mut line = Line::from(format!("   {name} "));
     let drill = cx.run.drill.as_ref();
-    let seen = drill.and_then(|d| d.member(&node.plan.name));
-    let leads = drill.and_then(|d| d.leads.as_ref());
-    if let Some((seen, (ms, led))) = seen.and_then(|s| Some((s, s.stopped?))) {
+    let state = drill.and_then(|d| d.member(&node.plan.name));
+    let leadership = drill.and_then(|d| d.leads.as_ref());
+    if let Some((state, (ms, was_leader))) = state.and_then(|s| Some((s, s.stopped?))) {
         line.push_span(theme.wrong());
-        let word = if seen.starting { "starting" } else { "stopped by you" };
-        line.push_span(Span::styled(format!(" {} {}", text::fill(word, 15), clock(ms)), theme.bad));
-        if led {
-            line.push_span(format!("was leader, term {}", seen.term));
+        let label = if state.starting { "starting" } else { "stopped by you" };
+        line.push_span(Span::styled(
+            format!(" {} {}", text::fill(label, 15), clock(ms)),
+            theme.bad,
+        ));
+        if was_leader {
+            line.push_span(format!("was leader, term {}", state.term));
         }
         return line;
     }
     line.push_span(Span::styled("●", theme.good));
-    match leads {
+    match leadership {
         _ if no_quorum(cx) => line.push_span(" running; no majority, so no leader"),
         Some((name, ms, term, followers)) if *name == node.plan.name => {
             let short: Vec<_> = followers
@@ -118,7 +121,7 @@ fn member(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
         None if leader(cx).as_ref() == Some(&node.plan.name) => line.push_span(" leader"),
         _ => {
             line.push_span(format!(" {}", text::fill("follower", 15)));
-            line.push_span(match seen.map(|s| (s.back, s.caught_up)) {
+            line.push_span(match state.map(|s| (s.back, s.caught_up)) {
                 Some((Some(_), false)) => " back, catching up",
                 Some((Some(true), true)) => " restarted by its timer, caught up",
                 Some((Some(false), true)) => " back, caught up",
@@ -149,15 +152,16 @@ fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
     };
     let mut cells: Vec<Option<Pulse>> = vec![None; WIDE];
     for (ms, pulse) in &drill.pulses {
-        let at = ms.checked_sub(start).and_then(|d| usize::try_from(d / 100).ok());
-        if let Some(cell) = at.and_then(|at| cells.get_mut(at)) {
+        let index = ms.checked_sub(start).and_then(|d| usize::try_from(d / 100).ok());
+        if let Some(cell) = index.and_then(|index| cells.get_mut(index)) {
             cell.get_or_insert_default().then(pulse);
         }
     }
     // Rounding can leave a cell without a pulse; it repeats the one before.
-    for at in 1..cells.len() {
-        let (before, after) = (cells.get(at - 1).copied().flatten(), cells.get(at + 1).copied());
-        if let Some(cell) = cells.get_mut(at)
+    for index in 1..cells.len() {
+        let (before, after) =
+            (cells.get(index - 1).copied().flatten(), cells.get(index + 1).copied());
+        if let Some(cell) = cells.get_mut(index)
             && cell.is_none()
             && after.flatten().is_some()
         {
@@ -167,22 +171,22 @@ fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
     (start, cells)
 }
 
-fn bars(drill: &DrillState, beyond: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (start, cells) = window(drill);
     let cell_of = |ms: u64| {
-        let at = usize::try_from(ms.checked_sub(start)? / 100).ok()?;
-        (at < WIDE).then_some(at)
+        let index = usize::try_from(ms.checked_sub(start)? / 100).ok()?;
+        (index < WIDE).then_some(index)
     };
     let stop = drill.stop_ms.and_then(cell_of);
     let gap = drill.gap.and_then(|(.., ms)| cell_of(ms));
     let gap = gap.filter(|gap| stop.is_none_or(|stop| *gap > stop));
-    let put = |line: &mut String, column: usize, words: &str| {
+    let put = |line: &mut String, column: usize, text: &str| {
         let pad = column.saturating_sub(text::width(line));
         line.push_str(&" ".repeat(pad));
-        line.push_str(words);
+        line.push_str(text);
     };
     let lead = 11;
-    let column = |at: usize| lead + at + usize::from(stop.is_some_and(|s| at > s));
+    let column = |index: usize| lead + index + usize::from(stop.is_some_and(|s| index > s));
     let mut marks = String::new();
     if let Some(stop) = stop {
         put(&mut marks, (lead + stop).saturating_sub(8), "stopped │");
@@ -197,14 +201,14 @@ fn bars(drill: &DrillState, beyond: bool, theme: &Theme, writer: &mut RowWriter<
         ("writes", |p| p.written, format!("{} ok, {lost} lost", total.written)),
         ("reads", |p| p.read, format!("{} ok, {} wrong", total.read, total.wrong)),
     ];
-    if beyond {
+    if quorum_lost {
         // Local reads are only tried while there is no quorum.
         rows.push(("local", |p| p.plain, format!("{} answered", total.plain)));
     }
-    for (name, of, words) in rows {
+    for (name, count, text) in rows {
         let mut line = Line::from(format!("   {}", text::fill(name, lead - 3)));
-        for (at, cell) in cells.iter().enumerate() {
-            if stop == Some(at) || gap == Some(at) {
+        for (index, cell) in cells.iter().enumerate() {
+            if stop == Some(index) || gap == Some(index) {
                 line.push_span("│");
             }
             line.push_span(match cell {
@@ -214,15 +218,15 @@ fn bars(drill: &DrillState, beyond: bool, theme: &Theme, writer: &mut RowWriter<
                 None => Span::raw(" "),
             });
         }
-        line.push_span(format!(" {words}"));
+        line.push_span(format!(" {text}"));
         writer.line(line);
     }
     let mut axis = String::new();
     if let Some(stop) = stop {
         put(&mut axis, lead + stop, "0");
     }
-    if let (Some(at), Some((ms, ..))) = (gap, drill.gap) {
-        put(&mut axis, column(at) + 1, &format!("+{}", seconds(ms)));
+    if let (Some(index), Some((ms, ..))) = (gap, drill.gap) {
+        put(&mut axis, column(index) + 1, &format!("+{}", seconds(ms)));
     }
     writer.line(axis);
 }
@@ -234,23 +238,23 @@ fn verdict(drill: &DrillState, no_quorum: bool) -> Option<String> {
     }
     if no_quorum {
         let waiting = drill.total.waiting;
-        let plain = match drill.plain {
+        let local_reads = match drill.plain {
             None | Some(0) => "No local read has succeeded yet.".to_owned(),
-            Some(plain) => format!("Local reads still work: {plain} so far."),
+            Some(local_reads) => format!("Local reads still work: {local_reads} so far."),
         };
-        return Some(format!("No quorum: {waiting} writes waiting. {plain}"));
+        return Some(format!("No quorum: {waiting} writes waiting. {local_reads}"));
     }
     let lost = match drill.checked {
         None => "All are checked at the end".to_owned(),
         Some((_, 0)) => "None was lost".to_owned(),
-        Some((of, lost)) => format!("{lost} of {of} were LOST"),
+        Some((checked, lost)) => format!("{lost} of {checked} were LOST"),
     };
     match (drill.gap, drill.checked) {
         (Some((ms, waited, _)), _) => {
             Some(format!("{} without a leader: {waited} writes had to wait. {lost}.", seconds(ms)))
         }
         // The member was back so fast that there is no gap to report.
-        (None, Some((of, _))) => Some(format!("All {of} writes were checked. {lost}.")),
+        (None, Some((checked, _))) => Some(format!("All {checked} writes were checked. {lost}.")),
         (None, None) => None,
     }
 }

@@ -36,35 +36,35 @@ const MEANS: [&str; 6] = [
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.etcd.form;
     writer.blank();
-    for (at, means) in MEANS.into_iter().enumerate() {
-        let label = form.fields.get(at).map(|f| f.label).unwrap_or_default();
-        let (pointer, _) = theme.pointer(form.at == at);
+    for (index, description) in MEANS.into_iter().enumerate() {
+        let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
+        let (pointer, _) = theme.pointer(form.at == index);
         let mut line = Line::from(vec![pointer, text::fill(label, 17).into()]);
-        if at == PURPOSE {
+        if index == PURPOSE {
             line.extend(purposes(cx, theme));
             writer.line(line);
             continue;
         }
-        let room = FIELD + writer.width().saturating_sub(80);
-        line.extend(field::spans(form, at, room, theme));
-        let package = at == SOURCE && purpose::chosen(&cx.etcd) == Ok(Purpose::Lab);
-        let means = if package { "not needed for the package" } else { means };
-        line.push_span(text::fit(means, writer.width().saturating_sub(20 + room)));
+        let available = FIELD + writer.width().saturating_sub(80);
+        line.extend(field::spans(form, index, available, theme));
+        let package = index == SOURCE && purpose::chosen(&cx.etcd) == Ok(Purpose::Lab);
+        let description = if package { "not needed for the package" } else { description };
+        line.push_span(text::fit(description, writer.width().saturating_sub(20 + available)));
         writer.line(line);
     }
     writer.blank();
     table(cx, theme, &mut writer);
-    for (verdict, says) in notes(cx) {
+    for (verdict, message) in notes(cx) {
         // Leave a row for the button.
         if writer.left() <= 1 {
             break;
         }
         writer.put(3, theme.verdict(verdict));
-        let lines = text::wrap(&says, writer.width().saturating_sub(1), "     ", "     ");
-        let room = writer.left().saturating_sub(1);
-        for line in lines.into_iter().take(room) {
-            let words = line.get(5..).unwrap_or_default().to_owned();
-            writer.put(5, words);
+        let lines = text::wrap(&message, writer.width().saturating_sub(1), "     ", "     ");
+        let available = writer.left().saturating_sub(1);
+        for line in lines.into_iter().take(available) {
+            let text = line.get(5..).unwrap_or_default().to_owned();
+            writer.put(5, text);
             writer.blank();
         }
     }
@@ -74,24 +74,24 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 /// What the cluster can be used for, with the choice in brackets.
 fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
-    let marked = form.at == PURPOSE;
+    let selected = form.at == PURPOSE;
     let chosen = purpose::chosen(&cx.etcd);
     let mut spans = Vec::new();
     for choice in Purpose::ALL {
-        let typed = matches!(choice, Purpose::Release(_));
-        let here = match chosen {
-            _ if marked && form.editing() => typed,
-            Ok(Purpose::Release(_)) | Err(_) => typed,
+        let is_version = matches!(choice, Purpose::Release(_));
+        let is_current = match chosen {
+            _ if selected && form.editing() => is_version,
+            Ok(Purpose::Release(_)) | Err(_) => is_version,
             Ok(chosen) => chosen == choice,
         };
-        if !here {
+        if !is_current {
             spans.push(format!(" {}   ", choice.title()).into());
-        } else if typed {
+        } else if is_version {
             spans.push("[".into());
             spans.extend(field::spans(form, PURPOSE, VERSION, theme));
             spans.push("]".into());
         } else {
-            let style = if marked { theme.marked } else { theme.strong };
+            let style = if selected { theme.marked } else { theme.strong };
             spans.extend(["[".into(), Span::styled(choice.title(), style), "]  ".into()]);
         }
     }
@@ -102,10 +102,10 @@ fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
 fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let machines = machines(cx);
     let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
-    let name = longest.clamp(10, 14) + 2;
+    let name_width = longest.clamp(10, 14) + 2;
     let head = format!(
         "   {}{:<11}{:<14}{:<9}{:<10}ALREADY THERE",
-        text::fill("NODE", name),
+        text::fill("NODE", name_width),
         "SYSTEM",
         "APT OFFERS",
         "FREE",
@@ -117,38 +117,38 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         if writer.left() <= 2 {
             break;
         }
-        writer.line(row(machine, name, theme));
+        writer.line(row(machine, name_width, theme));
     }
     if writer.width() < 108 && predicted(cx).is_none() {
-        let says = nodes::members(&cx.nodes.form).err();
-        if let Some(says) = says {
-            writer.line(format!("   {}", text::fit(&says, writer.width().saturating_sub(4))));
+        let message = nodes::members(&cx.nodes.form).err();
+        if let Some(message) = message {
+            writer.line(format!("   {}", text::fit(&message, writer.width().saturating_sub(4))));
         }
     }
 }
 
-fn row(machine: &Machine<'_>, name: usize, theme: &Theme) -> Line<'static> {
-    let mut line = Line::from(format!("   {}", text::fill(machine.name.as_str(), name)));
-    let seen = match &machine.standing {
-        Standing::Seen(seen) => seen,
+fn row(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
+    let mut line = Line::from(format!("   {}", text::fill(machine.name.as_str(), name_width)));
+    let summary = match &machine.standing {
+        Standing::Seen(summary) => summary,
         Standing::Asked => {
             line.push_span(theme.running());
             line.push_span(" checking");
             return line;
         }
-        Standing::Unknown(why) => {
-            line.push_span(format!("· {}", text::fit(why, 55)));
+        Standing::Unknown(reason) => {
+            line.push_span(format!("· {}", text::fit(reason, 55)));
             return line;
         }
     };
-    let sign = |ok: bool| if ok { theme.ok() } else { theme.warning() };
-    line.push_span(text::fill(&seen.system, 11));
-    line.push_span(text::fill(&seen.etcd, 14));
-    line.push_span(text::fill(&seen.free, 9));
-    line.push_span(sign(!seen.skewed));
-    line.push_span(format!(" {}", text::fill(&seen.clock, 8)));
-    let style = if seen.foreign { theme.look } else { Style::new() };
-    line.push_span(Span::styled(text::fit(&seen.there, 18), style));
+    let symbol = |ok: bool| if ok { theme.ok() } else { theme.warning() };
+    line.push_span(text::fill(&summary.system, 11));
+    line.push_span(text::fill(&summary.etcd, 14));
+    line.push_span(text::fill(&summary.free, 9));
+    line.push_span(symbol(!summary.skewed));
+    line.push_span(format!(" {}", text::fill(&summary.clock, 8)));
+    let style = if summary.foreign { theme.look } else { Style::new() };
+    line.push_span(Span::styled(text::fit(&summary.there, 18), style));
     line
 }
 
@@ -192,7 +192,9 @@ pub(super) fn token(cx: &Context) -> Vec<String> {
     ];
     if let Some(identity) = predicted(cx) {
         lines.push("With this token, the IDs will be".to_owned());
-        lines.extend(identity.members.iter().map(|(name, id)| format!("  {id}  {name}")));
+        lines.extend(
+            identity.members.iter().map(|(name_width, id)| format!("  {id}  {name_width}")),
+        );
         lines.push(format!("  {}  cluster", identity.cluster));
         lines.push(String::new());
     }

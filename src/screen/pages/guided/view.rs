@@ -47,23 +47,23 @@ pub(crate) fn draw(
         None => told_of(step, &lesson(step), cells_left, rows).into(),
     };
     for (label, lines) in lesson_of_step {
-        for (at, line) in lines.into_iter().enumerate() {
-            writer.put(3, Span::styled(if at == 0 { label } else { "" }, theme.strong));
+        for (index, line) in lines.into_iter().enumerate() {
+            writer.put(3, Span::styled(if index == 0 { label } else { "" }, theme.strong));
             writer.put(WORDS, line);
             writer.blank();
         }
     }
-    let most = above.min(grid::rows(cx));
-    writer.down_to(cells(below + most + usize::from(above > most)));
-    grid::draw(cx, theme, &mut writer, most);
+    let max_rows = above.min(grid::rows(cx));
+    writer.down_to(cells(below + max_rows + usize::from(above > max_rows)));
+    grid::draw(cx, theme, &mut writer, max_rows);
     writer.down_to(cells(below));
     if choices.is_empty() && page.under_way(cx) {
         return log::beside_the_grid(cx, theme, writer, log_below);
     }
-    let told: Vec<_> = choices.iter().map(|way| told(page, cx, way)).collect();
-    let widest = told.iter().map(|(title, _)| text::width(title) + 2).max().unwrap_or_default();
-    for (at, told) in told.into_iter().enumerate() {
-        choice(&mut writer, theme, at == page.choice, told, widest.clamp(30, WIDEST));
+    let entry: Vec<_> = choices.iter().map(|option| told(page, cx, option)).collect();
+    let widest = entry.iter().map(|(title, _)| text::width(title) + 2).max().unwrap_or_default();
+    for (index, entry) in entry.into_iter().enumerate() {
+        choice(&mut writer, theme, index == page.choice, entry, widest.clamp(30, WIDEST));
     }
 }
 
@@ -108,17 +108,18 @@ fn told_of(
     width: usize,
     rows: usize,
 ) -> [(&'static str, Vec<Line<'static>>); 4] {
-    let mut left = rows;
+    let mut remaining = rows;
     let mut take = |mut lines: Vec<Line<'static>>| {
-        lines.truncate(left);
-        left -= lines.len();
+        lines.truncate(remaining);
+        remaining -= lines.len();
         lines
     };
     let (lab, quorate) = in_short(step);
     let (lab, quorate) = (vec![Line::raw(lab)], vec![Line::raw(quorate)]);
     let why = take(sentences(&lesson.why, width, rows.saturating_sub(lab.len() + quorate.len())));
     let (lab, quorate) = (take(lab), take(quorate));
-    let because = if left > 1 { sentences(&lesson.because, width, left) } else { Vec::new() };
+    let because =
+        if remaining > 1 { sentences(&lesson.because, width, remaining) } else { Vec::new() };
     [("Why", why), ("The lab", lab), ("quorate", quorate), ("Because", because)]
 }
 
@@ -137,45 +138,45 @@ fn with_file(
     rows: usize,
 ) -> Vec<(&'static str, Vec<Line<'static>>)> {
     let why = sentences(&lesson.why, width, 2);
-    let room = rows.saturating_sub(why.len());
-    let shown = if file.len() > room { room.saturating_sub(1) } else { file.len() };
+    let available = rows.saturating_sub(why.len());
+    let shown = if file.len() > available { available.saturating_sub(1) } else { file.len() };
     let mut lines: Vec<_> = file.iter().take(shown).map(|l| text::fit(l, width).into()).collect();
     let more = file.len() - shown;
-    if more > 0 && room > 0 {
+    if more > 0 && available > 0 {
         lines.push(format!("… and {more} more lines of {}: d", env_file::PATH).into());
     }
     vec![("Why", why), ("The file", lines)]
 }
 
 /// As many whole sentences as fit in `most` lines. If the first is too long, its beginning.
-fn sentences(blocks: &[Block<'_>], cells: usize, most: usize) -> Vec<Line<'static>> {
-    let Some(Block::Text(words)) = blocks.first() else { return Vec::new() };
-    let words = words.split_whitespace().collect::<Vec<_>>().join(" ");
-    let ends = words.match_indices(". ").map(|(at, _)| at + 1).chain([words.len()]);
-    let fits = ends.filter_map(|end| Some(prose::lines(&Block::Text(words.get(..end)?), cells)));
-    let fits = fits.take_while(|lines| lines.len() <= most).last();
+fn sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'static>> {
+    let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let ends = text.match_indices(". ").map(|(index, _)| index + 1).chain([text.len()]);
+    let fits = ends.filter_map(|end| Some(prose::lines(&Block::Text(text.get(..end)?), cells)));
+    let fits = fits.take_while(|lines| lines.len() <= max_rows).last();
     fits.unwrap_or_else(|| {
-        prose::lines(&Block::Text(&words), cells).into_iter().take(most).collect()
+        prose::lines(&Block::Text(&text), cells).into_iter().take(max_rows).collect()
     })
 }
 
-fn told(page: &Guided, cx: &Context, way: &GuidedChoice) -> (String, String) {
-    let all = cx.run.nodes.len();
-    match way {
-        GuidedChoice::Do(nodes) if nodes.len() == all => {
-            (format!("Run it on all {}", number(all)), "checked before and after".to_owned())
+fn told(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) {
+    let total = cx.run.nodes.len();
+    match option {
+        GuidedChoice::Do(nodes) if nodes.len() == total => {
+            (format!("Run it on all {}", number(total)), "checked before and after".to_owned())
         }
         GuidedChoice::Do(nodes) if nodes.len() == 1 => {
             let node = nodes.first().map(ToString::to_string).unwrap_or_default();
             (format!("Run it on {node} first"), "then decide".to_owned())
         }
         GuidedChoice::Do(nodes) => {
-            let words = match first_done(cx, page.step(cx)) {
+            let text = match first_done(cx, page.step(cx)) {
                 Some((name, true)) => format!("as you did on {name}"),
                 Some((name, false)) => format!("as on {name}"),
                 None => "so that the first one is not alone".to_owned(),
             };
-            (format!("Run it on the other {}", number(nodes.len())), words)
+            (format!("Run it on the other {}", number(nodes.len())), text)
         }
         GuidedChoice::ByHand(node) => {
             (format!("Do it by hand on {node}"), "with a checklist above the shell".to_owned())
@@ -186,11 +187,12 @@ fn told(page: &Guided, cx: &Context, way: &GuidedChoice) -> (String, String) {
         GuidedChoice::Rest => {
             // The step shown may be done already.
             let first = cx.step().unwrap_or(page.step(cx));
-            let at = Step::BOOTSTRAP.iter().position(|s| *s == first).map_or(1, |at| at + 1);
-            let steps = match Step::BOOTSTRAP.len() - at {
+            let index =
+                Step::BOOTSTRAP.iter().position(|s| *s == first).map_or(1, |index| index + 1);
+            let steps = match Step::BOOTSTRAP.len() - index {
                 0 => String::new(),
-                1 => format!("{at} and {}; ", at + 1),
-                more => format!("{at} to {}; ", at + more),
+                1 => format!("{index} and {}; ", index + 1),
+                more => format!("{index} to {}; ", index + more),
             };
             ("Run all remaining steps".to_owned(), format!("{steps}p pauses"))
         }
@@ -211,9 +213,9 @@ mod tests {
     fn the_labs_command_is_in_the_lesson() {
         for step in Step::BOOTSTRAP.into_iter().skip(1) {
             let line = in_short(step).0.split('…');
-            let code = lesson(step).lab.iter().fold(String::new(), |all, block| match block {
-                Block::Code(code) => all + code,
-                Block::Text(_) => all,
+            let code = lesson(step).lab.iter().fold(String::new(), |total, block| match block {
+                Block::Code(code) => total + code,
+                Block::Text(_) => total,
             });
             assert!(line.clone().all(|part| code.contains(part.trim())), "{step:?}: {code}");
         }

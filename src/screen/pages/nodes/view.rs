@@ -29,18 +29,18 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
     );
     writer.line(Span::styled(head, theme.strong));
-    let all = rows(form);
-    let shown = writer.visible(all, form.row(), BELOW);
-    let hidden = all - shown.len();
+    let total = rows(form);
+    let shown = writer.visible(total, form.row(), BELOW);
+    let hidden = total - shown.len();
     for row in shown {
-        let marked = !form.on_button() && row == form.row();
-        let (pointer, _) = theme.pointer(marked);
+        let selected = !form.on_button() && row == form.row();
+        let (pointer, _) = theme.pointer(selected);
         let mut line = Line::from(vec![pointer, format!("{:<3}", row + 1).into()]);
         for (column, width) in [(0, NAME), (1, ADDRESS)] {
             line.extend(field::spans(form, row * COLUMNS + column, width, theme));
         }
-        let room = writer.width().saturating_sub(line.width() + 1);
-        line.extend(standing(cx, row, room, theme));
+        let available = writer.width().saturating_sub(line.width() + 1);
+        line.extend(standing(cx, row, available, theme));
         writer.line(line);
     }
     let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
@@ -49,26 +49,26 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
     pointed_at(cx, theme, &mut writer);
     writer.line(format!("   SSH         {}", way_in(cx)));
-    let by = match cx.access.user() {
+    let login_note = match cx.access.user() {
         "" => String::new(),
         user => format!("; quorate logs in as {user}"),
     };
-    let calls = format!("reach each other at ADDRESS{by}");
-    writer.line(format!("   Members     {}", text::fit(&calls, 65)));
-    writer.line(format!("   {:<12}{}.", text::capital(&number(all)), count(all)));
-    let missing = (0..all).filter(|row| member(form, *row).is_err()).count();
-    let words = match (missing, members(form)) {
+    let peer_note = format!("reach each other at ADDRESS{login_note}");
+    writer.line(format!("   Members     {}", text::fit(&peer_note, 65)));
+    writer.line(format!("   {:<12}{}.", text::capital(&number(total)), count(total)));
+    let missing = (0..total).filter(|row| member(form, *row).is_err()).count();
+    let text = match (missing, members(form)) {
         (0, Err(_)) => "Continue (duplicate row)".to_owned(),
         (0, Ok(_)) => "Continue".to_owned(),
         (1, _) => "Continue (1 row left)".to_owned(),
         (n, _) => format!("Continue ({n} rows left)"),
     };
-    buttons(&mut writer, theme, form.on_button(), words);
+    buttons(&mut writer, theme, form.on_button(), text);
 }
 
 /// The jump hosts from the user's SSH configuration, if there are any.
 fn way_in(cx: &Context) -> String {
-    let mut via: Vec<_> = cx.nodes.ways.values().flat_map(|way| &way.via).collect();
+    let mut via: Vec<_> = cx.nodes.ways.values().flat_map(|route| &route.via).collect();
     via.sort_unstable();
     via.dedup();
     let hosts: Vec<_> = via.into_iter().map(String::as_str).collect();
@@ -80,43 +80,43 @@ fn way_in(cx: &Context) -> String {
 }
 
 /// The row's status: the mistake in it, or how far the login got.
-fn standing(cx: &Context, row: usize, room: usize, theme: &Theme) -> Vec<Span<'static>> {
+fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.nodes.form;
     let address = match member(form, row) {
         Err(Wrong::Empty) => {
-            let asked = form.text(row * COLUMNS).parse().ok();
-            let asked = asked.is_some_and(|name| cx.nodes.ways.contains_key(&name));
-            return if asked && form.text(row * COLUMNS + 1).is_empty() {
+            let looked_up = form.text(row * COLUMNS).parse().ok();
+            let looked_up = looked_up.is_some_and(|name| cx.nodes.ways.contains_key(&name));
+            return if looked_up && form.text(row * COLUMNS + 1).is_empty() {
                 vec!["· your SSH config has no address for it".into()]
             } else {
                 vec!["·".into()]
             };
         }
         Err(Wrong::Typo(..)) => return vec![theme.wrong(), " not an address".into()],
-        Err(Wrong::Says(says)) => {
+        Err(Wrong::Says(message)) => {
             return vec![
                 theme.wrong(),
-                format!(" {}", text::fit(&says, room.saturating_sub(2))).into(),
+                format!(" {}", text::fit(&message, available.saturating_sub(2))).into(),
             ];
         }
         Ok((_, address)) => address,
     };
-    let cell = |sign: Span<'static>, words: &str, width: usize| {
-        vec![sign, format!(" {}", text::fill(words, width.saturating_sub(2))).into()]
+    let cell = |symbol: Span<'static>, text: &str, width: usize| {
+        vec![symbol, format!(" {}", text::fill(text, width.saturating_sub(2))).into()]
     };
-    let ahead = |width: usize| vec![Span::raw(text::fill("·", width))];
+    let pending = |width: usize| vec![Span::raw(text::fill("·", width))];
     match cx.nodes.tried.get(&address) {
         None => vec!["·".into()],
         Some(Tried::Trying) => [
             cell(theme.running(), "trying", REACHED),
-            ahead(KEY),
-            ahead(LOGIN),
-            ahead(ROOT),
+            pending(KEY),
+            pending(LOGIN),
+            pending(ROOT),
             vec!["·".into()],
         ]
         .concat(),
         Some(Tried::In { user, root, took_ms, facts, .. }) => {
-            let way = if root.starts_with("sudo") { "sudo" } else { root.as_str() };
+            let root_method = if root.starts_with("sudo") { "sudo" } else { root.as_str() };
             [
                 cell(
                     theme.ok(),
@@ -125,20 +125,24 @@ fn standing(cx: &Context, row: usize, room: usize, theme: &Theme) -> Vec<Span<'s
                 ),
                 cell(theme.ok(), "known", KEY),
                 cell(theme.ok(), user, LOGIN),
-                cell(theme.ok(), way, ROOT),
+                cell(theme.ok(), root_method, ROOT),
                 vec![facts.as_ref().map_or_else(|| "?".to_owned(), |f| short(&f.system())).into()],
             ]
             .concat()
         }
         Some(Tried::Out { at: Gate::Reach, reason }) => {
-            vec![theme.wrong(), format!(" {}", text::fit(reason, room.saturating_sub(2))).into()]
+            vec![
+                theme.wrong(),
+                format!(" {}", text::fit(reason, available.saturating_sub(2))).into(),
+            ]
         }
-        Some(Tried::Out { at, .. }) => {
-            let passed =
-                |gate: Gate, words: &str, width: usize| cell_at(*at, gate, words, width, theme);
+        Some(Tried::Out { at: failed_at, .. }) => {
+            let stage_cell = |stage: Gate, text: &str, width: usize| {
+                cell_at(*failed_at, stage, text, width, theme)
+            };
             [
                 cell(theme.ok(), "yes", REACHED),
-                match at {
+                match failed_at {
                     Gate::NewKey => cell(theme.warning(), "new", KEY),
                     Gate::WrongKey => cell(theme.wrong(), "changed", KEY),
                     _ => cell(theme.ok(), "known", KEY),
@@ -153,13 +157,19 @@ fn standing(cx: &Context, row: usize, room: usize, theme: &Theme) -> Vec<Span<'s
 }
 
 /// A stage of the login that succeeded, failed, or was not reached.
-fn cell_at(at: Gate, gate: Gate, words: &str, width: usize, theme: &Theme) -> Vec<Span<'static>> {
-    let (sign, words) = match at.cmp(&gate) {
+fn cell_at(
+    failed_at: Gate,
+    stage: Gate,
+    text: &str,
+    width: usize,
+    theme: &Theme,
+) -> Vec<Span<'static>> {
+    let (symbol, text) = match failed_at.cmp(&stage) {
         std::cmp::Ordering::Less => (Span::raw("·"), ""),
         std::cmp::Ordering::Equal => (theme.wrong(), "no"),
-        std::cmp::Ordering::Greater => (theme.ok(), words),
+        std::cmp::Ordering::Greater => (theme.ok(), text),
     };
-    vec![sign, format!(" {}", text::fill(words, width.saturating_sub(2))).into()]
+    vec![symbol, format!(" {}", text::fill(text, width.saturating_sub(2))).into()]
 }
 
 /// Shortens the system's name for a narrow column: `Deb 12`.
@@ -182,16 +192,16 @@ fn pointed_at(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         };
         writer.line(format!("   {}", text::fit(&format!("{pasted}{typos}"), 76)));
     }
-    if let Err(Wrong::Typo(mended, _)) = member(form, form.row())
+    if let Err(Wrong::Typo(corrected, _)) = member(form, form.row())
         && !form.on_button()
     {
         let text = form.text(form.row() * COLUMNS + 1);
-        let right = mended.to_string();
+        let expected = corrected.to_string();
         // The missing character belongs where the two first differ.
-        let at = text.bytes().zip(right.bytes()).take_while(|(a, b)| a == b).count();
+        let index = text.bytes().zip(expected.bytes()).take_while(|(a, b)| a == b).count();
         writer.line(Line::from(vec!["      ".into(), Span::styled(text.to_owned(), theme.bad)]));
-        let pad = " ".repeat(6 + at);
-        writer.line(format!("{pad}↑ Did you mean {right}? Press Enter to correct it."));
+        let pad = " ".repeat(6 + index);
+        writer.line(format!("{pad}↑ Did you mean {expected}? Press Enter to correct it."));
     }
     writer.blank();
 }
@@ -207,10 +217,10 @@ pub(super) fn this_row(cx: &Context) -> Vec<String> {
                 .to_owned(),
         ),
         Err(Wrong::Empty) => lines.push("This row is still empty.".to_owned()),
-        Err(Wrong::Says(says)) => lines.push(format!("{}.", text::capital(&says))),
-        Err(Wrong::Typo(mended, says)) => lines.extend([
+        Err(Wrong::Says(message)) => lines.push(format!("{}.", text::capital(&message))),
+        Err(Wrong::Typo(corrected, message)) => lines.extend([
             // It ends with a question mark, so it needs no period.
-            text::capital(&says),
+            text::capital(&message),
             String::new(),
             "The lab's own text has this typo: the colon between address and port is missing. etcd \
              would fail with"
@@ -220,7 +230,7 @@ pub(super) fn this_row(cx: &Context) -> Vec<String> {
             String::new(),
             "quorate builds that setting from this table, so the typo cannot come back.".to_owned(),
             String::new(),
-            format!("Press Enter to change it to {mended}."),
+            format!("Press Enter to change it to {corrected}."),
         ]),
         Ok((name, address)) => {
             match cx.nodes.tried.get(&address) {
@@ -238,15 +248,15 @@ pub(super) fn this_row(cx: &Context) -> Vec<String> {
                 }
                 Some(Tried::Trying) | None => lines.push(format!("Connecting to {name}.")),
             }
-            let way = cx.nodes.ways.get(&name);
-            let host = way.and_then(|way| way.host.clone()).unwrap_or_else(|| address.to_string());
+            let route = cx.nodes.ways.get(&name);
+            let host = route.and_then(|route| route.host.clone()).unwrap_or_else(|| address.to_string());
             lines.extend([
                 String::new(),
                 "To try it yourself:".to_owned(),
                 format!("  ssh {host}"),
                 String::new(),
             ]);
-            lines.push(if way.is_some_and(|way| way.host.is_some()) {
+            lines.push(if route.is_some_and(|route| route.host.is_some()) {
                 format!("Your SSH config has an entry for {host}, and quorate uses it. The members use {address}.")
             } else {
                 format!("Your SSH config has no entry for {name}, so quorate uses its address.")

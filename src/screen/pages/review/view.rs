@@ -28,10 +28,10 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
     }
     writer.down_to(1);
     let mut line = Line::default();
-    for (at, verdict) in page.verdicts(cx).into_iter().enumerate() {
-        let (pointer, style) = theme.pointer(at == page.choice);
+    for (index, action) in page.verdicts(cx).into_iter().enumerate() {
+        let (pointer, style) = theme.pointer(index == page.choice);
         line.push_span(pointer);
-        line.push_span(Span::styled(verdict.title(cx.can.back.is_some()), style));
+        line.push_span(Span::styled(action.title(cx.can.back.is_some()), style));
         line.push_span("  ");
     }
     writer.line(line);
@@ -42,19 +42,19 @@ fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
-        all => format!("{} machines become", text::capital(&number(all))),
+        total => format!("{} machines become", text::capital(&number(total))),
     };
     writer.line(Span::styled(format!("   {machines} a cluster, in five steps"), theme.strong));
     writer.blank();
     let etcd = cx.version().map_or_else(|| "etcd".to_owned(), |version| format!("etcd {version}"));
-    for (number, (title, words)) in (1..).zip([
+    for (number, (title, text)) in (1..).zip([
         ("Certificates", "each member can prove who it is".to_owned()),
         ("Install", format!("{etcd}, on every machine")),
         ("Configure", format!("{}, which names all members", env_file::PATH)),
         ("Start", "all members together".to_owned()),
         ("Verify", "writes through one member, reads from another".to_owned()),
     ]) {
-        writer.line(format!("   {number}  {title:<15}{words}"));
+        writer.line(format!("   {number}  {title:<15}{text}"));
     }
     writer.blank();
     writer.wrapped(
@@ -67,24 +67,24 @@ fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let all = cx.run.nodes.len();
+    let total = cx.run.nodes.len();
     writer.blank();
-    let first = &cx.changes;
-    let each = match all {
-        _ if !first.is_empty() => "   The cluster changes, one member at a time".to_owned(),
+    let planned = &cx.changes;
+    let heading = match total {
+        _ if !planned.is_empty() => "   The cluster changes, one member at a time".to_owned(),
         1 => "   On the one machine".to_owned(),
-        _ => format!("   On each of the {} machines", number(all)),
+        _ => format!("   On each of the {} machines", number(total)),
     };
     let plan = cx.run.plan.as_ref().map(|plan| format!("plan {plan}")).unwrap_or_default();
     // The plan's number ends at the right edge of an 80-column page.
-    let pad = 76_usize.saturating_sub(text::width(&each) + text::width(&plan));
+    let pad = 76_usize.saturating_sub(text::width(&heading) + text::width(&plan));
     writer.line(Line::from(vec![
-        Span::styled(each, theme.strong),
+        Span::styled(heading, theme.strong),
         " ".repeat(pad).into(),
         Span::styled(plan, theme.strong),
     ]));
-    for line in one_at_a_time(first) {
-        if first.len() > 2 {
+    for line in one_at_a_time(planned) {
+        if planned.len() > 2 {
             writer.line(format!("   {}", text::fit(&line, writer.width().saturating_sub(4))));
             continue;
         }
@@ -92,9 +92,9 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lead = if line.starts_with(' ') { "    " } else { "   " };
         writer.wrapped(lead, "       ", line.trim_start(), Style::new());
     }
-    for (label, words) in changes(cx).into_iter().filter(|_| first.is_empty()) {
+    for (label, text) in changes(cx).into_iter().filter(|_| planned.is_empty()) {
         let label = text::fill(label, 15);
-        writer.line(format!("   {label}{}", text::fit(&words, writer.width().saturating_sub(19))));
+        writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
     let costs: Vec<_> = cx.run.findings.iter().filter(|f| COSTS.contains(&f.id.as_str())).collect();
     for cost in &costs {
@@ -102,7 +102,7 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.wrapped("     ", "     ", &format!("{} {}", cost.says, cost.remedy), Style::new());
     }
     // What the user agrees to matters more than the member table.
-    if !costs.is_empty() && writer.left() < all + 5 {
+    if !costs.is_empty() && writer.left() < total + 5 {
         return;
     }
     let deleted = if cleaned(cx).is_empty() { "Nothing" } else { "Nothing else" };
@@ -110,7 +110,7 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         "   {deleted} is deleted. Anything in the way is renamed, with the date added."
     ));
     // Leave room for the members, three lines around them, and the choices.
-    if writer.left() > all + 4 {
+    if writer.left() > total + 4 {
         writer.blank();
     }
     outcome(cx, theme, writer);
@@ -120,41 +120,45 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn one_at_a_time(changes: &[String]) -> Vec<String> {
     const MOST: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
-    let (room, more) = match changes.len() {
+    let (available, more) = match changes.len() {
         0 => return Vec::new(),
-        all if all > MOST => {
-            (MOST - 1, format!("    … and {} more, for the other members", all + 1 - MOST))
+        total if total > MOST => {
+            (MOST - 1, format!("    … and {} more, for the other members", total + 1 - MOST))
         }
-        all => (all, String::new()),
+        total => (total, String::new()),
     };
-    let then = "A member that does not serve after a restart is rolled back.".to_owned();
-    numbered.take(room).chain(Some(more).filter(|more| !more.is_empty())).chain([then]).collect()
+    let rollback_note = "A member that does not serve after a restart is rolled back.".to_owned();
+    numbered
+        .take(available)
+        .chain(Some(more).filter(|more| !more.is_empty()))
+        .chain([rollback_note])
+        .collect()
 }
 
 /// What each step changes, in one line each.
 fn changes(cx: &Context) -> Vec<(&'static str, String)> {
     let resets = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
     if resets {
-        let words = "stops etcd; renames its data, settings and certificates";
-        return vec![("Reset", words.to_owned())];
+        let text = "stops etcd; renames its data, settings and certificates";
+        return vec![("Reset", text.to_owned())];
     }
-    let seen = || cx.run.nodes.iter().filter_map(|n| n.seen.as_ref());
-    let there = !cx.run.nodes.is_empty() && seen().all(|s| s.installed.is_some());
+    let surveys = || cx.run.nodes.iter().filter_map(|n| n.seen.as_ref());
+    let installed = !cx.run.nodes.is_empty() && surveys().all(|s| s.installed.is_some());
     let version = cx.version();
     let install = match version {
         _ if !cleaned(cx).is_empty() => match cleaned(cx).as_slice() {
             [node] => format!("cleans apt's cache: the disk of {node} is full"),
             nodes => format!("cleans apt's cache: the disks of {} are full", nodes.join(", ")),
         },
-        Some(version) if there => format!("nothing to do: etcd {version} is already installed"),
+        Some(version) if installed => format!("nothing to do: etcd {version} is already installed"),
         Some(version) => format!("etcd {version}; not started yet"),
         None => "etcd-server, etcd-client; apt's lists are fetched first".to_owned(),
     };
-    let all = cx.run.nodes.len();
-    let stopped: Vec<_> = seen().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
-    let start = match (stopped.as_slice(), all - stopped.len()) {
+    let total = cx.run.nodes.len();
+    let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
+    let start = match (stopped.as_slice(), total - stopped.len()) {
         _ if cx.request.restart_unix.is_some() => {
-            format!("restarted on all {}, one at a time", number(all))
+            format!("restarted on all {}, one at a time", number(total))
         }
         ([], 1..) => "already running; restarted only where settings have changed".to_owned(),
         ([one], 1..) => format!("started on {one}; already running on the others"),
@@ -180,18 +184,18 @@ fn changes(cx: &Context) -> Vec<(&'static str, String)> {
 
 /// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
 fn disks(us: u64, slowest: &MemberName) -> String {
-    let took = text::millis(us);
+    let latency = text::millis(us);
     if us > 10_000 {
-        format!("{took} for a flush, on average on {slowest}: slow for etcd")
+        format!("{latency} for a flush, on average on {slowest}: slow for etcd")
     } else {
-        format!("{took} for a flush, on average; {slowest} is the slowest")
+        format!("{latency} for a flush, on average; {slowest} is the slowest")
     }
 }
 
 /// The nodes where apt's package cache has to make room for etcd.
 fn cleaned(cx: &Context) -> Vec<&str> {
-    let found = cx.run.findings.iter().filter(|finding| finding.id == "apt-cache-full");
-    found.filter_map(|finding| finding.node.as_ref()).map(MemberName::as_str).collect()
+    let findings = cx.run.findings.iter().filter(|finding| finding.id == "apt-cache-full");
+    findings.filter_map(|finding| finding.node.as_ref()).map(MemberName::as_str).collect()
 }
 
 /// How many certificate files are new, who signed them, and until when they are valid.
@@ -217,10 +221,10 @@ fn copied(cx: &Context) -> String {
 /// How many settings change, unless the machines differ.
 fn settings(cx: &Context) -> String {
     let path = env_file::PATH;
-    let ours = cx.run.files.iter().filter(|file| file.path == path);
-    let mut counted: Vec<_> = ours.map(diffs::counted).collect();
-    counted.dedup();
-    match counted.as_slice() {
+    let env_files = cx.run.files.iter().filter(|file| file.path == path);
+    let mut summaries: Vec<_> = env_files.map(diffs::counted).collect();
+    summaries.dedup();
+    match summaries.as_slice() {
         [] => format!("{path} and {}", etcdctl_profile::PROFILE),
         [one] => format!("{path}: {one}"),
         _ => format!("{path}: differs between machines; d shows it"),
@@ -243,16 +247,16 @@ fn outcome(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(started) = &cx.run.started else { return };
     let cluster = format!("   cluster {}", started.cluster_id);
     let mut line = Line::from(text::fill(&cluster, 35));
-    let all = cx.run.nodes.len();
+    let total = cx.run.nodes.len();
     line.push_span("preflight: ");
     line.push_span(theme.ok());
-    line.push_span(format!(" {all} of {all}"));
+    line.push_span(format!(" {total} of {total}"));
     if let [first, rest @ ..] = looks(cx).as_slice() {
         line.push_span("   ");
         line.push_span(theme.warning());
         let more = if rest.is_empty() { String::new() } else { format!(" (+{})", rest.len()) };
-        let room = writer.width().saturating_sub(line.width() + 2 + more.len());
-        line.push_span(format!(" {}{more}", text::fit(first, room)));
+        let available = writer.width().saturating_sub(line.width() + 2 + more.len());
+        line.push_span(format!(" {}{more}", text::fit(first, available)));
     }
     writer.line(line);
 }

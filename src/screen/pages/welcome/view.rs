@@ -26,20 +26,20 @@ const BELOW: usize = 7;
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let choices = page.choices(cx);
     writer.blank();
-    for words in [
+    for text in [
         "Five machines become one etcd cluster that survives the loss of any two.",
         "Nothing changes until you say go.",
     ] {
-        writer.wrapped("   ", "   ", words, Style::new());
+        writer.wrapped("   ", "   ", text, Style::new());
     }
     writer.blank();
-    let at = page.choice;
-    let new = choices.iter().take_while(|choice| is_new(choice)).count();
-    for (nth, choice) in choices.iter().take(new).enumerate() {
-        writer.line(row(page, choice, nth == at, theme));
+    let selected = page.choice;
+    let fixed_items = choices.iter().take_while(|choice| is_new(choice)).count();
+    for (index, choice) in choices.iter().take(fixed_items).enumerate() {
+        writer.line(row(page, choice, index == selected, theme));
     }
     writer.blank();
-    earlier(page, theme, &mut writer, &choices, new);
+    earlier(page, theme, &mut writer, &choices, fixed_items);
     writer.down_to(u16::try_from(BELOW).unwrap_or(u16::MAX));
     match page.selected(cx) {
         Some(Chosen::Own | Chosen::Made(_)) => told(theme, &mut writer, "What you need", &OWN),
@@ -63,14 +63,14 @@ fn earlier(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
     choices: &[Chosen],
-    new: usize,
+    fixed_items: usize,
 ) {
-    let rest = choices.len() - new;
+    let rest = choices.len() - fixed_items;
     if rest == 0 {
         return;
     }
-    let at = page.choice;
-    let visible = writer.visible(rest, at.saturating_sub(new), BELOW + 1);
+    let selected = page.choice;
+    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), BELOW + 1);
     let title = match (visible.start, rest - visible.end) {
         (0, 0) => "Your clusters".to_owned(),
         (0, more) => format!("Your clusters, {more} more below"),
@@ -78,15 +78,17 @@ fn earlier(
         (above, more) => format!("Your clusters, {above} more above and {more} below"),
     };
     writer.line(Span::styled(format!("   {title}"), theme.strong));
-    for (nth, choice) in choices.iter().enumerate().skip(new + visible.start).take(visible.len()) {
-        writer.line(row(page, choice, nth == at, theme));
+    for (index, choice) in
+        choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
+    {
+        writer.line(row(page, choice, index == selected, theme));
     }
 }
 
-fn row(page: &Welcome, choice: &Chosen, marked: bool, theme: &Theme) -> Line<'static> {
-    let (pointer, style) = theme.pointer(marked);
+fn row(page: &Welcome, choice: &Chosen, selected: bool, theme: &Theme) -> Line<'static> {
+    let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
-    let (title, words, cost) = match choice {
+    let (title, text, duration) = match choice {
         Chosen::Practise => {
             ("Practice on this computer", "five disposable Debian machines", "~2 min")
         }
@@ -105,33 +107,33 @@ fn row(page: &Welcome, choice: &Chosen, marked: bool, theme: &Theme) -> Line<'st
     };
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
-    line.push_span(text::fill(words, 38));
-    line.push_span(text::right(cost, 8));
+    line.push_span(text::fill(text, 38));
+    line.push_span(text::right(duration, 8));
     line
 }
 
 fn draft(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let Some(draft) = &page.unfinished else { return Vec::new() };
     let pages = wizard::PAGES.len();
-    let says = format!("{} of {pages} pages answered", draft.done.min(pages));
+    let message = format!("{} of {pages} pages answered", draft.done.min(pages));
     let title = text::fit(&format!("Continue {}", draft.name()), 21);
     let pad = " ".repeat(22_usize.saturating_sub(text::width(&title)));
-    vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {says}").into()]
+    vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
 }
 
 fn news(known: &Known, style: Style, theme: &Theme) -> Vec<Span<'static>> {
-    let sign = match known.verdict {
+    let symbol = match known.verdict {
         Verdict::Ok if known.unfinished => Span::raw("·"),
         verdict => theme.verdict(verdict),
     };
-    let whose = if known.practice { "PRACTICE" } else { "LIVE" };
+    let mode = if known.practice { "PRACTICE" } else { "LIVE" };
     let name = text::fit(known.name.as_str(), 12);
     let pad = " ".repeat(13_usize.saturating_sub(text::width(&name)));
     vec![
         Span::styled(name, style),
         pad.into(),
-        format!("{whose:<9}").into(),
-        sign,
+        format!("{mode:<9}").into(),
+        symbol,
         format!(" {}", text::fill(&known.says, 33)).into(),
         text::right(&known.when, 18).into(),
     ]
@@ -147,57 +149,58 @@ fn checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
         ]));
         return;
     }
-    let bad = |check: &&Check| check.verdict == Verdict::Wrong;
-    let told = |check: &&Check| {
-        !bad(check) && (check.verdict == Verdict::Look || ALWAYS.contains(&check.what))
+    let failed = |check: &&Check| check.verdict == Verdict::Wrong;
+    let is_listed = |check: &&Check| {
+        !failed(check) && (check.verdict == Verdict::Look || ALWAYS.contains(&check.what))
     };
     let all = &page.checks;
-    for check in all.iter().filter(bad).chain(all.iter().filter(told)) {
-        let sign = theme.verdict(check.verdict);
-        let room = writer.width().saturating_sub(18);
-        let what = text::fill(check.what, 12);
-        let words = text::fit(&check.says, room);
-        writer.line(Line::from(vec!["   ".into(), sign, format!(" {what} {words}").into()]));
+    for check in all.iter().filter(failed).chain(all.iter().filter(is_listed)) {
+        let symbol = theme.verdict(check.verdict);
+        let available = writer.width().saturating_sub(18);
+        let label = text::fill(check.what, 12);
+        let text = text::fit(&check.says, available);
+        writer.line(Line::from(vec!["   ".into(), symbol, format!(" {label} {text}").into()]));
         if check.verdict == Verdict::Wrong {
             let lead = " ".repeat(18);
             writer.wrapped(&lead, &lead, &check.way_out, theme.strong);
         }
     }
-    let way = Line::from(vec![
+    let undo_hint = Line::from(vec![
         "   ".into(),
         theme.ok(),
         " to undo      `quorate practice delete` removes everything".into(),
     ]);
-    writer.line(way);
+    writer.line(undo_hint);
 }
 
 fn known_below(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let Some(Chosen::Known(name, goes_on)) = page.selected(cx) else { return };
+    let Some(Chosen::Known(name, unfinished)) = page.selected(cx) else { return };
     let Some(known) = page.known.iter().find(|known| known.name == name) else { return };
     writer.rule(&format!("Open {name}"), theme.strong);
-    let room = writer.width().saturating_sub(18);
-    let does = if goes_on {
+    let available = writer.width().saturating_sub(18);
+    let action = if unfinished {
         ["every machine, then asks before it changes anything", "quorate up"]
     } else {
         ["every node and member; changes nothing", "quorate check"]
     };
     // A practice cluster outside the default folder is opened by its path, not by its name.
-    let usual = practice::Options::default().dir;
-    let elsewhere = Path::new(&known.file).parent().filter(|dir| known.practice && *dir != usual);
-    let called = elsewhere.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
-    for (what, says) in [
-        ("Checks", does[0].to_owned()),
-        ("Same as", format!("{} {called}", does[1])),
+    let default_dir = practice::Options::default().dir;
+    let custom_dir =
+        Path::new(&known.file).parent().filter(|dir| known.practice && *dir != default_dir);
+    let cluster_arg = custom_dir.map_or_else(|| name.to_string(), |dir| dir.display().to_string());
+    for (label, message) in [
+        ("Checks", action[0].to_owned()),
+        ("Same as", format!("{} {cluster_arg}", action[1])),
         ("File", known.file.clone()),
     ] {
-        writer.line(format!("     {} {}", text::fill(what, 12), text::fit(&says, room)));
+        writer.line(format!("     {} {}", text::fill(label, 12), text::fit(&message, available)));
     }
 }
 
 fn told(theme: &Theme, writer: &mut RowWriter<'_>, title: &str, lines: &[&str]) {
     writer.rule(title, theme.strong);
-    for words in lines {
-        writer.line(format!("   {words}"));
+    for text in lines {
+        writer.line(format!("   {text}"));
     }
 }
 

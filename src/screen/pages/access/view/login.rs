@@ -25,43 +25,43 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
     let members = || rows.iter().filter(|row| row.member);
     let users = members().filter_map(|row| row.key?.seen.user.as_ref());
     writer.line(log_in_as(cx, most(users), theme));
-    let within = || {
+    let logged_in = || {
         members().filter_map(|row| match row.tried {
-            Some(Tried::In { with, root, .. }) => Some((with, root)),
+            Some(Tried::In { with: method, root, .. }) => Some((method, root)),
             _ => None,
         })
     };
-    if let Some((with, others)) = most(within().map(|(with, _)| with)) {
-        let (value, words) = means(cx, with);
-        let sign = if *with == With::Nothing { theme.warning() } else { theme.ok() };
-        writer.line(fact("With", &value, sign, &format!("{words}{others}")));
+    if let Some((method, others)) = most(logged_in().map(|(method, _)| method)) {
+        let (value, text) = means(cx, method);
+        let symbol = if *method == With::Nothing { theme.warning() } else { theme.ok() };
+        writer.line(fact("With", &value, symbol, &format!("{text}{others}")));
     }
-    if let Some((root, others)) = most(within().map(|(_, root)| root)) {
-        let words = match root.as_str() {
+    if let Some((root, others)) = most(logged_in().map(|(_, root)| root)) {
+        let text = match root.as_str() {
             "root" => "logged in as root",
             "sudo" => "no password needed",
             _ if others.is_empty() => "asked once, kept in memory only",
             _ => "asked once, kept in memory",
         };
         let value = text::fill(root, FIELD);
-        writer.line(format!("   {}{value}{words}{others}", text::fill("Root access", LABEL)));
+        writer.line(format!("   {}{value}{text}{others}", text::fill("Root access", LABEL)));
     }
-    let asked = cx.access.secrets.front();
-    for given in given(cx, asked) {
+    let pending = cx.access.secrets.front();
+    for given in given(cx, pending) {
         // Leave room for the prompt: it matters more than earlier answers.
-        if writer.left() > 1 + asked.map_or(0, |_| 2) {
+        if writer.left() > 1 + pending.map_or(0, |_| 2) {
             writer.line(tried(cx, given, rows, theme));
         }
     }
-    if let Some(asked) = asked {
-        field(cx, asked, theme, writer);
+    if let Some(pending) = pending {
+        field(cx, pending, theme, writer);
     }
 }
 
 /// The SSH user, which can be edited, and where it comes from.
 fn log_in_as(
     cx: &Context,
-    seen: Option<(&(String, UserBy), String)>,
+    common_user: Option<(&(String, UserBy), String)>,
     theme: &Theme,
 ) -> Line<'static> {
     let form = &cx.access.form;
@@ -73,38 +73,38 @@ fn log_in_as(
         return line;
     }
     let typed = "as you typed".to_owned();
-    let (value, words) = match (cx.access.user(), seen) {
+    let (value, text) = match (cx.access.user(), common_user) {
         ("", None) => ("…", "as ssh does".to_owned()),
-        ("", Some(((user, by), others))) => {
-            let words = match by {
+        ("", Some(((user, origin), others))) => {
+            let text = match origin {
                 UserBy::Config(file) => format!("from {}", cx.path(file)),
                 UserBy::Cluster => typed,
                 UserBy::Computer => "your name on this computer".to_owned(),
             };
-            (user.as_str(), words + &others)
+            (user.as_str(), text + &others)
         }
         (user, _) => (user, typed),
     };
     let value = text::fit_end(value, FIELD - 1);
     let pad = " ".repeat(FIELD.saturating_sub(text::width(&value)));
-    let sign = if refused(cx) { theme.warning() } else { theme.ok() };
-    line.extend([Span::styled(value, style), pad.into(), sign, format!(" {words}").into()]);
+    let symbol = if refused(cx) { theme.warning() } else { theme.ok() };
+    line.extend([Span::styled(value, style), pad.into(), symbol, format!(" {text}").into()]);
     line
 }
 
 /// The most common value, and on how many machines if not on all.
-fn most<'a, T: Ord>(all: impl Iterator<Item = &'a T>) -> Option<(&'a T, String)> {
+fn most<'a, T: Ord>(values: impl Iterator<Item = &'a T>) -> Option<(&'a T, String)> {
     let mut counts = BTreeMap::<&T, usize>::new();
-    all.for_each(|one| *counts.entry(one).or_default() += 1);
-    let of: usize = counts.values().sum();
-    let (one, n) = counts.into_iter().max_by_key(|(_, n)| *n)?;
-    Some((one, if n == of { String::new() } else { format!(", on {n} of {of}") }))
+    values.for_each(|value| *counts.entry(value).or_default() += 1);
+    let total: usize = counts.values().sum();
+    let (value, n) = counts.into_iter().max_by_key(|(_, n)| *n)?;
+    Some((value, if n == total { String::new() } else { format!(", on {n} of {total}") }))
 }
 
 /// What the login used, and where that came from.
-fn means(cx: &Context, with: &With) -> (String, &'static str) {
+fn means(cx: &Context, method: &With) -> (String, &'static str) {
     let path = |file: &std::path::Path| cx.path(file);
-    match with {
+    match method {
         With::Agent { file: Some(file), .. } => (path(file), "from your SSH agent"),
         With::Agent { file: None, comment } => (comment.clone(), "from your SSH agent"),
         With::Key { file, passphrase: true } => (path(file), "passphrase asked once"),
@@ -115,34 +115,36 @@ fn means(cx: &Context, with: &With) -> (String, &'static str) {
     }
 }
 
-fn fact(label: &str, value: &str, sign: Span<'static>, words: &str) -> Line<'static> {
+fn fact(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
     Line::from(vec![
         format!("   {}", text::fill(label, LABEL)).into(),
         // The end of a path says the most, so keep that.
         text::fill(&text::fit_end(value, FIELD - 1), FIELD).into(),
-        sign,
-        format!(" {words}").into(),
+        symbol,
+        format!(" {text}").into(),
     ])
 }
 
 /// Earlier answers: the latest of each kind, except the kind being asked for now.
-fn given<'a>(cx: &'a Context, asked: Option<&Asked>) -> Vec<&'a Prompt> {
+fn given<'a>(cx: &'a Context, pending: Option<&Asked>) -> Vec<&'a Prompt> {
     let mut given: Vec<&Prompt> = Vec::new();
-    for ask in cx.access.given.iter().rev() {
-        let same = |other: &Prompt| label(other) == label(ask);
-        if !given.iter().any(|other| same(other)) && !asked.is_some_and(|asked| same(&asked.ask)) {
-            given.insert(0, ask);
+    for prompt in cx.access.given.iter().rev() {
+        let same = |other: &Prompt| label(other) == label(prompt);
+        if !given.iter().any(|other| same(other))
+            && !pending.is_some_and(|pending| same(&pending.ask))
+        {
+            given.insert(0, prompt);
         }
     }
     given
 }
 
 /// Whether an answer worked.
-fn tried(cx: &Context, ask: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'static> {
-    let (host, only) = match ask {
+fn tried(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'static> {
+    let (host, suffix) = match prompt {
         Prompt::Passphrase { file, .. } => {
-            let words = format!("given once, for {}", cx.path(file));
-            return fact(label(ask), HIDDEN, theme.ok(), &words);
+            let text = format!("given once, for {}", cx.path(file));
+            return fact(label(prompt), HIDDEN, theme.ok(), &text);
         }
         Prompt::Password { host, .. } | Prompt::SudoPassword { host, .. } => {
             (name(cx, host), ", tried only there")
@@ -150,22 +152,22 @@ fn tried(cx: &Context, ask: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'s
         Prompt::Interactive { host, .. } | Prompt::HostKey { host, .. } => (name(cx, host), ""),
     };
     // A prompt for the sudo password means that the login password worked.
-    let asked = cx.access.secrets.front().map(|asked| &asked.ask);
-    let for_root = |ask: &Prompt| match ask {
-        Prompt::SudoPassword { host: at, .. } => name(cx, at) == host,
+    let pending = cx.access.secrets.front().map(|pending| &pending.ask);
+    let for_root = |prompt: &Prompt| match prompt {
+        Prompt::SudoPassword { host: sudo_host, .. } => name(cx, sudo_host) == host,
         _ => false,
     };
-    let within =
-        matches!(ask, Prompt::Password { .. }) && cx.access.given.iter().chain(asked).any(for_root);
+    let logged_in = matches!(prompt, Prompt::Password { .. })
+        && cx.access.given.iter().chain(pending).any(for_root);
     let row = rows.iter().find(|row| row.name == host).and_then(|row| row.tried);
     match row {
-        tried if within || matches!(tried, Some(Tried::In { .. })) => {
-            fact(label(ask), HIDDEN, theme.ok(), &format!("works on {host}{only}"))
+        login if logged_in || matches!(login, Some(Tried::In { .. })) => {
+            fact(label(prompt), HIDDEN, theme.ok(), &format!("works on {host}{suffix}"))
         }
         Some(Tried::Out { .. }) => {
-            fact(label(ask), HIDDEN, theme.warning(), &format!("{host} rejected it"))
+            fact(label(prompt), HIDDEN, theme.warning(), &format!("{host} rejected it"))
         }
-        _ => fact(label(ask), HIDDEN, theme.running(), &format!("trying it on {host} only")),
+        _ => fact(label(prompt), HIDDEN, theme.running(), &format!("trying it on {host} only")),
     }
 }
 
@@ -173,24 +175,24 @@ fn tried(cx: &Context, ask: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'s
 const HIDDEN: &str = "••••••••";
 
 /// The prompt, with what has been typed so far.
-fn field(cx: &Context, asked: &Asked, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let marked = cx.access.at == At::Secret;
-    let (pointer, _) = theme.pointer(marked);
-    let under = if marked && typing(cx) { theme.marked } else { theme.strong };
-    let (shown, cursor) = (field::seen(asked), asked.typed.0.cursor());
-    let mut line = Line::from(vec![pointer, text::fill(label(&asked.ask), LABEL).into()]);
-    line.extend(field::edited(&shown, cursor, FIELD, [theme.strong, under]));
-    let room = writer.width().saturating_sub(line.width() + 1);
-    line.push_span(text::fit(&whose(cx, &asked.ask), room));
+fn field(cx: &Context, pending: &Asked, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let selected = cx.access.at == At::Secret;
+    let (pointer, _) = theme.pointer(selected);
+    let cursor_style = if selected && typing(cx) { theme.marked } else { theme.strong };
+    let (shown, cursor) = (field::seen(pending), pending.typed.0.cursor());
+    let mut line = Line::from(vec![pointer, text::fill(label(&pending.ask), LABEL).into()]);
+    line.extend(field::edited(&shown, cursor, FIELD, [theme.strong, cursor_style]));
+    let available = writer.width().saturating_sub(line.width() + 1);
+    line.push_span(text::fit(&whose(cx, &pending.ask), available));
     writer.line(line);
-    if again(&asked.ask) {
-        let words = "That did not work. Type it again.";
-        writer.line(Span::styled(format!("   {}{words}", " ".repeat(LABEL)), theme.look));
+    if again(&pending.ask) {
+        let text = "That did not work. Type it again.";
+        writer.line(Span::styled(format!("   {}{text}", " ".repeat(LABEL)), theme.look));
     }
 }
 
-fn label(ask: &Prompt) -> &'static str {
-    match ask {
+fn label(prompt: &Prompt) -> &'static str {
+    match prompt {
         Prompt::Passphrase { .. } => "Passphrase",
         Prompt::Password { .. } => "Password",
         Prompt::SudoPassword { .. } => "sudo password",
@@ -219,9 +221,9 @@ fn name(cx: &Context, host: &str) -> String {
     member_called(cx, host).map_or_else(|| host.to_owned(), |name| name.to_string())
 }
 
-fn again(ask: &Prompt) -> bool {
+fn again(prompt: &Prompt) -> bool {
     matches!(
-        ask,
+        prompt,
         Prompt::Passphrase { again: true, .. }
             | Prompt::Password { again: true, .. }
             | Prompt::SudoPassword { again: true, .. }

@@ -24,86 +24,90 @@ const UNLIKE: usize = 2;
 pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let fault = page.fault(cx);
     writer.blank();
-    let says = fault.as_ref().map_or(headline(cx), |f| f.says.as_str());
-    let sign = if fault.is_some() { theme.wrong() } else { theme.warning() };
+    let message = fault.as_ref().map_or(headline(cx), |f| f.says.as_str());
+    let symbol = if fault.is_some() { theme.wrong() } else { theme.warning() };
     if let Some(status) = live::ill(cx) {
         // What it means for the cluster comes first.
         view::now(status, theme, &mut writer);
-        writer.wrapped("     ", "     ", says, Style::new());
+        writer.wrapped("     ", "     ", message, Style::new());
     } else {
-        writer.put(3, Line::from(sign));
-        writer.wrapped("     ", "     ", says, theme.strong);
+        writer.put(3, Line::from(symbol));
+        writer.wrapped("     ", "     ", message, theme.strong);
     }
     writer.blank();
     // Leave room for the choices and the last line.
-    let room = writer.left().saturating_sub(page.ways(cx).len() + 1);
-    for line in told_of(fault.as_ref(), cx, writer.width(), room) {
+    let available = writer.left().saturating_sub(page.ways(cx).len() + 1);
+    for line in told_of(fault.as_ref(), cx, writer.width(), available) {
         writer.line(line);
     }
-    for (at, way) in page.ways(cx).into_iter().enumerate() {
-        choice(&mut writer, theme, at == page.way, told(page, way, cx), 34);
+    for (index, action) in page.ways(cx).into_iter().enumerate() {
+        choice(&mut writer, theme, index == page.way, told(page, action, cx), 34);
     }
     let count = faults(cx).len();
     let id = fault.map(|f| f.id).unwrap_or_default();
     writer.down_to(1);
-    let which = match count {
+    let footer = match count {
         0 | 1 if id.is_empty() => String::new(),
         0 | 1 => format!("quorate explain {id}"),
-        all => format!("problem {} of {all} (←→)", page.fault + 1),
+        total => format!("problem {} of {total} (←→)", page.fault + 1),
     };
     let bundle = if cx.can.keep { "   b: save a support bundle" } else { "" };
-    writer.line(format!("   {which:<40}l: log{bundle}"));
+    writer.line(format!("   {footer:<40}l: log{bundle}"));
 }
 
 /// The paragraphs, in at most `room` lines. If space is short, evidence is left out first, then the
 /// remedy, and the blank line last. The log has all of it.
-fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, room: usize) -> Vec<String> {
+fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) -> Vec<String> {
     let cells = width.saturating_sub(1);
-    let labelled = |label: &str, words: &str| match words {
+    let labeled = |label: &str, text: &str| match text {
         "" => Vec::new(),
-        _ => text::wrap(words, cells, &format!("   {label:<10}"), &" ".repeat(13)),
+        _ => text::wrap(text, cells, &format!("   {label:<10}"), &" ".repeat(13)),
     };
-    let own = |of: fn(&Fault) -> &str| fault.map(of).unwrap_or_default();
-    let cause = labelled("Cause", own(|f| &f.cause));
+    let field = |get: fn(&Fault) -> &str| fault.map(get).unwrap_or_default();
+    let cause = labeled("Cause", field(|f| &f.cause));
     let ruled_out = fault.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
-    let ruled_out = labelled("Ruled out", &text::fit(&ruled_out, cells.saturating_sub(13)));
-    let mut remedy = labelled("Remedy", own(|f| &f.remedy));
-    let changed = labelled("Changed", &changed(cx));
-    let stop = format!("Safe to leave? Yes. `quorate up {}` continues from here.", cx.called());
-    let stop = text::wrap(&stop, cells, "   ", "   ");
-    let others = cause.len() + ruled_out.len() + changed.len() + stop.len();
-    if others + remedy.len() + 3 > room {
+    let ruled_out = labeled("Ruled out", &text::fit(&ruled_out, cells.saturating_sub(13)));
+    let mut remedy = labeled("Remedy", field(|f| &f.remedy));
+    let changed = labeled("Changed", &changed(cx));
+    let safe_to_leave =
+        format!("Safe to leave? Yes. `quorate up {}` continues from here.", cx.called());
+    let safe_to_leave = text::wrap(&safe_to_leave, cells, "   ", "   ");
+    let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
+    if others + remedy.len() + 3 > available {
         remedy.clear();
     }
-    let most = room.saturating_sub(others + remedy.len() + 1).min(SEEN);
+    let max_evidence = available.saturating_sub(others + remedy.len() + 1).min(SEEN);
     // How the node differs from the others is the best clue, so it is never left out.
-    let unlike = || fault.iter().flat_map(|f| &f.unlike).take(UNLIKE.min(most));
-    let left = most - unlike().count();
-    let seen = fault.iter().flat_map(|f| &f.seen).take(left).chain(unlike());
-    let seen = seen.enumerate().map(|(at, line)| {
-        let label = if at == 0 { "Evidence" } else { "" };
+    let differences = || fault.iter().flat_map(|f| &f.unlike).take(UNLIKE.min(max_evidence));
+    let remaining = max_evidence - differences().count();
+    let evidence = fault.iter().flat_map(|f| &f.seen).take(remaining).chain(differences());
+    let evidence = evidence.enumerate().map(|(index, line)| {
+        let label = if index == 0 { "Evidence" } else { "" };
         format!("   {label:<10}{}", text::fit(line, cells.saturating_sub(13)))
     });
     let mut lines: Vec<String> =
-        [cause, seen.collect(), ruled_out, remedy, changed, stop].into_iter().flatten().collect();
-    if lines.len() < room {
+        [cause, evidence.collect(), ruled_out, remedy, changed, safe_to_leave]
+            .into_iter()
+            .flatten()
+            .collect();
+    if lines.len() < available {
         lines.push(String::new());
     }
-    lines.truncate(room);
+    lines.truncate(available);
     lines
 }
 
-fn told(page: &Trouble, way: WayOut, cx: &Context) -> (String, String) {
-    let (title, words) = match way {
+fn told(page: &Trouble, action: WayOut, cx: &Context) -> (String, String) {
+    let (title, text) = match action {
         WayOut::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
         WayOut::Recover => (RECOVER.title.to_owned(), RECOVER.words),
         WayOut::Repair => ("Repair".to_owned(), "shows the plan first"),
         WayOut::Again => {
-            let words = "once you have fixed it";
-            ("Try again".to_owned(), words)
+            let text = "once you have fixed it";
+            ("Try again".to_owned(), text)
         }
-        WayOut::Remedy(at) => {
-            let remedy = page.remedies(cx).get(at);
+        WayOut::Remedy(index) => {
+            let remedy = page.remedies(cx).get(index);
             return remedy.map(|remedy| (remedy.title(), remedy.cost())).unwrap_or_default();
         }
         WayOut::Shell => {
@@ -111,24 +115,24 @@ fn told(page: &Trouble, way: WayOut, cx: &Context) -> (String, String) {
             (format!("Shell on {node}"), "with a checklist above the shell")
         }
         WayOut::Watch(step) => {
-            let words = match step {
+            let text = match step {
                 Step::Preflight => "in a recorded run",
                 _ => "in a recorded run, from here",
             };
-            ("See this step succeed".to_owned(), words)
+            ("See this step succeed".to_owned(), text)
         }
         WayOut::Leave => ("Leave".to_owned(), "nothing changes; you can come back here"),
         WayOut::TakeBack => ("Undo everything".to_owned(), "confirm by typing the cluster's name"),
     };
-    (title, words.to_owned())
+    (title, text.to_owned())
 }
 
 /// Text to paste into a support ticket.
 pub(crate) fn ticket(page: &Trouble, cx: &Context) -> Vec<String> {
     let mut lines = Vec::new();
-    let at = cx.clock(cx.run.ms).unwrap_or_default();
+    let time = cx.clock(cx.run.ms).unwrap_or_default();
     if let Some(fault) = page.fault(cx) {
-        lines.push(format!("{at}  {}", fault.says));
+        lines.push(format!("{time}  {}", fault.says));
         lines.push(fault.cause);
         lines.extend(fault.seen.iter().take(4).map(|line| format!("  {line}")));
         lines.extend(fault.unlike.iter().cloned());
