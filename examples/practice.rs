@@ -1,5 +1,5 @@
 //! Drives the practice machines by hand: `practice up|stop|status|new NODE|delete [KEY=VALUE…]`.
-#![expect(clippy::print_stdout, clippy::panic, reason = "a tool for those who work on quorate")]
+#![expect(clippy::print_stdout, clippy::panic, reason = "a development tool")]
 
 use std::time::Instant;
 

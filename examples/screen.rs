@@ -1,7 +1,7 @@
-//! The run screen, fed from a run log in its own time: `screen LOG [draw|worker|hold]`.
+//! The run screen, fed from a run log at its original speed: `screen LOG [draw|worker|hold]`.
 //!
-//! For looking at, and for the pty tests: `draw` panics on the drawing thread, `worker` on the one
-//! that feeds, once the log is at its end; `hold` keeps the run from ending.
+//! For manual checks and the pty tests. At the end of the log, `draw` panics on the drawing thread
+//! and `worker` on the feeding thread; `hold` keeps the run from ending.
 
 use std::{
     io,
@@ -44,14 +44,14 @@ fn main() -> io::Result<ExitCode> {
     Ok(ExitCode::from(u8::from(outcome.exit == Exit::Terminated)))
 }
 
-/// Sends each event when its time has come; an order to stop ends the run.
+/// Sends each event at its recorded time; a stop command ends the run.
 fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<Order>, mode: &str) {
     let started_at = Instant::now();
     for stamped in log {
         let last = matches!(stamped.event, RunEvent::RunEnded { .. });
         let wait = Duration::from_millis(stamped.ms).saturating_sub(started_at.elapsed());
-        let ended = stopped(commands, wait)
-            || last && mode == "hold" && stopped(commands, Duration::from_hours(1));
+        let ended = wait_for_stop(commands, wait)
+            || last && mode == "hold" && wait_for_stop(commands, Duration::from_hours(1));
         if ended {
             let event = RunEvent::RunEnded { ended: Ended::Stopped };
             drop(events.send(Stamped { ms: stamped.ms, event }));
@@ -64,7 +64,7 @@ fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<Order>,
     }
 }
 
-fn stopped(commands: &Receiver<Order>, wait: Duration) -> bool {
+fn wait_for_stop(commands: &Receiver<Order>, wait: Duration) -> bool {
     let until = Instant::now() + wait;
     loop {
         match commands.recv_timeout(until.saturating_duration_since(Instant::now())) {

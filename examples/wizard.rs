@@ -1,5 +1,5 @@
-//! The wizard without machines: every node lets in but the one at .33, which does not answer. What
-//! was chosen is printed. For looking at, and for the pty tests.
+//! The wizard without machines: every login succeeds, except at .33, which times out.
+//! Prints the result. For manual checks and the pty tests.
 
 use std::{
     io::{self, Write},
@@ -25,12 +25,12 @@ use quorate::{
     tui,
 };
 
-/// What a fresh machine says.
+/// The survey output of a fresh machine.
 const SURVEY: &str = include_str!("../src/steps/samples/survey-fresh.txt");
 
-struct NoMachines;
+struct FakeConnector;
 
-impl Connector for NoMachines {
+impl Connector for FakeConnector {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         if member.address.to_string().ends_with(".33") {
             let message = format!("{} is not reached.", member.name);
@@ -46,9 +46,9 @@ impl Connector for NoMachines {
 
 /// No folder has a certificate in it, and the cluster file is kept in memory.
 #[derive(Default)]
-struct InMemory(Mutex<String>);
+struct InMemoryFiles(Mutex<String>);
 
-impl tui::Files for InMemory {
+impl tui::Files for InMemoryFiles {
     fn sort(&self, request: &Wanted) -> Option<Result<FolderContents, String>> {
         Some(Err(format!("No folder {}.", request.folder)))
     }
@@ -78,9 +78,9 @@ fn main() -> io::Result<()> {
     let appearance = tui::look(|name| std::env::var(name).ok());
     let model =
         Model::from(Context { page: PageId::Welcome, look: appearance, ..Context::default() });
-    let files = Arc::new(InMemory::default());
+    let files = Arc::new(InMemoryFiles::default());
     let services = tui::WizardServices {
-        connect: Arc::new(NoMachines),
+        connect: Arc::new(FakeConnector),
         questions,
         asked: Arc::default(),
         look: Box::new(|emit| {
@@ -90,9 +90,9 @@ fn main() -> io::Result<()> {
     };
     let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, services)?;
     let text = files.0.lock().unwrap_or_else(PoisonError::into_inner);
-    let words = match model.chosen.take() {
+    let output = match model.chosen.take() {
         Some(Chosen::Made(_)) => text.clone(),
         other => format!("{exit:?} {other:?}\n"),
     };
-    io::stdout().write_all(words.as_bytes())
+    io::stdout().write_all(output.as_bytes())
 }

@@ -32,14 +32,14 @@ pub enum RunMode {
     Live,
     /// Disposable machines on this computer.
     Practice,
-    /// None: a replay of the run that began then.
+    /// No machines: a replay, with the date and time of its run.
     Replay(String),
 }
 
 /// What the terminal can display.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Look {
-    /// Use its 16 colors, not only bold and reverse.
+    /// Use the terminal's 16 colors, not only bold and reverse.
     pub colour: bool,
     /// Use ASCII characters only.
     pub ascii: bool,
@@ -53,7 +53,7 @@ impl Default for Look {
 
 /// What the front end can do for this screen. Anything else is not offered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is offered or not, alone")]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Capabilities {
     /// Start the same run again.
     pub again: bool,
@@ -140,7 +140,7 @@ pub struct Context {
     /// The last step that may run, if the run is paused.
     pub run_until: Option<Step>,
     pub overlay: Option<Overlay>,
-    /// The lesson shown there, if it is not the one for the page's step.
+    /// The lesson shown in the overlay, if it is not the one for the page's step.
     pub lesson: Option<Step>,
     /// How many lines the overlay is scrolled: from the end for the log, otherwise from the start.
     pub scrolled: usize,
@@ -164,7 +164,7 @@ pub struct Context {
     pub live: live::State,
     /// What has to change in an existing cluster first, one member at a time.
     pub changes: Vec<String>,
-    /// The slowest disk: how long a write takes there until it is safe, in microseconds, and its node.
+    /// The slowest disk's average flush time in microseconds, and its node.
     pub slowest_disk: Option<(u64, MemberName)>,
     /// Who signed the members' certificates.
     pub signer: Option<String>,
@@ -230,7 +230,7 @@ impl Context {
         self.run.started.is_some() && self.run.ended.is_none() && !self.run_gone
     }
 
-    /// Whether the run still takes orders: even after its verdict, until the user leaves it.
+    /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
     #[must_use]
     pub fn listens(&self) -> bool {
         self.run.started.is_some() && !self.run.over && !self.run_gone

@@ -38,7 +38,7 @@ pub enum Dialog {
     },
 }
 
-/// What the screen asks.
+/// The question that a dialog asks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum About {
     /// Stop the run?
@@ -92,7 +92,7 @@ pub struct Typed(pub Input);
 
 impl std::fmt::Debug for Typed {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Typed(…)")
+        f.write_str("TextInput(…)")
     }
 }
 
@@ -152,7 +152,7 @@ impl Dialog {
         Self::Choose { about: About::Compare(Box::new(presented)), at: 0 }
     }
 
-    /// The host key to compare, if it asks about one.
+    /// The host key to compare, if the dialog asks about one.
     #[must_use]
     pub fn compares(&self) -> Option<&PresentedHostKey> {
         match self {

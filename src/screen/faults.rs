@@ -9,14 +9,14 @@ use crate::{
 /// A fault, as the page shows it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fault {
-    /// Its ID in the catalog of findings; empty if it has none.
+    /// The ID in the catalog of findings; empty if it has none.
     pub id: String,
     /// `None` if it concerns the whole cluster.
     pub node: Option<MemberName>,
     /// What is wrong, in a sentence.
     pub says: String,
     pub cause: String,
-    /// The evidence.
+
     pub seen: Vec<String>,
     /// How the node differs from the others.
     pub unlike: Vec<String>,

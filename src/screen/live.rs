@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// How often the members are asked.
-const EVERY: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The last status, and the fault to practice on.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -23,7 +23,7 @@ pub struct State {
     was_ill: bool,
     /// When the members were last asked.
     asked: Option<Duration>,
-    /// There is no answer to that yet.
+    /// The last poll has not returned yet.
     waits: bool,
     /// The fault that was caused on purpose.
     broken: Option<Broken>,
@@ -33,12 +33,12 @@ pub struct State {
 struct Broken {
     mishap: Mishap,
     nodes: Vec<MemberName>,
-    /// When it became visible.
+    /// When the fault became visible.
     since: Option<Duration>,
 }
 
 /// How long a fault is visible before there is a hint.
-const ALONE: Duration = Duration::from_mins(1);
+const HINT_DELAY: Duration = Duration::from_mins(1);
 
 /// Whether the current page shows the status.
 fn shows(cx: &Context) -> bool {
@@ -73,7 +73,7 @@ fn due_in(cx: &Context) -> Duration {
         cx.run_began.map(|started_at| started_at + after)
     };
     let last = cx.live.asked.or_else(verdict_at);
-    last.map_or(Duration::ZERO, |last| (last + EVERY).saturating_sub(cx.now))
+    last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
 }
 
 pub(crate) fn answered(cx: &mut Context, status: Status) {
@@ -124,7 +124,7 @@ pub(crate) fn damaged(cx: &mut Context, result: Result<(), String>) {
 #[must_use]
 pub fn hint(cx: &Context) -> Option<String> {
     let Broken { mishap: fault, nodes, since } = cx.live.broken.as_ref()?;
-    let hint_due = cx.now.saturating_sub((*since)?) >= ALONE;
+    let hint_due = cx.now.saturating_sub((*since)?) >= HINT_DELAY;
     Some(match nodes.first().filter(|_| hint_due) {
         Some(node) => format!("Hint: {}", fault.hint(node)),
         None => "Find out what is wrong: s opens a shell there. Repair does it for you.".to_owned(),
@@ -152,11 +152,12 @@ pub fn down(cx: &Context) -> Vec<&Asked> {
     if silent.is_empty() { members().filter(|member| !member.is_up()).collect() } else { silent }
 }
 
-/// Why it is down, unless you are still looking for the fault yourself.
+/// Why the member is down; hidden while the user searches for an injected fault.
 #[must_use]
 pub fn why<'a>(cx: &Context, member: &'a Asked) -> Option<&'a WhyDown> {
-    let before_hint =
-        |broken: &Broken| broken.since.is_none_or(|since| cx.now.saturating_sub(since) < ALONE);
+    let before_hint = |broken: &Broken| {
+        broken.since.is_none_or(|since| cx.now.saturating_sub(since) < HINT_DELAY)
+    };
     member.why.as_ref().filter(|_| !cx.live.broken.as_ref().is_some_and(before_hint))
 }
 

@@ -30,7 +30,7 @@ pub enum Msg {
     /// Time since the screen opened: the first message of every batch.
     Tick(Duration),
     Key(KeyEvent),
-    /// As the terminal sent it.
+    /// Pasted text, as the terminal sent it.
     Paste(String),
     /// An event of the run.
     Run(Box<Stamped>),
@@ -64,7 +64,7 @@ pub enum Msg {
     },
     /// A host has presented its key.
     KeySeen(PresentedHostKey),
-    /// A node was tested.
+    /// A login attempt has finished.
     Tried {
         address: Address,
         tried: Tried,
@@ -102,16 +102,16 @@ pub enum Msg {
     },
     /// The signing requests are in that folder; the error is a sentence.
     Requested(Result<PathBuf, String>),
-    /// Something was saved at that path; the error is a clause.
+    /// The path of a saved artifact; the error is a clause.
     Kept {
         keep: Keep,
         how: Result<String, String>,
     },
     /// Output of the shell on a node.
     Shell(Vec<u8>),
-    /// That output shows a known mistake.
+    /// The shell's output shows a known mistake.
     Overheard(Finding),
-    /// The shell has ended; how, as a clause.
+    /// The shell has ended, with the reason as a clause.
     ShellEnded(String),
     /// The window's new size, in columns and rows.
     Resized(u16, u16),
@@ -129,17 +129,17 @@ pub enum Msg {
 pub enum Effect {
     /// Open a page; done before the front end sees any effect.
     Open(Open),
-    /// Send an order to the engine.
+    /// Send a command to the engine.
     Order(Order),
     /// Answer a waiting thread.
     Reply {
-        /// From the question.
+        /// The ID of the prompt.
         id: u64,
         reply: Reply,
     },
     /// Whether the screen accepts questions; if not, they stay unanswered.
     BeAsked(bool),
-    /// Cancel all tests of nodes, and ignore their results.
+    /// Cancel all login attempts, and ignore their results.
     StopTrying,
     /// Find the address of a node, then log in and survey it. The answers are [`Msg::Found`] and,
     /// if there is an address, [`Msg::Tried`].
@@ -170,12 +170,12 @@ pub enum Effect {
         cluster: Box<Cluster>,
         /// The folder of the cluster file.
         folder: String,
-        /// Empty means all.
+        /// The members that need a certificate; empty means all.
         members: Vec<MemberName>,
         /// What is wrong with the existing certificates, in sentences.
         troubles: Vec<String>,
     },
-    /// Save something; the answer is [`Msg::Kept`].
+    /// Save an artifact; the answer is [`Msg::Kept`].
     Keep(Keep),
     /// Open a shell on a node.
     TakeOver { node: MemberName, rows: u16, columns: u16 },
@@ -203,7 +203,7 @@ pub enum Effect {
     Exit(Exit),
 }
 
-/// Something to save from a run.
+/// Files that the user can save from a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Keep {
     /// The plan, for a ticket.

@@ -19,17 +19,17 @@ use crate::{
 };
 
 /// How far an arrow key moves, in milliseconds.
-const ARROW: u64 = 5000;
+const SEEK_STEP_MS: u64 = 5000;
 /// This soon after the start of a chapter, Page Up goes to the one before, in milliseconds.
-const JUST_BEGUN: u64 = 1500;
+const CHAPTER_GRACE_MS: u64 = 1500;
 /// The slowest and the fastest speed, in percent.
-const SPEEDS: (u32, u32) = (25, 1600);
+const SPEED_RANGE: (u32, u32) = (25, 1600);
 
 /// The position and the settings of a replay.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a thing of its own")]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct State {
-    /// It shortens long pauses.
+    /// Maps run time to playback time, with long pauses shortened.
     pub timeline: Timeline,
     /// The time of the first event, in milliseconds of the run: before it, there is nothing to
     /// show.
@@ -38,7 +38,7 @@ pub struct State {
     pub chapters: Vec<(Chapter, Option<String>)>,
     /// The position, in milliseconds of the timeline.
     pub at: u64,
-    /// When it started to play, and the position then; `None` while paused.
+    /// When playback started, and the position then; `None` while paused.
     pub plays: Option<(Duration, u64)>,
     /// In percent of the original speed.
     pub speed: u32,
@@ -52,21 +52,21 @@ pub struct State {
     pub next_ms: Option<u64>,
     /// The front end is already reading.
     pub asked: bool,
-    /// It covers another screen, and returns there.
+    /// The replay covers another screen, and returns there.
     pub inside: bool,
 }
 
 /// What the front end read from the log.
 #[derive(Clone, Debug)]
 pub struct SeekResult {
-    /// The moment up to which it read, in milliseconds of the run.
+    /// The moment up to which the log was read, in milliseconds of the run.
     pub to_ms: u64,
     pub how: StateUpdate,
     /// The time of the next event; `None` at the end.
     pub next_ms: Option<u64>,
 }
 
-/// How to get to that moment.
+/// How to bring the run's state to the requested moment.
 #[derive(Clone, Debug)]
 pub enum StateUpdate {
     /// Replace the state.
@@ -235,7 +235,7 @@ pub(crate) fn wound(model: &mut Model, result: SeekResult) -> Vec<Effect> {
 }
 
 /// More of the log was read. If the replay follows a run, or waits at the end, it moves on. A
-/// verdict does not end a run, because the user can continue from there. Once `goes_on` is false,
+/// verdict does not end a run, because the user can continue from there. Once `running` is false,
 /// this is a replay like any other.
 pub(crate) fn grown(
     model: &mut Model,
@@ -298,13 +298,13 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
         }
         Command::Faster | Command::Slower => {
             let next = if command == Command::Faster { speed * 2 } else { speed / 2 };
-            replay.speed = next.clamp(SPEEDS.0, SPEEDS.1);
+            replay.speed = next.clamp(SPEED_RANGE.0, SPEED_RANGE.1);
             replay.plays = replay.plays.map(|_| (now, position_ms));
         }
-        Command::Left => return seek(model, position_ms.saturating_sub(ARROW)),
-        Command::Right => return seek(model, position_ms.saturating_add(ARROW)),
+        Command::Left => return seek(model, position_ms.saturating_sub(SEEK_STEP_MS)),
+        Command::Right => return seek(model, position_ms.saturating_add(SEEK_STEP_MS)),
         Command::PageUp => {
-            let grace = if replay.plays.is_some() { JUST_BEGUN } else { 0 };
+            let grace = if replay.plays.is_some() { CHAPTER_GRACE_MS } else { 0 };
             let starts = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
             let to = starts.filter(|ms| ms + grace < position_ms).max().unwrap_or_default();
             return seek(model, to);

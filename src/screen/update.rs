@@ -15,7 +15,7 @@ use super::{
 use crate::event::{Looked, Step, state::NodeState};
 
 /// How far Page Up and Page Down scroll, in lines.
-const PAGE: usize = 8;
+const PAGE_LINES: usize = 8;
 
 /// Handles a message; returns what the front end has to do.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
@@ -92,15 +92,18 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Tried { address, tried: login } => return access::tried(cx, address, login),
         Msg::KeySeen(presented) => return access::saw(cx, &presented),
         Msg::Building { percent, doing: task } => pages.building.told(cx, percent, task),
-        Msg::Built(result) => pages.building.ended(result),
+        Msg::Built(result) => pages.building.on_finished(result),
         Msg::Known(known) => pages.welcome.known(cx, known),
         Msg::Sorted { wanted: request, how: result } => {
-            certificates::sorted(cx, *request, result.map(|view| *view));
+            certificates::sorted(cx, *request, result.map(|contents| *contents));
         }
-        Msg::Completed { so_far: prefix, how: result } => {
-            if pages.get(cx.page).form(cx).is_some_and(|form| form.complete(&prefix, &result.more))
+        Msg::Completed { so_far: prefix, how: completion } => {
+            if pages
+                .get(cx.page)
+                .form(cx)
+                .is_some_and(|form| form.complete(&prefix, &completion.more))
             {
-                cx.said = result.says;
+                cx.said = completion.says;
             }
         }
         Msg::Requested(result) => certificates::requested(cx, result),
@@ -113,7 +116,7 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
             return access::asked(cx, id, prompt);
         }
         Msg::Asked { .. } if cx.page == PageId::Nodes => {
-            // It was asked just before the user left the page for it.
+            // The prompt was sent just before the user left the Access page.
             return vec![Effect::BeAsked(false)];
         }
         Msg::Asked { id, ask: prompt } => cx.dialogs.push_back(Dialog::ask(id, prompt)),
@@ -122,7 +125,7 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
             return pages.by_hand.fit(cx);
         }
         Msg::Kept { keep: Keep::Ticket { .. }, how: result } => {
-            return pages.review.saved(cx, result);
+            return pages.review.on_saved(cx, result);
         }
         Msg::Kept { keep: Keep::Kubernetes, how: result } => pages.cluster.connected(cx, result),
         Msg::Kept { keep: Keep::Certificates, how: result } => {
@@ -317,8 +320,12 @@ fn handle_overlay(model: &mut Model, command: Command) -> bool {
         Command::Back | Command::Enter => model.overlay = None,
         Command::Up => model.scrolled = if from_end { more(1) } else { less(1) },
         Command::Down => model.scrolled = if from_end { less(1) } else { more(1) },
-        Command::PageUp => model.scrolled = if from_end { more(PAGE) } else { less(PAGE) },
-        Command::PageDown => model.scrolled = if from_end { less(PAGE) } else { more(PAGE) },
+        Command::PageUp => {
+            model.scrolled = if from_end { more(PAGE_LINES) } else { less(PAGE_LINES) }
+        }
+        Command::PageDown => {
+            model.scrolled = if from_end { less(PAGE_LINES) } else { more(PAGE_LINES) }
+        }
         Command::Left | Command::Right if model.overlay == Some(Overlay::Why) => {
             let Some(current) = model.lesson() else { return false };
             let index =

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The etcd page's fields, in order: the key in a saved draft, and the key that 0.1 used.
-const ETCD: [(&str, &str); 6] = [
+const ETCD_KEYS: [(&str, &str); 6] = [
     ("name", "Name"),
     ("folder", "Saved in"),
     ("token", "Token"),
@@ -62,7 +62,8 @@ impl Draft {
         let is_saved =
             |index: usize, field: &Field| index < PURPOSE || field.text() != defaults.text(index);
         let fields = cx.etcd.form.fields.iter().enumerate();
-        let etcd = ETCD.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
+        let etcd =
+            ETCD_KEYS.iter().zip(fields).filter(|(_, (index, field))| is_saved(*index, field));
         Self {
             done,
             rows: rows.collect(),
@@ -82,7 +83,7 @@ impl Draft {
     }
 
     fn etcd_field(&self, index: usize) -> Option<&str> {
-        let (key, old) = ETCD.get(index)?;
+        let (key, old) = ETCD_KEYS.get(index)?;
         self.etcd.get(*key).or_else(|| self.etcd.get(*old)).map(String::as_str)
     }
 

@@ -111,11 +111,8 @@ pub struct Made {
 /// Why the cluster was not saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NotSaved {
-    /// There is already another file.
-    Exists {
-        /// Its path.
-        file: String,
-    },
+    /// A different cluster file exists at this path.
+    Exists { file: String },
     /// Any other reason, as a sentence.
     Says(String),
 }

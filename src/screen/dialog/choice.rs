@@ -5,15 +5,14 @@ use crate::steps::training::faults::Mishap;
 /// An answer in a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// Keep the run going.
     GoOn,
     /// Stop after the current change.
     Stop,
     /// Stop now, in the middle of a change.
     StopAtOnce,
-    /// Cancel.
+
     NotYet,
-    /// Undo it.
+
     TakeBack,
     /// Change the machines.
     Go,

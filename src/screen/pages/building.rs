@@ -52,7 +52,7 @@ impl Building {
         (self.percent, self.doing) = (percent.max(self.percent), task);
     }
 
-    pub(crate) fn ended(&mut self, result: Result<(), String>) {
+    pub(crate) fn on_finished(&mut self, result: Result<(), String>) {
         if result.is_ok() {
             self.percent = 100;
         }

@@ -27,9 +27,9 @@ use crate::{
 };
 
 /// Rows of the page body in an 80×24 terminal.
-const BODY: u16 = 19;
+const BODY_ROWS: u16 = 19;
 /// Rows above the shell at that size: command, checklist, problems, and the shell's title line.
-const LESSON: u16 = 9;
+const LESSON_ROWS: u16 = 9;
 
 /// The step being done by hand, and the shell for it.
 #[derive(Debug, Default)]
@@ -80,7 +80,7 @@ impl fmt::Debug for Emulator {
 #[must_use]
 pub fn lesson_rows(rows: u16) -> u16 {
     let body = rows.saturating_sub(5);
-    if body < BODY { body / 2 } else { LESSON + (body - BODY) / 3 }
+    if body < BODY_ROWS { body / 2 } else { LESSON_ROWS + (body - BODY_ROWS) / 3 }
 }
 
 /// The shell's size in rows and columns, in a terminal of this size. At least 2×2, because

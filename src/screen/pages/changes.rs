@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Where the descriptions begin, in cells.
-const WORDS: usize = 28;
+const DESCRIPTION_COLUMN: usize = 28;
 
 /// State of the page: the selected operation.
 #[derive(Debug, Default)]
@@ -68,7 +68,7 @@ impl Page for Changes {
         writer.blank();
         for (index, operation) in OPERATIONS.iter().enumerate() {
             let entry = (title(cx, operation), operation.words.into());
-            choice(&mut writer, theme, index == self.choice, entry, WORDS);
+            choice(&mut writer, theme, index == self.choice, entry, DESCRIPTION_COLUMN);
         }
     }
 

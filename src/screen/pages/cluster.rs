@@ -1,4 +1,4 @@
-//! The page of a cluster: how it is now, and what you can do.
+//! The page of a cluster: its current health, and what you can do.
 
 mod choices;
 pub mod failure;
@@ -34,7 +34,7 @@ pub struct Cluster {
     pub trouble: Trouble,
 }
 
-/// Whether the page is about what stopped the run. After an outage, that is old news once all members are up.
+/// Whether the page is about what stopped the run. That ends once all members are up again.
 /// If a check has failed because members are down, the page is about them.
 fn in_trouble(cx: &Context) -> bool {
     let checked = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
@@ -56,7 +56,7 @@ pub fn standing(cx: &Context) -> Option<&'static str> {
     cx.ended_well().then_some(healthy)
 }
 
-/// When that was found out, as `17:04:10`.
+/// When the cluster's health was last checked, as `17:04:10`.
 #[must_use]
 pub fn checked_at(cx: &Context) -> Option<String> {
     if in_trouble(cx) {

@@ -37,7 +37,7 @@ pub enum Next {
     Stop(MemberName),
     /// Stop this member too, with this many already down. There is still a quorum.
     Another(MemberName, usize),
-    /// The same, but the quorum is lost, so you confirm by typing the member's name.
+    /// Stop this member and lose the quorum; confirmed by typing the member's name.
     Beyond(MemberName, usize),
     /// Restart these members.
     Back(Vec<MemberName>),

@@ -103,7 +103,7 @@ impl Review {
     }
 
     /// Quits once the plan is saved, or says why it was not.
-    pub(crate) fn saved(
+    pub(crate) fn on_saved(
         &mut self,
         cx: &mut Context,
         result: Result<String, String>,

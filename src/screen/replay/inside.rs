@@ -11,7 +11,7 @@ use crate::{
 /// A run that is ready to be replayed.
 #[derive(Clone, Debug)]
 pub struct Opened {
-    /// Its first position.
+    /// The replay's initial position and settings.
     pub state: State,
     /// The state of the run at that position.
     pub run: RunState,

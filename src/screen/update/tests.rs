@@ -63,7 +63,7 @@ fn ready(mode: RunMode) -> Model {
     model
 }
 
-/// The same, once the user has started it.
+/// A run of two nodes that the user has started.
 fn running() -> Model {
     let mut model = ready(RunMode::Live);
     model.page = PageId::Run;
@@ -81,8 +81,8 @@ fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
     let mut model = ready(RunMode::Live);
     press(&mut model, KeyCode::Right);
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "it asks first");
-    assert!(press(&mut model, KeyCode::Enter).is_empty(), "and rests on not yet");
-    assert_eq!(model.pages.review.choice, 0, "which leads away from it");
+    assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
+    assert_eq!(model.pages.review.choice, 0, "the default is selected again");
     press(&mut model, KeyCode::Right);
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
@@ -103,7 +103,7 @@ fn practice_preselects_guided_and_enter_runs_the_next_step() {
     );
     let effects = press(&mut model, KeyCode::Enter);
     let [Effect::Order(Order::RunUntil { nodes, step })] = effects.as_slice() else {
-        panic!("an order");
+        panic!("expected RunUntil");
     };
     assert_eq!((nodes.len(), *step), (2, Step::Certificates));
 }
@@ -141,7 +141,7 @@ fn p_pauses_all_nodes_and_a_second_p_continues() {
     );
     let effects = press(&mut model, KeyCode::Char('p'));
     let [Effect::Order(Order::RunUntil { nodes, step })] = effects.as_slice() else {
-        panic!("an order")
+        panic!("expected RunUntil")
     };
     assert_eq!((nodes.len(), *step), (2, Step::Install));
     let effects = press(&mut model, KeyCode::Char('p'));
@@ -250,7 +250,7 @@ fn a_pasted_fingerprint_is_compared_as_a_whole() {
 #[test]
 fn closing_a_shell_returns_to_where_it_was_opened() {
     let mut model = running();
-    assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "not offered where it cannot be had");
+    assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "no shell without the capability");
     model.can.by_hand = true;
     event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
     let effects = press(&mut model, KeyCode::Char('s'));
@@ -300,7 +300,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { nodes, step: Step::Install })] =
         effects.as_slice()
     else {
-        panic!("a shell, and somebody who looks");
+        panic!("expected OpenShell and Watch");
     };
     assert_eq!(nodes.as_slice(), std::slice::from_ref(&node));
     event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
@@ -330,7 +330,7 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { step, .. }), ..] =
         effects.as_slice()
     else {
-        panic!("a shell, and somebody who looks");
+        panic!("expected OpenShell and Watch");
     };
     assert_eq!(*step, Step::Certificates);
 }
@@ -349,7 +349,7 @@ fn u_undoes_a_step_after_confirmation() {
     };
     event(&mut model, 5, ended("n2"));
     press(&mut model, KeyCode::Char('u'));
-    assert!(press(&mut model, KeyCode::Enter).is_empty(), "it rests on not yet");
+    assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
     press(&mut model, KeyCode::Char('u'));
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);

@@ -11,7 +11,7 @@ pub(crate) fn make(buf: &mut Buffer) {
     }
 }
 
-#[expect(clippy::match_same_arms, reason = "a table, a sign a row")]
+#[expect(clippy::match_same_arms, reason = "a lookup table with one symbol per row")]
 fn stand_in(symbol: &str) -> &'static str {
     match symbol {
         "✓" => "+",

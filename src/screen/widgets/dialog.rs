@@ -16,9 +16,9 @@ use crate::{
 };
 
 /// The largest size, in columns and rows.
-const MOST: (u16, u16) = (60, 12);
+const MAX_SIZE: (u16, u16) = (60, 12);
 /// How many lines of a file are shown.
-const FILE: usize = 3;
+const MAX_FILE_LINES: usize = 3;
 
 /// Draws the dialog; returns the cursor's position if the user is typing.
 pub(crate) fn draw(
@@ -29,11 +29,11 @@ pub(crate) fn draw(
     buf: &mut Buffer,
 ) -> Option<Position> {
     let (title, paragraphs) = question(model, dialog);
-    let width = MOST.0.min(body.width);
+    let width = MAX_SIZE.0.min(body.width);
     let available = usize::from(width.saturating_sub(4));
     let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
     let answers = if dialog.typing() { 1 } else { dialog.choices().len() };
-    let height = cells(lines.len() + answers + 3).min(MOST.1).min(body.height);
+    let height = cells(lines.len() + answers + 3).min(MAX_SIZE.1).min(body.height);
     let area = Rect {
         x: body.x + (body.width - width) / 2,
         y: body.y + (body.height - height) / 2,
@@ -161,10 +161,14 @@ fn file(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
     let mut paragraphs =
         vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
     let content: Vec<_> = lines.iter().filter(|line| !line.trim().is_empty()).collect();
-    paragraphs
-        .extend(content.iter().take(FILE).map(|line| text::fit(line, usize::from(MOST.0) - 5)));
-    if content.len() > FILE {
-        paragraphs.push(format!("… and {} more lines", content.len() - FILE));
+    paragraphs.extend(
+        content
+            .iter()
+            .take(MAX_FILE_LINES)
+            .map(|line| text::fit(line, usize::from(MAX_SIZE.0) - 5)),
+    );
+    if content.len() > MAX_FILE_LINES {
+        paragraphs.push(format!("… and {} more lines", content.len() - MAX_FILE_LINES));
     }
     if lines.iter().any(|line| line.contains("…@")) {
         paragraphs.push("It also contains a login, which is copied but never shown.".to_owned());

@@ -14,14 +14,14 @@ use crate::{
 };
 
 /// The width of the names at 80 columns, in cells.
-const NAME: usize = 13;
+const NAME_WIDTH: usize = 13;
 /// The maximum width of a step, and the minimum for the last one, in cells.
-const STEP: usize = 14;
-const LAST: usize = 8;
+const MAX_STEP_WIDTH: usize = 14;
+const MIN_LAST_WIDTH: usize = 8;
 /// The longest progress bar, in cells.
-const BAR: usize = 7;
+const MAX_BAR_WIDTH: usize = 7;
 
-/// How many rows it takes: titles, nodes and the quorum.
+/// The grid's height in rows: titles, nodes and the quorum.
 pub(crate) fn rows(cx: &Context) -> usize {
     cx.run.nodes.len() + 2
 }
@@ -74,8 +74,8 @@ struct Columns {
 impl Columns {
     fn of(cx: &Context, width: usize) -> Self {
         let names = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str()));
-        let widest = NAME + width.saturating_sub(80);
-        let name = (names.max().unwrap_or_default() + 2).clamp(NAME, widest);
+        let widest = NAME_WIDTH + width.saturating_sub(80);
+        let name = (names.max().unwrap_or_default() + 2).clamp(NAME_WIDTH, widest);
         let planned = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
         // Only an existing cluster changes its members.
         let has_members_step = |node: &NodeState| {
@@ -85,8 +85,8 @@ impl Columns {
         let members = changes.then_some(Step::Members).into_iter();
         let steps = planned.iter().copied().filter(|s| *s != Step::Preflight);
         let steps: Vec<_> = members.chain(steps).collect();
-        let available = width.saturating_sub(3 + name + LAST);
-        let step_width = (available / steps.len().saturating_sub(1).max(1)).min(STEP);
+        let available = width.saturating_sub(3 + name + MIN_LAST_WIDTH);
+        let step_width = (available / steps.len().saturating_sub(1).max(1)).min(MAX_STEP_WIDTH);
         Self { name, steps, each: step_width }
     }
 
@@ -121,7 +121,10 @@ fn row(
         // A running step can use the cells of the steps after it.
         let available =
             if running { rest } else { width.map_or(rest, |width| rest.min(width - 1)) };
-        writer.put(cells(column), cell(node, step, theme, width.unwrap_or(LAST), available));
+        writer.put(
+            cells(column),
+            cell(node, step, theme, width.unwrap_or(MIN_LAST_WIDTH), available),
+        );
         if running && !has_bar(node) {
             break;
         }
@@ -242,7 +245,7 @@ fn running(
 /// A progress bar and its percentage, in a column of that many cells.
 fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     let number = format!("{percent:>3}%");
-    let cells = BAR.min(width.saturating_sub(number.len() + 1));
+    let cells = MAX_BAR_WIDTH.min(width.saturating_sub(number.len() + 1));
     let filled = usize::from(percent.min(100)) * cells / 100;
     Line::from(vec![
         Span::styled("█".repeat(filled), theme.busy),

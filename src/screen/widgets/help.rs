@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// The column of the explanations, in cells.
-const MEANS: usize = 13;
+const DESCRIPTION_COLUMN: usize = 13;
 
 /// Lists the keys of the page below, which work once the help is closed.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -49,7 +49,7 @@ fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     let keys = KEYS.iter().filter_map(|key| {
         let offer = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
         let word = if offer.word.is_empty() { key.means.into() } else { offer.word.clone() };
-        let name = Span::styled(text::fill(key.name, MEANS - 3), theme.strong);
+        let name = Span::styled(text::fill(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
         Some(Line::from(vec!["   ".into(), name, word.into_owned().into()]))
     });
     let title = Line::from(Span::styled(" Keys on this page", theme.strong));
@@ -59,10 +59,10 @@ fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
 fn words(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let title = Line::from(Span::styled(" Glossary", theme.strong));
     let entries = lesson::words().iter().flat_map(|(word, definition)| {
-        let lines = text::wrap(definition, cells.saturating_sub(MEANS + 1), "", "");
+        let lines = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN + 1), "", "");
         let names = std::iter::once(*word).chain(std::iter::repeat(""));
         names.zip(lines).map(|(name, line)| {
-            let name = Span::styled(text::fill(name, MEANS - 3), theme.strong);
+            let name = Span::styled(text::fill(name, DESCRIPTION_COLUMN - 3), theme.strong);
             Line::from(vec!["   ".into(), name, line.into()])
         })
     });

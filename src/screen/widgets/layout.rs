@@ -4,17 +4,17 @@
 use ratatui::layout::Rect;
 
 /// The smallest useful window, in columns and rows.
-const LEAST: (u16, u16) = (60, 16);
+const MIN_SIZE: (u16, u16) = (60, 16);
 /// The minimum width of the page beside the sidebar, in columns.
-const PAGE: u16 = 80;
+const MIN_PAGE_WIDTH: u16 = 80;
 /// The minimum width of a window with a sidebar, in columns.
-const SIDE_FROM: u16 = 108;
+const MIN_WIDTH_FOR_SIDEBAR: u16 = 108;
 /// The maximum width of the sidebar, in columns.
-const SIDE_MOST: u16 = 60;
+const MAX_SIDEBAR_WIDTH: u16 = 60;
 /// The minimum height of a window with a bottom pane, in rows.
-const BOTTOM_PANE_FROM: u16 = 32;
+const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
 /// The height of a page at 80×24, in rows.
-const BODY: u16 = 19;
+const BODY_ROWS: u16 = 19;
 
 /// The parts of the window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,13 +24,13 @@ pub(crate) struct Parts {
     /// Row 2: the steps, and the sidebar's title.
     pub(crate) way: Rect,
     pub(crate) body: Rect,
-    /// The sidebar.
+
     pub(crate) side: Option<Rect>,
     /// The bottom pane: a log, diff or table.
     pub(crate) bottom_pane: Option<Rect>,
     /// The line above the last two rows.
     pub(crate) rule: Rect,
-    /// The status line.
+
     pub(crate) says: Rect,
     /// What the keys do.
     pub(crate) hints: Rect,
@@ -39,14 +39,14 @@ pub(crate) struct Parts {
 impl Parts {
     pub(crate) fn of(area: Rect, has_bottom_pane: bool) -> Self {
         let side_width = match area.width {
-            SIDE_FROM.. => (area.width - PAGE - 1).min(SIDE_MOST),
+            MIN_WIDTH_FOR_SIDEBAR.. => (area.width - MIN_PAGE_WIDTH - 1).min(MAX_SIDEBAR_WIDTH),
             _ => 0,
         };
         let main = if side_width > 0 { area.width - side_width - 1 } else { area.width };
         let row = |y: u16, width: u16| Rect { x: area.x, y: area.y + y, width, height: 1 };
         let inner = area.height.saturating_sub(5);
-        let has_room = area.height >= BOTTOM_PANE_FROM;
-        let bottom_height = if has_bottom_pane && has_room { inner - BODY } else { 0 };
+        let has_room = area.height >= MIN_HEIGHT_FOR_BOTTOM_PANE;
+        let bottom_height = if has_bottom_pane && has_room { inner - BODY_ROWS } else { 0 };
         let body_height = inner - bottom_height;
         let last = area.height.saturating_sub(3);
         Self {
@@ -73,11 +73,11 @@ impl Parts {
 }
 
 pub(crate) fn too_small(area: Rect) -> bool {
-    area.width < LEAST.0 || area.height < LEAST.1
+    area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1
 }
 
 pub(crate) fn too_small_words(area: Rect) -> String {
-    let (width, height) = LEAST;
+    let (width, height) = MIN_SIZE;
     format!("quorate needs {width}×{height}; this window is {}×{}.", area.width, area.height)
 }
 

@@ -28,7 +28,7 @@ pub(crate) fn beside_the_grid(
 /// The end of the selected node's log; it can be scrolled if it covers the page.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
-    // Of a member that is down, etcd's own log says more than what quorate did there.
+    // For a member that is down, etcd's own log is more useful than quorate's.
     let etcd = live::log(cx, node.plan.name.as_str());
     let log: Vec<&String> =
         if etcd.is_empty() { node.log.iter().collect() } else { etcd.iter().collect() };

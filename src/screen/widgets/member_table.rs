@@ -48,7 +48,7 @@ pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
 }
 
 /// The margin and the column of the IDs, in cells.
-const ID: usize = 3 + 18;
+const ID_WIDTH: usize = 3 + 18;
 
 /// The last column: its title, and the cell of a member. All are equally wide, or set to the right.
 pub(crate) type Last<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
@@ -67,10 +67,11 @@ pub(crate) fn narrow(members: &[KnownMember], last: Option<Last<'_>>, width: usi
     let title = last.map_or("", |(title, _)| title);
     let last = |member: &KnownMember| last.map(|(_, cell)| cell(member)).unwrap_or_default();
     let longest = widest(&|m| text::width(&m.name)).max(4) + 2;
-    let name = longest.min(width.saturating_sub(ID + state + title.len()));
+    let name = longest.min(width.saturating_sub(ID_WIDTH + state + title.len()));
     let address = widest(&|m| shared_address(m).map_or(usize::MAX, |a| a.len())).max(21);
-    let one_row =
-        (ID + state + longest + 1 + widest(&|m| last(m).len())).saturating_add(address) <= width;
+    let one_row = (ID_WIDTH + state + longest + 1 + widest(&|m| last(m).len()))
+        .saturating_add(address)
+        <= width;
     let line = |cells: [&str; 5]| {
         let [id, status, member_name, address, last] = cells;
         let lead = format!("   {id:<18}{status:<state$}{}", text::fill(member_name, name));

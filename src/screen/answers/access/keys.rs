@@ -15,19 +15,18 @@ use crate::{
 /// A host key, and what the user has decided about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Key {
-    /// As the host showed it.
     pub seen: PresentedHostKey,
-    /// When the host last showed it, counted from the opening of the screen.
+    /// When the host last showed the key, counted from the opening of the screen.
     pub shown: Duration,
     /// IDs of the prompts that wait for an answer.
     pub asked: Vec<u64>,
     /// The host key fingerprint of the machine that this one replaces.
     pub replaces: Option<String>,
-    /// The user confirmed it, or pasted a matching key.
+    /// The user confirmed the key, or pasted a matching key.
     pub accepted: bool,
     /// The user closed the comparison without confirming the key.
     pub put_off: bool,
-    /// Whether it matches the pasted keys; `None` if none of them is about this host.
+    /// Whether the key  matches the pasted keys; `None` if none of them is about this host.
     pub same: Option<bool>,
 }
 
@@ -45,19 +44,19 @@ impl Key {
         }
     }
 
-    /// Whether it is new and not confirmed yet.
+    /// Whether the key  is new and not confirmed yet.
     #[must_use]
     pub fn open(&self) -> bool {
         self.seen.standing == Standing::New && !self.accepted
     }
 
-    /// Whether a login is waiting for it, and the user has not put it off.
+    /// Whether a login is waiting for the key, and the user has not skipped it.
     #[must_use]
     pub fn waits(&self) -> bool {
         self.open() && !self.put_off && !self.asked.is_empty()
     }
 
-    /// Whether it contradicts the pasted keys.
+    /// Whether the key  contradicts the pasted keys.
     #[must_use]
     pub fn differs(&self) -> bool {
         self.open() && self.same == Some(false)
@@ -78,7 +77,7 @@ pub struct Row<'a> {
     pub member: bool,
     /// The host key, once it has been seen.
     pub key: Option<&'a Key>,
-    /// The login result.
+
     pub tried: Option<&'a Tried>,
 }
 

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// The length of a SHA-256 hash in base64 without padding.
-const SUM: usize = 43;
+const DIGEST_LEN: usize = 43;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PastedKey {
@@ -68,7 +68,7 @@ fn fingerprint(word: &str) -> Option<String> {
     let (_, after) = word.split_once("SHA256:")?;
     let is_base64 = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '+' | '/');
     let digest: String = after.chars().take_while(is_base64).collect();
-    (digest.len() == SUM).then(|| format!("SHA256:{digest}"))
+    (digest.len() == DIGEST_LEN).then(|| format!("SHA256:{digest}"))
 }
 
 /// Takes pasted host keys; `None` if there are none and the text belongs in a text field.
@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn machine_names_come_from_the_line_itself_and_the_prompt_before_it() {
-        let digest = format!("SHA256:{}", "a".repeat(SUM));
+        let digest = format!("SHA256:{}", "a".repeat(DIGEST_LEN));
         let keys =
             read_keys(&format!("ops@icc-etcd-2:~$ sudo x\n256 {digest} y (RSA)\n[N3] {digest}"));
         assert!(keys[0].words.iter().any(|word| word.starts_with("icc-etcd-2")), "{keys:?}");

@@ -66,7 +66,7 @@ pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
 /// Why the answer cannot be sent yet, as a sentence.
 fn held_back(cx: &Context, prompt: &Prompt) -> Option<String> {
     let hop = match prompt {
-        // It stays on this computer, where it unlocks a key file.
+        // A passphrase stays on this computer, where it unlocks a key file.
         Prompt::Passphrase { .. } => return None,
         Prompt::Password { hop, .. } | Prompt::Interactive { hop, .. } => *hop,
         _ => false,

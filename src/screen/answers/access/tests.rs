@@ -111,7 +111,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     assert_eq!(model.page, PageId::Certificates);
     assert!(unasked(&effects));
     press(&mut model, KeyCode::Esc);
-    assert_eq!(model.page, PageId::Nodes, "it is passed on the way back, too");
+    assert_eq!(model.page, PageId::Nodes, "it is skipped on the way back, too");
     model.setting = RunMode::Practice;
     let login = Tried::Out { at: Gate::NewKey, reason: String::new() };
     update(&mut model, Msg::Tried { address: address(1), tried: login });
@@ -168,7 +168,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
     let mut model = asking();
     press(&mut model, KeyCode::Enter);
     assert_eq!(yes(&update(&mut model, Msg::Paste(sum('a')))), [1]);
-    assert!(model.dialogs.is_empty(), "it is over");
+    assert!(model.dialogs.is_empty(), "the paste closes the comparison");
 }
 
 #[test]
@@ -220,7 +220,7 @@ fn no_password_is_sent_before_the_keys_are_settled() {
         model.said.as_deref().is_some_and(|message| message.contains("Compare the keys first"))
     );
     update(&mut model, Msg::Paste(format!("{}\n{}\n{}", sum('a'), sum('b'), sum('c'))));
-    assert_eq!(model.access.at, At::Secret, "what is left");
+    assert_eq!(model.access.at, At::Secret, "only the password is left");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(4, b"qwhr".to_vec())]);
     assert_eq!(model.access.at, At::Continue);
     // A wrong password is asked for again. A pasted one may end in a line break.
@@ -361,7 +361,7 @@ fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
     update(&mut model, Msg::Asked { id: 1, ask: key_of(1, sum('a')) });
     assert!(status_at(&mut model, 3_600_000).0.contains("just now"));
     press(&mut model, KeyCode::Enter);
-    assert_eq!(model.still_for(), None, "the comparison lies over it");
+    assert_eq!(model.still_for(), None, "the dialog hides the age");
     press(&mut model, KeyCode::Esc);
     for _ in 0..4 {
         press(&mut model, KeyCode::Down);

@@ -28,7 +28,6 @@ pub struct SshRoute {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Tried {
     Trying,
-    /// Logged in.
     In {
         user: String,
         /// How the login was authenticated.
@@ -40,11 +39,10 @@ pub enum Tried {
         /// The survey, if it worked.
         facts: Option<Box<Facts>>,
     },
-    /// Login failed.
+
     Out {
-        /// Where it failed.
         at: Gate,
-        /// A clause.
+        /// The error, as a lower-case clause.
         reason: String,
     },
 }

@@ -20,7 +20,7 @@ pub struct Pasted {
 }
 
 /// The maximum number of rows, since a paste can be anything.
-const MOST: usize = 15;
+const MAX_ROWS: usize = 15;
 
 #[must_use]
 pub fn read_pasted(text: &str) -> Pasted {
@@ -37,7 +37,7 @@ pub fn read_pasted(text: &str) -> Pasted {
         rows = aliases.iter().map(|(name, _)| (name.to_string(), String::new())).collect();
         aliases.retain(|(name, alias)| name.as_str() != alias);
     }
-    rows.truncate(MOST);
+    rows.truncate(MAX_ROWS);
     let message = match rows.len() {
         0 => "No members found. Paste one line each, with a name and an address.".to_owned(),
         n if rows.iter().all(|(_, address)| address.is_empty()) => {

@@ -22,10 +22,10 @@ use crate::{
 };
 
 /// Column widths, in cells.
-const NAME: usize = 13;
-const KEY: usize = 9;
+const NAME_WIDTH: usize = 13;
+const KEY_WIDTH: usize = 9;
 /// Rows to keep free below the table.
-const BELOW: usize = 6;
+const ROWS_BELOW: usize = 6;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let (machines, unconfirmed) = (rows(cx), to_go(cx));
@@ -37,20 +37,20 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.line(Line::from(vec![Span::styled(symbol, theme.look), text.into()]));
     }
     writer.blank();
-    let head = format!("   {:<NAME$}{:<KEY$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
+    let head = format!("   {:<NAME_WIDTH$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
     writer.line(Span::styled(head, theme.strong));
     let current = machines.iter().position(|row| cx.access.at == At::Row(row.name.clone()));
-    let visible = writer.visible(machines.len(), current.unwrap_or(0), BELOW);
+    let visible = writer.visible(machines.len(), current.unwrap_or(0), ROWS_BELOW);
     let shown: Vec<_> =
         machines.iter().enumerate().skip(visible.start).take(visible.len()).collect();
-    let cells = writer.width().saturating_sub(3 + NAME + KEY + 1);
+    let cells = writer.width().saturating_sub(3 + NAME_WIDTH + KEY_WIDTH + 1);
     let mut status: Vec<(bool, Vec<String>, Said)> = shown
         .iter()
         .map(|(index, row)| (current == Some(*index), standing(cx, row, twins.as_ref(), theme)))
         .map(|(selected, status)| (selected, status.lines(cells), status))
         .collect();
     // Text too long for its row wraps into the spare rows, the selected row's first.
-    let mut spare = writer.left().saturating_sub(BELOW + shown.len());
+    let mut spare = writer.left().saturating_sub(ROWS_BELOW + shown.len());
     for selected in [true, false] {
         for (_, lines, status) in
             status.iter_mut().filter(|(is_selected, ..)| *is_selected == selected)
@@ -63,11 +63,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for ((_, row), (selected, lines, status)) in shown.into_iter().zip(status) {
         let (pointer, style) = theme.pointer(selected);
         let mut line = Line::from(pointer);
-        let name = text::fit(&row.name, NAME - 1);
-        let pad = " ".repeat(NAME.saturating_sub(text::width(&name)));
+        let name = text::fit(&row.name, NAME_WIDTH - 1);
+        let pad = " ".repeat(NAME_WIDTH.saturating_sub(text::width(&name)));
         line.extend([Span::styled(name, style), pad.into()]);
         let kind = row.key.map_or("", |key| kind(&key.seen.key_type).unwrap_or("other"));
-        line.push_span(text::fill(kind, KEY));
+        line.push_span(text::fill(kind, KEY_WIDTH));
         let column = line.width();
         line.extend(status.sign.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
         for (nth, text) in lines.into_iter().enumerate() {
@@ -123,7 +123,7 @@ fn intro(rows: &[Row<'_>], unconfirmed: usize, twins: Option<&(String, String)>)
     .map(str::to_owned)
 }
 
-/// A machine's status: a sign and an explanation.
+/// A machine's status: a symbol and an explanation.
 struct Said {
     sign: Option<Span<'static>>,
     words: String,
@@ -135,7 +135,7 @@ impl Said {
         Self { sign: Some(symbol), words: text.into(), style }
     }
 
-    /// The width of the sign and the space after it, in cells.
+    /// The width of the symbol and the space after it, in cells.
     fn inset(&self) -> usize {
         self.sign.as_ref().map_or(0, |symbol| symbol.width() + 1)
     }
@@ -145,7 +145,7 @@ impl Said {
     }
 }
 
-/// Keeps at most `most` lines. The last one takes the rest, truncated to fit.
+/// Keeps at most `max_lines` lines. The last one takes the rest, truncated to fit.
 fn cut(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
     let rest = lines.split_off(lines.len().min(max_lines.saturating_sub(1)));
     lines.push(text::fit(&rest.join(" "), cells));

@@ -14,15 +14,15 @@ use crate::screen::{
 };
 
 /// Width of the progress bar, in cells.
-const BAR: usize = 20;
+const BAR_WIDTH: usize = 20;
 
 pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
-    let filled = usize::from(page.percent.min(100)) * BAR / 100;
+    let filled = usize::from(page.percent.min(100)) * BAR_WIDTH / 100;
     writer.line(Line::from(vec![
         "   Building the machines   ".into(),
         Span::styled("█".repeat(filled), theme.busy),
-        "░".repeat(BAR - filled).into(),
+        "░".repeat(BAR_WIDTH - filled).into(),
         format!(" {:>3} %", page.percent).into(),
         page.left(cx).map(about).unwrap_or_default().into(),
     ]));

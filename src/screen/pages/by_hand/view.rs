@@ -26,13 +26,13 @@ use crate::{
 };
 
 /// Width of a checklist item, in cells.
-const SO: usize = 24;
+const GOAL_WIDTH: usize = 24;
 /// Lines for a step's note.
-const NOTE: usize = 2;
+const NOTE_LINES: usize = 2;
 /// Label of the command to type, where there is room.
-const WAY: &str = "Type this, or do it your own way:   ";
+const COMMAND_LABEL: &str = "Type this, or do it your own way:   ";
 /// Shown in place of the shell in a replay.
-const NOT_KEPT: &str = "Keystrokes are not recorded, so no password ever is.";
+const NOT_RECORDED: &str = "Keystrokes are not recorded, so no password ever is.";
 
 pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
     let body = parts.body;
@@ -54,7 +54,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let (rows, columns) = by_hand::pane(cx.window.0, cx.window.1);
     let area = Rect { x: body.x + 3, y: rule.y + 1, width: columns, height: rows };
     if !page.opened && page.ended.is_none() {
-        let text = if page.again { NOT_KEPT } else { "…" };
+        let text = if page.again { NOT_RECORDED } else { "…" };
         RowWriter::new(area.intersection(body), buf).words(text);
         return;
     }
@@ -70,13 +70,13 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     let line = lesson.line().unwrap_or_default();
     let title = match line {
         "" => lesson.title,
-        line if text::width(line) + 3 + WAY.len() <= writer.width() => WAY,
+        line if text::width(line) + 3 + COMMAND_LABEL.len() <= writer.width() => COMMAND_LABEL,
         _ => "Type:   ",
     };
     writer.line(Line::from(vec![format!("   {title}").into(), Span::styled(line, theme.strong)]));
     let cells = writer.width().saturating_sub(6);
     // In a small window, open tasks matter more than the note.
-    let note = if writer.left() < 6 { 1 } else { NOTE };
+    let note = if writer.left() < 6 { 1 } else { NOTE_LINES };
     let below = words(page, cx, theme, &lesson.by_hand, cells, note);
     let tasks = page.tasks(cx);
     // If the tasks do not all fit, the finished ones share one line.
@@ -138,8 +138,12 @@ fn told(
         _ if task.running => (theme.running(), "running".to_owned()),
         _ => (theme.wrong(), message),
     };
-    let text = text::fit(&text, cells.saturating_sub(SO));
-    Line::from(vec!["   ".into(), symbol, format!(" {} {text}", text::fill(goal, SO)).into()])
+    let text = text::fit(&text, cells.saturating_sub(GOAL_WIDTH));
+    Line::from(vec![
+        "   ".into(),
+        symbol,
+        format!(" {} {text}", text::fill(goal, GOAL_WIDTH)).into(),
+    ])
 }
 
 /// The lines below the checklist.
@@ -280,7 +284,7 @@ mod tests {
             for block in lesson(step).by_hand {
                 if let Block::Text(note) = block {
                     let lines = text::wrap(&note.replace('\n', " "), 74, "", "");
-                    assert!(lines.len() <= NOTE, "{step:?}: {lines:?}");
+                    assert!(lines.len() <= NOTE_LINES, "{step:?}: {lines:?}");
                 }
             }
         }

@@ -19,9 +19,9 @@ use crate::{
 };
 
 /// Where the members' columns begin, in cells.
-const TABLE: usize = 34;
+const TABLE_COLUMN: usize = 34;
 /// Width of the folder field at 80 columns, in cells.
-const FIELD: usize = 18;
+const FIELD_WIDTH: usize = 18;
 
 /// The choices that share a row.
 const CHOICES: [(Choice, &str); 3] = [
@@ -30,7 +30,7 @@ const CHOICES: [(Choice, &str); 3] = [
     (Choice::Make, "Create them for me"),
 ];
 
-const MADE: [&str; 2] = [
+const NO_FOLDER_HELP: [&str; 2] = [
     "Without a folder, quorate creates a CA and certificates, as in the lab: one certificate and key \
      for all members, valid for each name and address, localhost and 127.0.0.1. They are saved with \
      the cluster file, and so is the CA's key.",
@@ -43,7 +43,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     folder(cx, theme, &mut writer);
     writer.blank();
     match &cx.certificates.folder {
-        Folder::Unnamed => MADE.iter().for_each(|text| {
+        Folder::Unnamed => NO_FOLDER_HELP.iter().for_each(|text| {
             writer.wrapped("   ", "   ", text, Style::new());
             writer.blank();
         }),
@@ -99,7 +99,7 @@ fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.line(line);
         return;
     }
-    let available = FIELD + writer.width().saturating_sub(80);
+    let available = FIELD_WIDTH + writer.width().saturating_sub(80);
     line.extend(field::spans(form, 0, available, theme));
     let message = match (&cx.certificates.folder, looked(cx)) {
         (_, Some(contents)) => counted(contents),
@@ -139,8 +139,8 @@ fn requested(contents: &FolderContents) -> Option<String> {
 
 fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut RowWriter<'_>) {
     let column_width =
-        (writer.width().saturating_sub(TABLE) / contents.columns.len().max(1)).clamp(4, 14);
-    let mut head = Line::from(" ".repeat(TABLE));
+        (writer.width().saturating_sub(TABLE_COLUMN) / contents.columns.len().max(1)).clamp(4, 14);
+    let mut head = Line::from(" ".repeat(TABLE_COLUMN));
     for column in &contents.columns {
         // Names differ at the end, so keep that part.
         let name: Vec<char> = column.member.as_str().chars().collect();
@@ -157,7 +157,7 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         writer.put(3, check.title());
         for (index, column) in contents.columns.iter().enumerate() {
             let focused = selected && index == cx.certificates.column;
-            let x = cells(TABLE + index * column_width);
+            let x = cells(TABLE_COLUMN + index * column_width);
             writer.put(x, cell(column, row, column_width, focused, theme));
         }
         writer.blank();

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.
-const IN_A_ROW: usize = 4;
+const CHOICES_PER_ROW: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
@@ -94,7 +94,7 @@ impl Next {
     }
 }
 
-/// All that are down have their data: nothing but a start is needed.
+/// Whether every member that is down has its data and only needs to be started.
 fn can_start(cx: &Context) -> bool {
     let down = live::down(cx);
     !down.is_empty() && down.iter().all(|member| live::why(cx, member).is_some_and(|w| w.can_start))
@@ -161,7 +161,7 @@ fn while_ill(cx: &Context) -> Vec<Next> {
 
 /// How many choices share a row.
 pub(super) fn in_a_row(cx: &Context) -> usize {
-    if live::ill(cx).is_some() { 1 } else { IN_A_ROW }
+    if live::ill(cx).is_some() { 1 } else { CHOICES_PER_ROW }
 }
 
 /// Whether a check found something that `up` may fix.

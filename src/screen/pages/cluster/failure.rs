@@ -68,7 +68,7 @@ impl Trouble {
     #[must_use]
     pub fn ways(&self, cx: &Context) -> Vec<WayOut> {
         let mut actions = Vec::new();
-        // Trying again would be the same.
+        // A repair would be refused for the same reason.
         let refused = cx.run.ended == Some(Ended::Refused);
         if cx.can.again && cx.can.renew && cx.certificates_expired() {
             actions.push(WayOut::Renew);

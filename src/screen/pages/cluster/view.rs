@@ -1,4 +1,4 @@
-//! Draws how the cluster is: what that means, the members or what is wrong with them, and the choices.
+//! Draws the cluster's health, its members or their problems, and the choices.
 
 use std::collections::BTreeSet;
 
@@ -92,7 +92,7 @@ fn causes(cx: &Context, writer: &mut RowWriter<'_>) {
     }
 }
 
-/// `icc-etcd-3, -4, -5`.
+/// Joins names without repeating their prefix: `icc-etcd-3, -4, -5`.
 fn together(names: &[&str]) -> String {
     let ends: Vec<_> =
         names.iter().map(|name| name.rsplit_once('-').unwrap_or(("", name))).collect();
@@ -137,7 +137,7 @@ fn can_lose(total: usize) -> String {
     }
 }
 
-/// In the order of the cluster file.
+/// Draws the members in the order of the cluster file.
 fn members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (mut members, _) = member_table::members(&cx.run);
     let position =
@@ -167,7 +167,7 @@ fn role(cx: &Context, member: &KnownMember) -> &'static str {
 }
 
 fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    // What the run found before the outage ended is old news.
+    // What the run found before the outage ended is out of date.
     if !cx.ended_well() {
         return kept(cx, theme, writer, true);
     }
@@ -232,7 +232,7 @@ fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(line);
 }
 
-/// When the certificates expire, and how fast the slowest disk is. `apart` gives each its own row.
+/// When the certificates expire, and how fast the slowest disk is.
 fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, separate_rows: bool) {
     let mut line = Line::default();
     if let Some((day, days_left)) = cx.certificates_end() {

@@ -23,8 +23,8 @@ use crate::{
 };
 
 /// Length of a bar in tenths of a second, and how many of them come before the stop.
-const WIDE: usize = 49;
-const BEFORE: usize = 8;
+const BAR_WIDTH: usize = 49;
+const CELLS_BEFORE_STOP: usize = 8;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let roomy = cx.run.nodes.len() <= 5;
@@ -141,16 +141,16 @@ fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
     let tenths = |n: usize| u64::try_from(n).unwrap_or_default() * 100;
     let start = match (drill.stop_ms, drill.gap) {
         // Keep the stop in view, and scroll while the gap lasts. Of a long gap, show the end.
-        (Some(stop), Some((.., end))) if end > stop + tenths(WIDE - 2 * BEFORE) => {
-            end.saturating_sub(tenths(WIDE / 2))
+        (Some(stop), Some((.., end))) if end > stop + tenths(BAR_WIDTH - 2 * CELLS_BEFORE_STOP) => {
+            end.saturating_sub(tenths(BAR_WIDTH / 2))
         }
-        (Some(stop), Some(_)) => stop.saturating_sub(tenths(BEFORE)),
-        (Some(stop), None) => {
-            stop.saturating_sub(tenths(BEFORE)).max((newest + 100).saturating_sub(tenths(WIDE)))
-        }
-        (None, _) => (newest + 100).saturating_sub(tenths(WIDE)),
+        (Some(stop), Some(_)) => stop.saturating_sub(tenths(CELLS_BEFORE_STOP)),
+        (Some(stop), None) => stop
+            .saturating_sub(tenths(CELLS_BEFORE_STOP))
+            .max((newest + 100).saturating_sub(tenths(BAR_WIDTH))),
+        (None, _) => (newest + 100).saturating_sub(tenths(BAR_WIDTH)),
     };
-    let mut cells: Vec<Option<Pulse>> = vec![None; WIDE];
+    let mut cells: Vec<Option<Pulse>> = vec![None; BAR_WIDTH];
     for (ms, pulse) in &drill.pulses {
         let index = ms.checked_sub(start).and_then(|d| usize::try_from(d / 100).ok());
         if let Some(cell) = index.and_then(|index| cells.get_mut(index)) {
@@ -175,7 +175,7 @@ fn bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut RowWr
     let (start, cells) = window(drill);
     let cell_of = |ms: u64| {
         let index = usize::try_from(ms.checked_sub(start)? / 100).ok()?;
-        (index < WIDE).then_some(index)
+        (index < BAR_WIDTH).then_some(index)
     };
     let stop = drill.stop_ms.and_then(cell_of);
     let gap = drill.gap.and_then(|(.., ms)| cell_of(ms));

@@ -20,11 +20,11 @@ use crate::{
 };
 
 /// Width of a field at 80 columns, in cells.
-const FIELD: usize = 22;
+const FIELD_WIDTH: usize = 22;
 /// Width of the version field, in cells.
-const VERSION: usize = 10;
+const VERSION_WIDTH: usize = 10;
 /// A description of each field, in order.
-const MEANS: [&str; 6] = [
+const DESCRIPTIONS: [&str; 6] = [
     "what you call the cluster",
     "the folder for cluster.toml",
     "unique to this cluster",
@@ -36,7 +36,7 @@ const MEANS: [&str; 6] = [
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.etcd.form;
     writer.blank();
-    for (index, description) in MEANS.into_iter().enumerate() {
+    for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.at == index);
         let mut line = Line::from(vec![pointer, text::fill(label, 17).into()]);
@@ -45,7 +45,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
             writer.line(line);
             continue;
         }
-        let available = FIELD + writer.width().saturating_sub(80);
+        let available = FIELD_WIDTH + writer.width().saturating_sub(80);
         line.extend(field::spans(form, index, available, theme));
         let package = index == SOURCE && purpose::chosen(&cx.etcd) == Ok(Purpose::Lab);
         let description = if package { "not needed for the package" } else { description };
@@ -88,7 +88,7 @@ fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
             spans.push(format!(" {}   ", choice.title()).into());
         } else if is_version {
             spans.push("[".into());
-            spans.extend(field::spans(form, PURPOSE, VERSION, theme));
+            spans.extend(field::spans(form, PURPOSE, VERSION_WIDTH, theme));
             spans.push("]".into());
         } else {
             let style = if selected { theme.marked } else { theme.strong };

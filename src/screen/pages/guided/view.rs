@@ -20,11 +20,11 @@ use crate::{
 };
 
 /// Where the lesson's text begins, in cells.
-const WORDS: u16 = 13;
+const TEXT_COLUMN: u16 = 13;
 /// Rows for the choices. While a step runs, its output takes them, so that nothing jumps.
-const CHOICES: usize = 5;
+const CHOICE_ROWS: usize = 5;
 /// Maximum width of the choices' titles, in cells.
-const WIDEST: usize = 44;
+const MAX_TITLE_WIDTH: usize = 44;
 
 pub(crate) fn draw(
     page: &Guided,
@@ -35,12 +35,12 @@ pub(crate) fn draw(
 ) {
     let choices = page.ways(cx);
     let free = writer.left().saturating_sub(choices.len());
-    let below = if free > grid::rows(cx) { CHOICES } else { choices.len() };
+    let below = if free > grid::rows(cx) { CHOICE_ROWS } else { choices.len() };
     let above = writer.left().saturating_sub(below);
     // A blank line above and below the grid.
     let rows = above.saturating_sub(grid::rows(cx) + 2);
     let step = page.step(cx);
-    let cells_left = writer.width() - usize::from(WORDS) - 1;
+    let cells_left = writer.width() - usize::from(TEXT_COLUMN) - 1;
     let file = settings(cx).filter(|_| step == Step::Configure);
     let lesson_of_step = match file {
         Some(file) => with_file(&lesson(step), &file, cells_left, rows),
@@ -49,7 +49,7 @@ pub(crate) fn draw(
     for (label, lines) in lesson_of_step {
         for (index, line) in lines.into_iter().enumerate() {
             writer.put(3, Span::styled(if index == 0 { label } else { "" }, theme.strong));
-            writer.put(WORDS, line);
+            writer.put(TEXT_COLUMN, line);
             writer.blank();
         }
     }
@@ -63,7 +63,7 @@ pub(crate) fn draw(
     let entry: Vec<_> = choices.iter().map(|option| told(page, cx, option)).collect();
     let widest = entry.iter().map(|(title, _)| text::width(title) + 2).max().unwrap_or_default();
     for (index, entry) in entry.into_iter().enumerate() {
-        choice(&mut writer, theme, index == page.choice, entry, widest.clamp(30, WIDEST));
+        choice(&mut writer, theme, index == page.choice, entry, widest.clamp(30, MAX_TITLE_WIDTH));
     }
 }
 
@@ -148,7 +148,7 @@ fn with_file(
     vec![("Why", why), ("The file", lines)]
 }
 
-/// As many whole sentences as fit in `most` lines. If the first is too long, its beginning.
+/// As many whole sentences as fit in `max_rows` lines. If the first is too long, its beginning.
 fn sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'static>> {
     let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");

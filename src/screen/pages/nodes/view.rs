@@ -12,31 +12,31 @@ use crate::{
 };
 
 /// Column widths, in cells.
-const NAME: usize = 13;
-const ADDRESS: usize = 18;
-const REACHED: usize = 10;
-const KEY: usize = 10;
-const LOGIN: usize = 9;
-const ROOT: usize = 7;
+const NAME_WIDTH: usize = 13;
+const ADDRESS_WIDTH: usize = 18;
+const REACHED_WIDTH: usize = 10;
+const KEY_WIDTH: usize = 10;
+const LOGIN_WIDTH: usize = 9;
+const ROOT_WIDTH: usize = 7;
 /// Rows to keep free below the table.
-const BELOW: usize = 9;
+const ROWS_BELOW: usize = 9;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.nodes.form;
     writer.blank();
     let head = format!(
-        "   #  {:<NAME$}{:<ADDRESS$}{:<REACHED$}{:<KEY$}{:<LOGIN$}{:<ROOT$}SYSTEM",
+        "   #  {:<NAME_WIDTH$}{:<ADDRESS_WIDTH$}{:<REACHED_WIDTH$}{:<KEY_WIDTH$}{:<LOGIN_WIDTH$}{:<ROOT_WIDTH$}SYSTEM",
         "NAME", "ADDRESS", "REACHED", "HOST KEY", "LOGIN", "ROOT"
     );
     writer.line(Span::styled(head, theme.strong));
     let total = rows(form);
-    let shown = writer.visible(total, form.row(), BELOW);
+    let shown = writer.visible(total, form.row(), ROWS_BELOW);
     let hidden = total - shown.len();
     for row in shown {
         let selected = !form.on_button() && row == form.row();
         let (pointer, _) = theme.pointer(selected);
         let mut line = Line::from(vec![pointer, format!("{:<3}", row + 1).into()]);
-        for (column, width) in [(0, NAME), (1, ADDRESS)] {
+        for (column, width) in [(0, NAME_WIDTH), (1, ADDRESS_WIDTH)] {
             line.extend(field::spans(form, row * COLUMNS + column, width, theme));
         }
         let available = writer.width().saturating_sub(line.width() + 1);
@@ -108,10 +108,10 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
     match cx.nodes.tried.get(&address) {
         None => vec!["·".into()],
         Some(Tried::Trying) => [
-            cell(theme.running(), "trying", REACHED),
-            pending(KEY),
-            pending(LOGIN),
-            pending(ROOT),
+            cell(theme.running(), "trying", REACHED_WIDTH),
+            pending(KEY_WIDTH),
+            pending(LOGIN_WIDTH),
+            pending(ROOT_WIDTH),
             vec!["·".into()],
         ]
         .concat(),
@@ -121,11 +121,11 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
                 cell(
                     theme.ok(),
                     &took_ms.map_or_else(|| "yes".to_owned(), |ms| format!("{ms} ms")),
-                    REACHED,
+                    REACHED_WIDTH,
                 ),
-                cell(theme.ok(), "known", KEY),
-                cell(theme.ok(), user, LOGIN),
-                cell(theme.ok(), root_method, ROOT),
+                cell(theme.ok(), "known", KEY_WIDTH),
+                cell(theme.ok(), user, LOGIN_WIDTH),
+                cell(theme.ok(), root_method, ROOT_WIDTH),
                 vec![facts.as_ref().map_or_else(|| "?".to_owned(), |f| short(&f.system())).into()],
             ]
             .concat()
@@ -141,14 +141,14 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
                 cell_at(*failed_at, stage, text, width, theme)
             };
             [
-                cell(theme.ok(), "yes", REACHED),
+                cell(theme.ok(), "yes", REACHED_WIDTH),
                 match failed_at {
-                    Gate::NewKey => cell(theme.warning(), "new", KEY),
-                    Gate::WrongKey => cell(theme.wrong(), "changed", KEY),
-                    _ => cell(theme.ok(), "known", KEY),
+                    Gate::NewKey => cell(theme.warning(), "new", KEY_WIDTH),
+                    Gate::WrongKey => cell(theme.wrong(), "changed", KEY_WIDTH),
+                    _ => cell(theme.ok(), "known", KEY_WIDTH),
                 },
-                passed(Gate::Login, "yes", LOGIN),
-                passed(Gate::Root, "yes", ROOT),
+                passed(Gate::Login, "yes", LOGIN_WIDTH),
+                passed(Gate::Root, "yes", ROOT_WIDTH),
                 vec!["·".into()],
             ]
             .concat()

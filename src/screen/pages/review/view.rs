@@ -88,7 +88,7 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             writer.line(format!("   {}", text::fit(&line, writer.width().saturating_sub(4))));
             continue;
         }
-        // A few changes have room for all their words.
+        // One or two changes are wrapped instead of truncated.
         let lead = if line.starts_with(' ') { "    " } else { "   " };
         writer.wrapped(lead, "       ", line.trim_start(), Style::new());
     }
@@ -118,13 +118,14 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 
 /// As many changes as fit in the rows of the steps; the plan lists the rest.
 fn one_at_a_time(changes: &[String]) -> Vec<String> {
-    const MOST: usize = 5;
+    const MAX_CHANGES: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
     let (available, more) = match changes.len() {
         0 => return Vec::new(),
-        total if total > MOST => {
-            (MOST - 1, format!("    … and {} more, for the other members", total + 1 - MOST))
-        }
+        total if total > MAX_CHANGES => (
+            MAX_CHANGES - 1,
+            format!("    … and {} more, for the other members", total + 1 - MAX_CHANGES),
+        ),
         total => (total, String::new()),
     };
     let rollback_note = "A member that does not serve after a restart is rolled back.".to_owned();

@@ -19,9 +19,9 @@ use crate::{
 };
 
 /// Checks that are always shown; the others appear only if something is wrong.
-const ALWAYS: [&str; 4] = ["root", "disk", "packages", "network"];
+const ALWAYS_SHOWN: [&str; 4] = ["root", "disk", "packages", "network"];
 /// Rows below the choices, for details of the selected one.
-const BELOW: usize = 7;
+const ROWS_BELOW: usize = 7;
 
 pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let choices = page.choices(cx);
@@ -40,11 +40,13 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     }
     writer.blank();
     earlier(page, theme, &mut writer, &choices, fixed_items);
-    writer.down_to(u16::try_from(BELOW).unwrap_or(u16::MAX));
+    writer.down_to(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
     match page.selected(cx) {
-        Some(Chosen::Own | Chosen::Made(_)) => told(theme, &mut writer, "What you need", &OWN),
-        Some(Chosen::Watch) => told(theme, &mut writer, "What you need", &WATCH),
-        Some(Chosen::GoOn) => told(theme, &mut writer, "Where you left off", &GO_ON),
+        Some(Chosen::Own | Chosen::Made(_)) => {
+            told(theme, &mut writer, "What you need", &OWN_SERVERS_HELP)
+        }
+        Some(Chosen::Watch) => told(theme, &mut writer, "What you need", &WATCH_HELP),
+        Some(Chosen::GoOn) => told(theme, &mut writer, "Where you left off", &RESUME_HELP),
         Some(Chosen::Known(..)) => known_below(page, cx, theme, &mut writer),
         Some(Chosen::Practise) | None => {
             writer.rule("Practice on this computer: what you need", theme.strong);
@@ -70,7 +72,7 @@ fn earlier(
         return;
     }
     let selected = page.choice;
-    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), BELOW + 1);
+    let visible = writer.visible(rest, selected.saturating_sub(fixed_items), ROWS_BELOW + 1);
     let title = match (visible.start, rest - visible.end) {
         (0, 0) => "Your clusters".to_owned(),
         (0, more) => format!("Your clusters, {more} more below"),
@@ -151,7 +153,7 @@ fn checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     let failed = |check: &&Check| check.verdict == Verdict::Wrong;
     let is_listed = |check: &&Check| {
-        !failed(check) && (check.verdict == Verdict::Look || ALWAYS.contains(&check.what))
+        !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.what))
     };
     let all = &page.checks;
     for check in all.iter().filter(failed).chain(all.iter().filter(is_listed)) {
@@ -204,14 +206,14 @@ fn told(theme: &Theme, writer: &mut RowWriter<'_>, title: &str, lines: &[&str]) 
     }
 }
 
-const OWN: [&str; 4] = [
+const OWN_SERVERS_HELP: [&str; 4] = [
     "Their addresses, and SSH access; quorate uses your SSH config and agent.",
     "Root access, directly or with sudo. Debian or Ubuntu with systemd.",
     "Certificates: your own, or quorate creates them.",
     "To undo: `quorate reset` moves data and files aside, and keeps the packages.",
 ];
-const WATCH: [&str; 1] = ["Nothing. It is a recording: pause it at any time and look around."];
-const GO_ON: [&str; 2] = [
+const WATCH_HELP: [&str; 1] = ["Nothing. It is a recording: pause it at any time and look around."];
+const RESUME_HELP: [&str; 2] = [
     "You left before the end. Your answers are saved on this computer.",
     "No machine has been changed.",
 ];

@@ -17,9 +17,9 @@ use crate::{
 };
 
 /// Width of a label, in cells.
-const LABEL: usize = 14;
+const LABEL_WIDTH: usize = 14;
 /// Width of a value, in cells.
-const FIELD: usize = 21;
+const FIELD_WIDTH: usize = 21;
 
 pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut RowWriter<'_>) {
     let members = || rows.iter().filter(|row| row.member);
@@ -43,8 +43,8 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
             _ if others.is_empty() => "asked once, kept in memory only",
             _ => "asked once, kept in memory",
         };
-        let value = text::fill(root, FIELD);
-        writer.line(format!("   {}{value}{text}{others}", text::fill("Root access", LABEL)));
+        let value = text::fill(root, FIELD_WIDTH);
+        writer.line(format!("   {}{value}{text}{others}", text::fill("Root access", LABEL_WIDTH)));
     }
     let pending = cx.access.secrets.front();
     for given in given(cx, pending) {
@@ -66,9 +66,9 @@ fn log_in_as(
 ) -> Line<'static> {
     let form = &cx.access.form;
     let (pointer, style) = theme.pointer(cx.access.at == At::Login);
-    let mut line = Line::from(vec![pointer, text::fill("Log in as", LABEL).into()]);
+    let mut line = Line::from(vec![pointer, text::fill("Log in as", LABEL_WIDTH).into()]);
     if form.editing() {
-        line.extend(field::spans(form, 0, FIELD, theme));
+        line.extend(field::spans(form, 0, FIELD_WIDTH, theme));
         line.push_span("for all machines");
         return line;
     }
@@ -85,8 +85,8 @@ fn log_in_as(
         }
         (user, _) => (user, typed),
     };
-    let value = text::fit_end(value, FIELD - 1);
-    let pad = " ".repeat(FIELD.saturating_sub(text::width(&value)));
+    let value = text::fit_end(value, FIELD_WIDTH - 1);
+    let pad = " ".repeat(FIELD_WIDTH.saturating_sub(text::width(&value)));
     let symbol = if refused(cx) { theme.warning() } else { theme.ok() };
     line.extend([Span::styled(value, style), pad.into(), symbol, format!(" {text}").into()]);
     line
@@ -117,9 +117,9 @@ fn means(cx: &Context, method: &With) -> (String, &'static str) {
 
 fn fact(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
     Line::from(vec![
-        format!("   {}", text::fill(label, LABEL)).into(),
+        format!("   {}", text::fill(label, LABEL_WIDTH)).into(),
         // The end of a path says the most, so keep that.
-        text::fill(&text::fit_end(value, FIELD - 1), FIELD).into(),
+        text::fill(&text::fit_end(value, FIELD_WIDTH - 1), FIELD_WIDTH).into(),
         symbol,
         format!(" {text}").into(),
     ])
@@ -180,14 +180,14 @@ fn field(cx: &Context, pending: &Asked, theme: &Theme, writer: &mut RowWriter<'_
     let (pointer, _) = theme.pointer(selected);
     let cursor_style = if selected && typing(cx) { theme.marked } else { theme.strong };
     let (shown, cursor) = (field::seen(pending), pending.typed.0.cursor());
-    let mut line = Line::from(vec![pointer, text::fill(label(&pending.ask), LABEL).into()]);
-    line.extend(field::edited(&shown, cursor, FIELD, [theme.strong, cursor_style]));
+    let mut line = Line::from(vec![pointer, text::fill(label(&pending.ask), LABEL_WIDTH).into()]);
+    line.extend(field::edited(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));
     let available = writer.width().saturating_sub(line.width() + 1);
     line.push_span(text::fit(&whose(cx, &pending.ask), available));
     writer.line(line);
     if again(&pending.ask) {
         let text = "That did not work. Type it again.";
-        writer.line(Span::styled(format!("   {}{text}", " ".repeat(LABEL)), theme.look));
+        writer.line(Span::styled(format!("   {}{text}", " ".repeat(LABEL_WIDTH)), theme.look));
     }
 }
 

@@ -17,9 +17,9 @@ use crate::{
 };
 
 /// Maximum lines of evidence on the page; the log has all of it.
-const SEEN: usize = 4;
-/// How many of these can say how the node differs from the others.
-const UNLIKE: usize = 2;
+const MAX_EVIDENCE_LINES: usize = 4;
+/// Maximum lines of evidence about how the node differs from the others.
+const MAX_DIFFERENCE_LINES: usize = 2;
 
 pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let fault = page.fault(cx);
@@ -27,7 +27,7 @@ pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowW
     let message = fault.as_ref().map_or(headline(cx), |f| f.says.as_str());
     let symbol = if fault.is_some() { theme.wrong() } else { theme.warning() };
     if let Some(status) = live::ill(cx) {
-        // What it means for the cluster comes first.
+        // The impact on the cluster comes first.
         view::now(status, theme, &mut writer);
         writer.wrapped("     ", "     ", message, Style::new());
     } else {
@@ -55,7 +55,7 @@ pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowW
     writer.line(format!("   {footer:<40}l: log{bundle}"));
 }
 
-/// The paragraphs, in at most `room` lines. If space is short, evidence is left out first, then the
+/// The paragraphs, in at most `available` lines. If space is short, evidence is left out first, then the
 /// remedy, and the blank line last. The log has all of it.
 fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) -> Vec<String> {
     let cells = width.saturating_sub(1);
@@ -76,9 +76,10 @@ fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) 
     if others + remedy.len() + 3 > available {
         remedy.clear();
     }
-    let max_evidence = available.saturating_sub(others + remedy.len() + 1).min(SEEN);
+    let max_evidence = available.saturating_sub(others + remedy.len() + 1).min(MAX_EVIDENCE_LINES);
     // How the node differs from the others is the best clue, so it is never left out.
-    let differences = || fault.iter().flat_map(|f| &f.unlike).take(UNLIKE.min(max_evidence));
+    let differences =
+        || fault.iter().flat_map(|f| &f.unlike).take(MAX_DIFFERENCE_LINES.min(max_evidence));
     let remaining = max_evidence - differences().count();
     let evidence = fault.iter().flat_map(|f| &f.seen).take(remaining).chain(differences());
     let evidence = evidence.enumerate().map(|(index, line)| {
