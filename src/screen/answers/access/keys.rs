@@ -186,8 +186,8 @@ pub(super) fn compare(cx: &mut Context) {
             |pasted: &PastedKey| pasted.kind.is_none() || pasted.kind == kind(&presented.key_type);
         let is_same = |pasted: &&PastedKey| pasted.fingerprint == presented.fingerprint;
         let same = for_host().chain(&general).any(is_same);
-        let conflicts =
-            for_host().any(|p| fits(p)) || general.iter().any(|p| !is_shown(p) && fits(p));
+        let conflicts = for_host().any(|p| same_type(p))
+            || general.iter().any(|p| !is_shown(p) && same_type(p));
         let verdict = if same { Some(true) } else { conflicts.then_some(false) };
         verdicts.push((presented.host.clone(), verdict));
     }

@@ -211,26 +211,26 @@ pub(super) fn beside(
     skip: &mut usize,
 ) {
     let available = writer.width().saturating_sub(2);
-    let mut paragraph = |paragraph: &str, style: Style| {
-        for line in text::wrap(paragraph, available, "", "") {
+    let mut paragraph = |text: &str, style: Style| {
+        for line in text::wrap(text, available, "", "") {
             prose::line(writer, Line::from(Span::styled(format!(" {line}"), style)), skip);
         }
     };
     for finding in page.wrong(cx) {
-        words(&finding.says, theme.strong);
-        words(&format!("{} {}", finding.cause, finding.remedy), Style::new());
-        words(" ", Style::new());
+        paragraph(&finding.says, theme.strong);
+        paragraph(&format!("{} {}", finding.cause, finding.remedy), Style::new());
+        paragraph(" ", Style::new());
     }
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
-    words(
+    paragraph(
         "Stuck? h gives you a hint, then the whole line, then does it for you. The report notes the \
          hints you used. That is fine.",
         Style::new(),
     );
-    words(" ", Style::new());
-    words("To work in a terminal of your own:", Style::new());
-    words(&format!("quorate shell {node}"), theme.strong);
-    words(" ", Style::new());
+    paragraph(" ", Style::new());
+    paragraph("To work in a terminal of your own:", Style::new());
+    paragraph(&format!("quorate shell {node}"), theme.strong);
+    paragraph(" ", Style::new());
 }
 /// Lists each check as it was run, with its output.
 pub(crate) fn checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {

@@ -212,7 +212,7 @@ fn bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut RowWr
                 line.push_span("│");
             }
             line.push_span(match cell {
-                Some(pulse) if of(pulse) > 0 => Span::styled("█", theme.good),
+                Some(pulse) if count(pulse) > 0 => Span::styled("█", theme.good),
                 Some(_) if name == "local" => Span::raw(" "),
                 Some(_) => Span::styled("░", theme.bad),
                 None => Span::raw(" "),

@@ -147,8 +147,8 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
                     Gate::WrongKey => cell(theme.wrong(), "changed", KEY_WIDTH),
                     _ => cell(theme.ok(), "known", KEY_WIDTH),
                 },
-                passed(Gate::Login, "yes", LOGIN_WIDTH),
-                passed(Gate::Root, "yes", ROOT_WIDTH),
+                stage_cell(Gate::Login, "yes", LOGIN_WIDTH),
+                stage_cell(Gate::Root, "yes", ROOT_WIDTH),
                 vec!["·".into()],
             ]
             .concat()
