@@ -1,5 +1,5 @@
-//! The wizard without machines: every node lets in but the one at .33, which does not answer. What
-//! was chosen is printed. For looking at, and for the pty tests.
+//! The wizard without machines: every login succeeds, except at .33, which times out.
+//! Prints the result. For manual checks and the pty tests.
 
 use std::{
     io::{self, Write},
@@ -11,6 +11,7 @@ use quorate::{
     cluster::{Cluster, Member, MemberName, file},
     engine::{ConnectFailure, Connection, Connector},
     event::Finding,
+    practice,
     screen::{
         Context, Model, Msg, PageId,
         answers::{
@@ -24,16 +25,16 @@ use quorate::{
     tui,
 };
 
-/// What a fresh machine says.
+/// The survey output of a fresh machine.
 const SURVEY: &str = include_str!("../src/steps/samples/survey-fresh.txt");
 
-struct NoMachines;
+struct FakeConnector;
 
-impl Connector for NoMachines {
+impl Connector for FakeConnector {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         if member.address.to_string().ends_with(".33") {
-            let says = format!("{} is not reached.", member.name);
-            let finding = Finding::stop("not-reached", Some(&member.name), says, "", "");
+            let message = format!("{} is not reached.", member.name);
+            let finding = Finding::stop("not-reached", Some(&member.name), message, "", "");
             let reason = "no answer within 10 s".to_owned();
             return Err(Box::new(ConnectFailure { reason, again: true, finding }));
         }
@@ -45,11 +46,11 @@ impl Connector for NoMachines {
 
 /// No folder has a certificate in it, and the cluster file is kept in memory.
 #[derive(Default)]
-struct InMemory(Mutex<String>);
+struct InMemoryFiles(Mutex<String>);
 
-impl tui::Files for InMemory {
-    fn sort(&self, wanted: &Wanted) -> Option<Result<FolderContents, String>> {
-        Some(Err(format!("No folder {}.", wanted.folder)))
+impl tui::Files for InMemoryFiles {
+    fn sort(&self, request: &Wanted) -> Option<Result<FolderContents, String>> {
+        Some(Err(format!("No folder {}.", request.folder)))
     }
 
     fn complete(&self, _: &str) -> Completion {
@@ -66,31 +67,32 @@ impl tui::Files for InMemory {
         Ok(folder.into())
     }
 
-    fn save(&self, made: &Made, _: bool) -> Result<PathBuf, NotSaved> {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = file::write(&made.cluster);
-        Ok(made.folder.clone().into())
+    fn save(&self, answers: &Made, _: bool) -> Result<PathBuf, NotSaved> {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = file::write(&answers.cluster);
+        Ok(answers.folder.clone().into())
     }
 }
 
 fn main() -> io::Result<()> {
     let (_prompter, questions) = tui::prompter();
-    let look = tui::look(|name| std::env::var(name).ok());
-    let model = Model::from(Context { page: PageId::Welcome, look, ..Context::default() });
-    let files = Arc::new(InMemory::default());
-    let ways = tui::WizardServices {
-        connect: Arc::new(NoMachines),
+    let appearance = tui::look(|name| std::env::var(name).ok());
+    let model =
+        Model::from(Context { page: PageId::Welcome, look: appearance, ..Context::default() });
+    let files = Arc::new(InMemoryFiles::default());
+    let services = tui::WizardServices {
+        connect: Arc::new(FakeConnector),
         questions,
-        asked: std::sync::Arc::default(),
-        look: Box::new(|tell| {
-            tell(Msg::Checked(quorate::practice::check(&quorate::practice::Options::default())));
+        asked: Arc::default(),
+        look: Box::new(|emit| {
+            tell(Msg::Checked(practice::check(&practice::Options::default())));
         }),
         files: Arc::clone(&files) as Arc<_>,
     };
-    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, ways)?;
+    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, services)?;
     let text = files.0.lock().unwrap_or_else(PoisonError::into_inner);
-    let words = match model.chosen.take() {
+    let output = match model.chosen.take() {
         Some(Chosen::Made(_)) => text.clone(),
         other => format!("{exit:?} {other:?}\n"),
     };
-    io::stdout().write_all(words.as_bytes())
+    io::stdout().write_all(output.as_bytes())
 }

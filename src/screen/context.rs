@@ -10,7 +10,13 @@ use std::{
 
 use jiff::tz::Offset;
 
-use super::{Dialog, Effect, Order, PageId, live, pages, replay};
+use super::{
+    Dialog, Effect, Order, PageId,
+    answers::{access, certificates, etcd, nodes},
+    live,
+    pages::welcome::Chosen,
+    replay,
+};
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{Ended, Intent, RunState, Step, state::NodeState},
@@ -26,14 +32,14 @@ pub enum RunMode {
     Live,
     /// Disposable machines on this computer.
     Practice,
-    /// None: a replay of the run that began then.
+    /// No machines: a replay, with the date and time of its run.
     Replay(String),
 }
 
 /// What the terminal can display.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Look {
-    /// Use its 16 colors, not only bold and reverse.
+    /// Use the terminal's 16 colors, not only bold and reverse.
     pub colour: bool,
     /// Use ASCII characters only.
     pub ascii: bool,
@@ -47,7 +53,7 @@ impl Default for Look {
 
 /// What the front end can do for this screen. Anything else is not offered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is offered or not, alone")]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Capabilities {
     /// Start the same run again.
     pub again: bool,
@@ -134,7 +140,7 @@ pub struct Context {
     /// The last step that may run, if the run is paused.
     pub run_until: Option<Step>,
     pub overlay: Option<Overlay>,
-    /// The lesson shown there, if it is not the one for the page's step.
+    /// The lesson shown in the overlay, if it is not the one for the page's step.
     pub lesson: Option<Step>,
     /// How many lines the overlay is scrolled: from the end for the log, otherwise from the start.
     pub scrolled: usize,
@@ -143,13 +149,13 @@ pub struct Context {
     /// A message in the status line, until the next key.
     pub said: Option<String>,
     /// What the user chose to do next.
-    pub chosen: Option<pages::welcome::Chosen>,
-    pub nodes: super::answers::nodes::State,
+    pub chosen: Option<Chosen>,
+    pub nodes: nodes::State,
     /// SSH keys and passwords.
-    pub access: super::answers::access::State,
-    pub certificates: super::answers::certificates::State,
+    pub access: access::State,
+    pub certificates: certificates::State,
     /// Name, token and data directory.
-    pub etcd: super::answers::etcd::State,
+    pub etcd: etcd::State,
     /// `None` unless this is a replay.
     pub replay: Option<replay::State>,
     /// The size of the window, in columns and rows.
@@ -158,7 +164,7 @@ pub struct Context {
     pub live: live::State,
     /// What has to change in an existing cluster first, one member at a time.
     pub changes: Vec<String>,
-    /// The slowest disk: how long a write takes there until it is safe, in microseconds, and its node.
+    /// The slowest disk's average flush time in microseconds, and its node.
     pub slowest_disk: Option<(u64, MemberName)>,
     /// Who signed the members' certificates.
     pub signer: Option<String>,
@@ -213,9 +219,10 @@ impl Context {
         if let Some(replay) = self.replay.as_ref().filter(|_| self.running()) {
             return self.run.ms.max(replay.run_ms());
         }
-        let began = self.run_began.filter(|_| self.running());
-        let passed = began.map_or(Duration::ZERO, |began| self.now.saturating_sub(began));
-        self.run.ms.max(u64::try_from(passed.as_millis()).unwrap_or(u64::MAX))
+        let started_at = self.run_began.filter(|_| self.running());
+        let elapsed =
+            started_at.map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
+        self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
     }
 
     #[must_use]
@@ -223,7 +230,7 @@ impl Context {
         self.run.started.is_some() && self.run.ended.is_none() && !self.run_gone
     }
 
-    /// Whether the run still takes orders: even after its verdict, until the user leaves it.
+    /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
     #[must_use]
     pub fn listens(&self) -> bool {
         self.run.started.is_some() && !self.run.over && !self.run_gone
@@ -232,23 +239,24 @@ impl Context {
     /// A path with `~` for the user's home directory.
     #[must_use]
     pub fn path(&self, path: &Path) -> String {
-        let within = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
-        within.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
+        let relative = self.home.as_ref().and_then(|home| path.strip_prefix(home).ok());
+        relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
     }
 
     /// A line of a file, in words.
     #[must_use]
-    pub fn place(&self, at: &Place) -> String {
-        format!("{} line {}", self.path(&at.file), at.line)
+    pub fn place(&self, location: &Place) -> String {
+        format!("{} line {}", self.path(&location.file), location.line)
     }
 
     /// The oldest etcd version that the nodes run or will run.
     #[must_use]
     pub fn version(&self) -> Option<EtcdVersion> {
         let nodes = || self.run.nodes.iter();
-        let runs = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
-        let seen = || nodes().filter_map(|n| n.seen.as_ref());
-        runs.or_else(|| seen().filter_map(|seen| seen.installed.or(seen.offered)).min())
+        let running = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
+        let surveys = || nodes().filter_map(|n| n.seen.as_ref());
+        running
+            .or_else(|| surveys().filter_map(|surveys| surveys.installed.or(surveys.offered)).min())
     }
 
     /// The first step that not all nodes have finished.
@@ -274,9 +282,9 @@ impl Context {
     /// The time of day at that moment of the run, as `12:04:31`.
     #[must_use]
     pub fn clock(&self, ms: u64) -> Option<String> {
-        let began: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
-        let at = began.checked_add(Duration::from_millis(ms)).ok()?;
-        Some(self.offset.unwrap_or(Offset::UTC).to_datetime(at).strftime("%H:%M:%S").to_string())
+        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
+        let time = started_at.checked_add(Duration::from_millis(ms)).ok()?;
+        Some(self.offset.unwrap_or(Offset::UTC).to_datetime(time).strftime("%H:%M:%S").to_string())
     }
 
     /// The time of day when the run reached its verdict.
@@ -288,17 +296,21 @@ impl Context {
     /// Whether a certificate on this computer had expired when the run began.
     #[must_use]
     pub fn certificates_expired(&self) -> bool {
-        let began = self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
-        self.run.certificates_end.zip(began).is_some_and(|(end, began)| end <= began.as_second())
+        let started_at =
+            self.run.started.as_ref().and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
+        self.run
+            .certificates_end
+            .zip(started_at)
+            .is_some_and(|(end, started_at)| end <= started_at.as_second())
     }
 
     /// The day the first certificate expires, and how many days after the run that is.
     #[must_use]
     pub fn certificates_end(&self) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
-        let began: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
-        let left = end.duration_since(began).as_hours().div_euclid(24);
+        let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
+        let days_left = end.duration_since(started_at).as_hours().div_euclid(24);
         let day = self.offset.unwrap_or(Offset::UTC).to_datetime(end).strftime("%-d %b %Y");
-        Some((day.to_string(), left))
+        Some((day.to_string(), days_left))
     }
 }

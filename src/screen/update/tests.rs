@@ -4,9 +4,12 @@ use crossterm::event::{KeyCode, KeyModifiers};
 
 use super::*;
 use crate::{
-    cluster::{MemberName, Secret},
-    event::{Ended, Intent, RunEvent, RunStarted, Stamped, Step, StepOutcome, step::By},
-    screen::{Capabilities, Context, RunMode},
+    cluster::{ClusterId, MemberId, MemberName, Secret},
+    event::{
+        Ended, Intent, MemberPlan, RunEvent, RunStarted, Stamped, Step, StepOutcome, TaskId,
+        TaskPlan, step::By,
+    },
+    screen::{Capabilities, Context, RunMode, input::keymap::key_of, key_hints},
     ssh::prompt::{Prompt, Reply},
 };
 
@@ -23,12 +26,12 @@ fn ctrl_c(model: &mut Model) -> Vec<Effect> {
 }
 
 /// A run of two nodes, checked and ready to start.
-fn ready(setting: RunMode) -> Model {
-    let mut model = Model::from(Context { setting, ..Context::default() });
-    let members = ["n1", "n2"].map(|name| crate::event::MemberPlan {
+fn ready(mode: RunMode) -> Model {
+    let mut model = Model::from(Context { setting: mode, ..Context::default() });
+    let members = ["n1", "n2"].map(|name| MemberPlan {
         name: name.parse().unwrap(),
         address: format!("192.0.2.{}", &name[1..]).parse().unwrap(),
-        id: crate::cluster::MemberId(1),
+        id: MemberId(1),
     });
     let started = RunStarted {
         format: 1,
@@ -37,7 +40,7 @@ fn ready(setting: RunMode) -> Model {
         intent: Intent::Up,
         practice: false,
         cluster: "c".parse().unwrap(),
-        cluster_id: crate::cluster::ClusterId(2),
+        cluster_id: ClusterId(2),
         token: None,
         members: members.to_vec(),
         steps: Step::BOOTSTRAP.to_vec(),
@@ -46,7 +49,7 @@ fn ready(setting: RunMode) -> Model {
     event(&mut model, 0, RunEvent::RunStarted(started));
     for node in ["n1", "n2"] {
         let node = node.parse().unwrap();
-        let outcome = crate::event::StepOutcome::Done;
+        let outcome = StepOutcome::Done;
         let ended = RunEvent::StepEnded {
             node,
             step: Step::Preflight,
@@ -60,7 +63,7 @@ fn ready(setting: RunMode) -> Model {
     model
 }
 
-/// The same, once the user has started it.
+/// A run of two nodes that the user has started.
 fn running() -> Model {
     let mut model = ready(RunMode::Live);
     model.page = PageId::Run;
@@ -78,8 +81,8 @@ fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
     let mut model = ready(RunMode::Live);
     press(&mut model, KeyCode::Right);
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "it asks first");
-    assert!(press(&mut model, KeyCode::Enter).is_empty(), "and rests on not yet");
-    assert_eq!(model.pages.review.choice, 0, "which leads away from it");
+    assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
+    assert_eq!(model.pages.review.choice, 0, "the default is selected again");
     press(&mut model, KeyCode::Right);
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
@@ -100,7 +103,7 @@ fn practice_preselects_guided_and_enter_runs_the_next_step() {
     );
     let effects = press(&mut model, KeyCode::Enter);
     let [Effect::Order(Order::RunUntil { nodes, step })] = effects.as_slice() else {
-        panic!("an order");
+        panic!("expected RunUntil");
     };
     assert_eq!((nodes.len(), *step), (2, Step::Certificates));
 }
@@ -138,7 +141,7 @@ fn p_pauses_all_nodes_and_a_second_p_continues() {
     );
     let effects = press(&mut model, KeyCode::Char('p'));
     let [Effect::Order(Order::RunUntil { nodes, step })] = effects.as_slice() else {
-        panic!("an order")
+        panic!("expected RunUntil")
     };
     assert_eq!((nodes.len(), *step), (2, Step::Install));
     let effects = press(&mut model, KeyCode::Char('p'));
@@ -175,13 +178,13 @@ fn every_end_of_a_run_opens_the_cluster_page() {
 #[test]
 fn a_password_is_hidden_and_sent_once() {
     let mut model = running();
-    let ask = Prompt::Password {
+    let prompt = Prompt::Password {
         user: "ops".to_owned(),
         host: "n1".to_owned(),
         hop: false,
         again: false,
     };
-    update(&mut model, Msg::Asked { id: 7, ask });
+    update(&mut model, Msg::Asked { id: 7, ask: prompt });
     for ch in "q?s3cret".chars() {
         assert!(press(&mut model, KeyCode::Char(ch)).is_empty());
     }
@@ -198,17 +201,17 @@ fn a_password_is_hidden_and_sent_once() {
 #[test]
 fn enter_alone_does_not_accept_an_unknown_host_key() {
     let mut model = running();
-    let ask = Prompt::HostKey {
+    let prompt = Prompt::HostKey {
         host: "n1".to_owned(),
         address: None,
         key_type: "ssh-ed25519".to_owned(),
         fingerprint: "SHA256:x".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 1, ask: ask.clone() });
+    update(&mut model, Msg::Asked { id: 1, ask: prompt.clone() });
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 1, reply: Reply::No }]));
-    update(&mut model, Msg::Asked { id: 2, ask });
+    update(&mut model, Msg::Asked { id: 2, ask: prompt });
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 2, reply: Reply::Yes }]));
@@ -226,28 +229,28 @@ fn a_key_that_does_nothing_says_so_until_the_next_key() {
 #[test]
 fn a_pasted_fingerprint_is_compared_as_a_whole() {
     let mut model = running();
-    let ask = Prompt::HostKey {
+    let prompt = Prompt::HostKey {
         host: "n1".to_owned(),
         address: None,
         key_type: "ssh-ed25519".to_owned(),
         fingerprint: "SHA256:abc".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 1, ask });
-    for (text, at) in [
+    update(&mut model, Msg::Asked { id: 1, ask: prompt });
+    for (text, index) in [
         ("256 SHA256:abc root@n1 (ED25519)\n", 1),
         ("256 SHA256:abcd root@n1 (ED25519)\n", 0),
         ("256 SHA256:ab root@n1 (ED25519)\n", 0),
     ] {
         update(&mut model, Msg::Paste(text.to_owned()));
-        assert_eq!(model.dialogs.front().map(Dialog::at), Some(at), "{text}");
+        assert_eq!(model.dialogs.front().map(Dialog::at), Some(index), "{text}");
     }
 }
 
 #[test]
 fn closing_a_shell_returns_to_where_it_was_opened() {
     let mut model = running();
-    assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "not offered where it cannot be had");
+    assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "no shell without the capability");
     model.can.by_hand = true;
     event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
     let effects = press(&mut model, KeyCode::Char('s'));
@@ -276,28 +279,28 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     let mut model = running();
     model.can.by_hand = true;
     let (node, step): (MemberName, _) = ("n1".parse().unwrap(), Step::Install);
-    let task = crate::event::TaskPlan {
-        id: crate::event::TaskId::new(step, "packages"),
+    let task = TaskPlan {
+        id: TaskId::new(step, "packages"),
         title: "Install etcd-server".to_owned(),
         holds: String::new(),
         change: String::new(),
         undo: None,
     };
-    let (by, outcome) = (By::Quorate, crate::event::StepOutcome::Failed);
-    for what in [
+    let (by, outcome) = (By::Quorate, StepOutcome::Failed);
+    for run_event in [
         RunEvent::StepStarted { node: node.clone(), step },
         RunEvent::Planned { node: node.clone(), step, tasks: vec![task] },
         RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms: 1, by },
         RunEvent::Judged { ended: Ended::Incomplete },
     ] {
-        event(&mut model, 9, what);
+        event(&mut model, 9, run_event);
     }
     assert_eq!(model.page, PageId::Cluster);
     let effects = press(&mut model, KeyCode::Char('s'));
     let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { nodes, step: Step::Install })] =
         effects.as_slice()
     else {
-        panic!("a shell, and somebody who looks");
+        panic!("expected OpenShell and Watch");
     };
     assert_eq!(nodes.as_slice(), std::slice::from_ref(&node));
     event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
@@ -327,7 +330,7 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { step, .. }), ..] =
         effects.as_slice()
     else {
-        panic!("a shell, and somebody who looks");
+        panic!("expected OpenShell and Watch");
     };
     assert_eq!(*step, Step::Certificates);
 }
@@ -340,13 +343,13 @@ fn u_undoes_a_step_after_confirmation() {
     let ended = |node: &str| RunEvent::StepEnded {
         node: node.parse().unwrap(),
         step: Step::Certificates,
-        outcome: crate::event::StepOutcome::Done,
+        outcome: StepOutcome::Done,
         took_ms: 1,
         by: By::Person,
     };
     event(&mut model, 5, ended("n2"));
     press(&mut model, KeyCode::Char('u'));
-    assert!(press(&mut model, KeyCode::Enter).is_empty(), "it rests on not yet");
+    assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
     press(&mut model, KeyCode::Char('u'));
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);
@@ -373,12 +376,9 @@ fn every_hint_has_a_key_on_every_page() {
         PageId::Cluster,
     ] {
         model.page = page;
-        for offer in crate::screen::key_hints(&model) {
-            for command in offer.commands {
-                assert!(
-                    crate::screen::input::keymap::key_of(*command).is_some(),
-                    "{page:?} {command:?}"
-                );
+        for hint in key_hints(&model) {
+            for command in hint.commands {
+                assert!(key_of(*command).is_some(), "{page:?} {command:?}");
             }
         }
     }

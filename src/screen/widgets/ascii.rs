@@ -5,13 +5,13 @@ use ratatui::buffer::Buffer;
 pub(crate) fn make(buf: &mut Buffer) {
     for cell in &mut buf.content {
         if !cell.symbol().is_ascii() {
-            let sign = stand_in(cell.symbol());
-            cell.set_symbol(sign);
+            let symbol = stand_in(cell.symbol());
+            cell.set_symbol(symbol);
         }
     }
 }
 
-#[expect(clippy::match_same_arms, reason = "a table, a sign a row")]
+#[expect(clippy::match_same_arms, reason = "a lookup table with one symbol per row")]
 fn stand_in(symbol: &str) -> &'static str {
     match symbol {
         "✓" => "+",

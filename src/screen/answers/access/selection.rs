@@ -25,27 +25,11 @@ pub(super) fn focus(cx: &mut Context) {
     if cx.access.moved || cx.access.form.editing() {
         return;
     }
-    let open = rows(cx).into_iter().find(|row| row.key.is_some_and(Key::waits));
-    cx.access.at = match open {
+    let waiting = rows(cx).into_iter().find(|row| row.key.is_some_and(Key::waits));
+    cx.access.at = match waiting {
         Some(row) => At::Row(row.name),
         None if !cx.access.secrets.is_empty() => At::Secret,
         None if login::refused(cx) => At::Login,
         None => At::Continue,
     };
-}
-
-/// Selects the next item if `on`, otherwise the previous one.
-pub(crate) fn step(cx: &mut Context, on: bool) {
-    let mut stops: Vec<_> = rows(cx).into_iter().map(|row| At::Row(row.name)).collect();
-    stops.push(At::Login);
-    if !cx.access.secrets.is_empty() {
-        stops.push(At::Secret);
-    }
-    stops.push(At::Continue);
-    let here = stops.iter().position(|at| *at == cx.access.at).unwrap_or_default();
-    let next = if on { here + 1 } else { here.saturating_sub(1) };
-    if let Some(at) = stops.into_iter().nth(next) {
-        cx.access.at = at;
-    }
-    cx.access.moved = true;
 }
