@@ -144,7 +144,8 @@ fn told(result: Result<Exit>) -> Result<Exit> {
 /// Opens the wizard, or prints the help if the TUI is unavailable.
 fn bare(global: &GlobalArgs) -> Result<Exit> {
     if global.wants_tui() {
-        return interactive::wizard::open(&Options::default(), false);
+        let options = Options { dir: support::find::practice_dir(), ..Options::default() };
+        return interactive::wizard::open(&options, false);
     }
     let help = Cli::command().render_help();
     writeln!(io::stderr(), "{NO_TERMINAL_MESSAGE}\n\n{help}")?;

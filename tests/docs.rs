@@ -49,6 +49,7 @@ fn run(dir: &TempDir, line: &str) -> String {
     let mut command = Command::new("sh");
     command.args(["-c", line]).current_dir(dir.path()).stdin(Stdio::null()).env("PATH", path);
     command.env("HOME", dir.path()).env("QUORATE_STATE", dir.path().join("state"));
+    command.env("QUORATE_PRACTICE_DIR", dir.path().join("no-machines"));
     let output = command.output().unwrap();
     // Without a terminal, the wizard says what else there is.
     let wanted = if lines(line).iter().all(|line| line.words == ["quorate"]) { 2 } else { 0 };

@@ -33,8 +33,14 @@ pub(crate) struct LoadedCluster {
     pub note: Option<String>,
 }
 
+/// Returns the directory in which the wizard and the name `practice` find practice machines.
+pub(crate) fn practice_dir() -> PathBuf {
+    let dir = std::env::var_os("QUORATE_PRACTICE_DIR").filter(|dir| !dir.is_empty());
+    dir.map_or_else(|| practice::DIR.into(), PathBuf::from)
+}
+
 pub(crate) fn find(target: &Target) -> Result<LoadedCluster> {
-    let default_file = practice::Options::default().dir.join(FILE);
+    let default_file = practice_dir().join(FILE);
     // If the default directory has no machines, fall back to those last used with `--dir`.
     let exists = |file: &PathBuf| file.exists();
     let practice_file = || {
