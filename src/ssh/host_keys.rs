@@ -8,7 +8,7 @@ use std::{
     collections::BTreeSet,
     fs,
     io::{self, ErrorKind, Read, Seek, SeekFrom, Write},
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt},
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},
 };
@@ -246,11 +246,8 @@ pub fn forget(file: &Path, name: &str) -> io::Result<()> {
         let start: &[u8] = if old.contains(&number) { b"# " } else { b"" };
         [start, line].concat()
     });
-    let mut temp_path = path.clone().into_os_string();
-    temp_path.push(".new");
-    fs::write(&temp_path, lines.collect::<Vec<_>>().join(&b'\n'))?;
-    fs::set_permissions(&temp_path, fs::metadata(&path)?.permissions())?;
-    fs::rename(temp_path, path)
+    let mode = fs::metadata(&path)?.permissions().mode();
+    crate::atomic_file::write_with_mode(&path, &lines.collect::<Vec<_>>().join(&b'\n'), mode)
 }
 
 /// Appends a host key in a single write, unless it is already known. The rest of the file is
