@@ -12,7 +12,7 @@ use super::{
     install::tarball,
     preflight::DISK_LEAST,
     reconcile::STATE_DIR,
-    task::script::quote,
+    task::script::{fill, quote},
 };
 use crate::cluster::{Cluster, Member};
 
@@ -27,17 +27,22 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         .filter(|other| other.name != member.name)
         .map(|other| other.address.to_string())
         .collect();
-    let text = TEXT
-        .replace("@PEERS@", &peers.join(" "))
-        .replace("@NOBODYS@", &wal::nobodys(&quote(&cluster.data_dir.to_string_lossy())))
-        .replace("@DATA@", &quote(&cluster.data_dir.to_string_lossy()))
-        .replace("@KNOWN@", data_dir::KNOWN)
-        .replace("@EFFECTIVE@", &format!("{} {}", env_file::READ, env_file::PATH))
-        .replace("@READ@", env_file::READ)
-        .replace("@LEAST@", &DISK_LEAST.to_string())
-        .replace("@STATE@", STATE_DIR)
-        .replace("@MARK@", env_file::MARK)
-        .replace("@UNIT@", tarball::BEGINS)
-        .replace("@OURS@", &etcdctl_profile::is_ours());
+    let dir = quote(&cluster.data_dir.to_string_lossy()).into_owned();
+    let text = fill(
+        TEXT,
+        &[
+            ("PEERS", &peers.join(" ")),
+            ("NOBODYS", &wal::nobodys(&dir)),
+            ("DATA", &dir),
+            ("KNOWN", &data_dir::KNOWN),
+            ("EFFECTIVE", &format!("{} {}", env_file::READ, env_file::PATH)),
+            ("READ", &env_file::READ),
+            ("LEAST", &DISK_LEAST),
+            ("STATE", &STATE_DIR),
+            ("MARK", &env_file::MARK),
+            ("UNIT", &tarball::BEGINS),
+            ("OURS", &etcdctl_profile::is_ours()),
+        ],
+    );
     Script::new(text)
 }
