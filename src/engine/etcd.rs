@@ -6,7 +6,6 @@ pub(super) mod discover;
 mod error;
 pub mod identity;
 pub mod quorum_monitor;
-#[warn(clippy::disallowed_methods)] // pure
-pub(super) mod response;
+pub(crate) mod response;
 
 pub use self::error::NoAnswer;

@@ -10,16 +10,9 @@ mod paths;
 mod question;
 
 use openssl::base64::encode_block;
-use serde_json::{Value, json};
 
 use super::{Script, Task, configure::etcdctl_profile::PROFILE};
-use crate::{
-    cluster::{ClusterId, EtcdVersion, MemberId, MemberName},
-    event::{
-        Step,
-        observation::{KnownMember, MemberSeen},
-    },
-};
+use crate::{cluster::EtcdVersion, event::Step};
 
 pub use self::{
     findings::{findings, may_drill, sees_all},
@@ -29,13 +22,13 @@ pub use self::{
 
 /// The key used for the test write.
 pub const KEY: &str = "quorate/proof";
-/// A marker in [`MemberSeen::errors`]: etcd's authentication denies the member's certificate access
+/// A marker in `MemberSeen::errors`: etcd's authentication denies the member's certificate access
 /// to the test key.
 pub const USERS: &str = "authentication is enabled";
-/// A marker in [`MemberSeen::errors`]: only `etcdctl` works. That is healthy, but rules out a
+/// A marker in `MemberSeen::errors`: only `etcdctl` works. That is healthy, but rules out a
 /// drill.
 pub const NO_GATEWAY: &str = "the JSON gateway is not available";
-/// A marker in [`MemberSeen::errors`]: the cluster does not trust the new CA yet, so the node's own
+/// A marker in `MemberSeen::errors`: the cluster does not trust the new CA yet, so the node's own
 /// certificate was used.
 pub const OLD_CA: &str = "the cluster still uses another CA";
 
@@ -82,52 +75,6 @@ pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
     (format!("{}/kv/put", version.gateway()), body)
 }
 
-/// Whether the response to [`read`] contains `value`.
-#[must_use]
-pub fn holds_value(response: &Value, value: &str) -> bool {
-    let read = response.pointer("/kvs/0/value").and_then(Value::as_str);
-    read == Some(encode_block(value.as_bytes()).as_str())
-}
-
-/// Whether the response to [`status`] names a leader.
-#[must_use]
-pub fn has_leader(status: &Value) -> bool {
-    number(status.get("leader")) != 0
-}
-
-/// Parses the responses to [`status`] and [`member_list`]. Returns `None` if either is malformed.
-///
-/// The gateway encodes 64-bit numbers as strings and omits zero values.
-#[must_use]
-pub fn member(node: &MemberName, status: &Value, list: &Value) -> Option<MemberSeen> {
-    let leader = number(status.get("leader"));
-    Some(MemberSeen {
-        node: node.clone(),
-        cluster: ClusterId(number(status.pointer("/header/cluster_id"))),
-        id: MemberId(number(status.pointer("/header/member_id"))),
-        leader: (leader != 0).then_some(MemberId(leader)),
-        term: number(status.pointer("/header/raft_term")),
-        version: status.get("version")?.as_str()?.parse().ok()?,
-        db_bytes: number(status.get("dbSize")),
-        reads: false,
-        took_us: 0,
-        knows: list.get("members").map(|_| known_members(list))?,
-        errors: texts(status.get("errors")),
-    })
-}
-
-/// Extracts the revision from the response to [`status`].
-#[must_use]
-pub fn revision(status: &Value) -> u64 {
-    number(status.pointer("/header/revision"))
-}
-
-/// Extracts the Raft log index from the response to [`status`].
-#[must_use]
-pub fn raft_index(status: &Value) -> u64 {
-    number(status.get("raftIndex"))
-}
-
 /// The errors with which etcd's authentication denies a read. They are returned only after a quorum
 /// has confirmed the request (`Range` in etcd's `v3_server.go`).
 pub const DENIALS: [&str; 3] =
@@ -136,53 +83,6 @@ pub const DENIALS: [&str; 3] =
 #[must_use]
 pub fn is_denial(error: &str) -> bool {
     DENIALS.iter().any(|denial| error.contains(denial))
-}
-
-/// Parses the response to [`member_list`], or etcdctl's JSON output.
-#[must_use]
-pub fn known_members(list: &Value) -> Vec<KnownMember> {
-    list.get("members").and_then(Value::as_array).into_iter().flatten().map(known).collect()
-}
-
-fn known(member: &Value) -> KnownMember {
-    KnownMember {
-        // The peer API spells the field in lowercase.
-        id: MemberId(number(member.get("ID").or_else(|| member.get("id")))),
-        name: member.get("name").and_then(Value::as_str).unwrap_or_default().to_owned(),
-        peer_urls: texts(member.get("peerURLs")),
-        client_urls: texts(member.get("clientURLs")),
-        learner: member.get("isLearner").and_then(Value::as_bool).unwrap_or_default(),
-    }
-}
-
-fn number(value: Option<&Value>) -> u64 {
-    match value {
-        Some(Value::String(text)) => text.parse().unwrap_or_default(),
-        Some(Value::Number(n)) => n.as_u64().unwrap_or_default(),
-        _ => 0,
-    }
-}
-
-fn texts(value: Option<&Value>) -> Vec<String> {
-    let all = value.and_then(Value::as_array).into_iter().flatten();
-    all.filter_map(Value::as_str).map(str::to_owned).collect()
-}
-
-/// Wraps the response of the peer API's `/members` so that it parses as a member list.
-#[must_use]
-pub fn of_peers(members: &Value) -> Value {
-    json!({ "members": members })
-}
-
-/// Formats an alarm list the way etcd 3.4 and later report alarms in the errors of a [`status`].
-#[must_use]
-pub fn alarms(response: &Value) -> Vec<String> {
-    let all = response.get("alarms").and_then(Value::as_array).into_iter().flatten();
-    all.map(|alarm| {
-        let kind = alarm.get("alarm").and_then(Value::as_str).unwrap_or_default();
-        format!("memberID:{} alarm:{kind}", number(alarm.get("memberID")))
-    })
-    .collect()
 }
 
 /// Whether [`status`] includes alarms. Its `errors` field was added in 3.4.

@@ -54,12 +54,7 @@ pub(crate) fn ask_member(
             } else {
                 Access::Open
             };
-            let running = Running::new(&details.seen, &Value::Null, access);
-            Running {
-                index: details.status.raft_index,
-                revision: Some(details.status.header.revision),
-                ..running
-            }
+            Running::new(&details.seen, &details.status, access)
         },
     )
 }

@@ -3,7 +3,7 @@
 //! All three omit zero values. The gateway encodes 64-bit integers as strings, and the other two
 //! as numbers.
 
-use openssl::base64::encode_block;
+use openssl::base64::{decode_block, encode_block};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
@@ -85,6 +85,13 @@ impl StatusResponse {
     }
 }
 
+/// One entry in the output of `etcdctl endpoint status`.
+#[derive(Debug, Deserialize)]
+pub(crate) struct EndpointStatus {
+    #[serde(rename = "Status")]
+    pub(crate) status: StatusResponse,
+}
+
 /// The response to `cluster/member/list`.
 #[derive(Debug, Default, Deserialize)]
 pub(crate) struct MemberListResponse {
@@ -145,16 +152,26 @@ impl AlarmResponse {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct RangeResponse {
+    pub(crate) header: Option<Header>,
     kvs: Vec<KeyValue>,
 }
 
+/// Both fields are Base64-encoded.
 #[derive(Debug, Deserialize)]
 struct KeyValue {
-    /// Base64-encoded.
+    key: Option<String>,
     value: Option<String>,
 }
 
 impl RangeResponse {
+    /// Decodes the keys and values, skipping entries that are not UTF-8.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (String, String)> {
+        let decode = |field: Option<&str>| String::from_utf8(decode_block(field?).ok()?).ok();
+        self.kvs
+            .iter()
+            .filter_map(move |kv| decode(kv.key.as_deref()).zip(decode(kv.value.as_deref())))
+    }
+
     pub(crate) fn first_value_is(&self, expected: &str) -> bool {
         self.kvs.first().is_some_and(|kv| kv.value == Some(encode_block(expected.as_bytes())))
     }
@@ -191,33 +208,14 @@ mod tests {
     }
 
     #[test]
-    fn parses_real_responses_like_the_survey_does() {
-        let node = "n1".parse().unwrap();
-        for (status, list, revision, index) in [
-            (
-                include_str!("../../steps/samples/status-3.3.json"),
-                include_str!("../../steps/samples/members-3.3.json"),
-                3,
-                14,
-            ),
-            (
-                include_str!("../../steps/samples/status-3.4.json"),
-                include_str!("../../steps/samples/members-3.4.json"),
-                2,
-                13,
-            ),
-            (
-                include_str!("../../steps/samples/status-3.5.json"),
-                include_str!("../../steps/samples/members-3.5.json"),
-                3,
-                14,
-            ),
+    fn parses_the_revision_and_index_in_each_version() {
+        for (status, revision, index) in [
+            (include_str!("../../steps/samples/status-3.3.json"), 3, 14),
+            (include_str!("../../steps/samples/status-3.4.json"), 2, 13),
+            (include_str!("../../steps/samples/status-3.5.json"), 3, 14),
         ] {
-            let expected =
-                crate::steps::verify::member(&node, &parse(status), &parse(list)).unwrap();
             let status: StatusResponse = parse(status);
             assert_eq!((status.header.revision, status.raft_index), (revision, index));
-            assert_eq!(status.observation(&node, parse(list)), Some(expected));
         }
     }
 

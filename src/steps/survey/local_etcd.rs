@@ -3,11 +3,12 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
+use serde::de::DeserializeOwned;
 
 use super::{facts::Running, process::Process};
 use crate::{
     cluster::{Address, CLIENT_PORT},
+    engine::etcd::response::{EndpointStatus, MemberListResponse, RangeResponse, StatusResponse},
     event::observation::MemberSeen,
     plan::Access,
     sanitize,
@@ -80,30 +81,38 @@ pub fn read(output: &str, label: &str) -> Option<Running> {
         let prefix = format!("{label} {key} ");
         output.lines().find_map(|line| line.strip_prefix(&prefix))
     };
-    let json = |key| serde_json::from_str::<Value>(line(key)?).ok().map(sanitize::answer);
-    let status = json("status")?;
-    let status = status.pointer("/0/Status")?;
-    let list = json("members").unwrap_or_else(|| verify::of_peers(&Value::Null));
-    let mut seen = verify::member(&OWN.parse().ok()?, status, &list)?;
+    let statuses: Vec<EndpointStatus> = parse_json(line("status")?)?;
+    let status = &statuses.first()?.status;
+    let list = line("members")
+        .and_then(parse_json)
+        .unwrap_or(MemberListResponse { members: Some(Vec::new()) });
+    let mut seen = status.observation(&OWN.parse().ok()?, list)?;
     let is_denied = line("read").is_some_and(verify::is_denial);
-    seen.reads = is_denied || json("read").is_some_and(|read| read.get("header").is_some());
+    seen.reads = is_denied
+        || line("read")
+            .and_then(parse_json::<RangeResponse>)
+            .is_some_and(|range| range.header.is_some());
     let access = if is_denied { Access::Denied } else { Access::Open };
     Some(Running::new(&seen, status, access))
+}
+
+fn parse_json<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_value(sanitize::answer(serde_json::from_str(text).ok()?)).ok()
 }
 
 impl Running {
     /// `status` is the response that `seen` was parsed from.
     #[must_use]
-    pub fn new(seen: &MemberSeen, status: &Value, access: Access) -> Self {
+    pub(crate) fn new(seen: &MemberSeen, status: &StatusResponse, access: Access) -> Self {
         Self {
             cluster: seen.cluster,
             id: seen.id,
             version: Some(seen.version),
-            index: verify::raft_index(status),
+            index: status.raft_index,
             members: seen.knows.clone(),
             leader: seen.leader,
             quorum: seen.reads && seen.leader.is_some() && !seen.knows.is_empty(),
-            revision: Some(verify::revision(status)),
+            revision: Some(status.header.revision),
             db_bytes: seen.db_bytes,
             is_full: seen.has_alarm("NOSPACE"),
             is_corrupt: seen.has_alarm("CORRUPT"),

@@ -4,11 +4,11 @@
 
 use std::time::Duration;
 
-use openssl::base64::{decode_block, encode_block};
-use serde_json::Value;
+use openssl::base64::encode_block;
 
 use crate::{
     cluster::{EtcdVersion, quorum},
+    engine::etcd::response::RangeResponse,
     event::Step,
     steps::{Script, Task, verify::ApiRequest},
 };
@@ -119,18 +119,11 @@ pub fn take_away(version: EtcdVersion, prefix: &str) -> ApiRequest {
 
 /// Returns the numbers of the writes in a [`read`] or [`page`] response whose key and value match.
 #[must_use]
-pub fn held(response: &Value, prefix: &str) -> Vec<u64> {
-    let entries = response.get("kvs").and_then(Value::as_array).into_iter().flatten();
-    entries
-        .filter_map(|kv| {
-            let text = |name| {
-                let bytes = decode_block(kv.get(name)?.as_str()?).ok()?;
-                String::from_utf8(bytes).ok()
-            };
-            let n: u64 = text("value")?.parse().ok()?;
-            (text("key")? == key(prefix, n)).then_some(n)
-        })
-        .collect()
+pub(crate) fn held(response: &RangeResponse, prefix: &str) -> Vec<u64> {
+    let number = |(stored_key, value): (String, String)| {
+        value.parse().ok().filter(|number| stored_key == key(prefix, *number))
+    };
+    response.entries().filter_map(number).collect()
 }
 
 fn encode(text: &str) -> String {
@@ -160,8 +153,9 @@ mod tests {
     fn a_write_counts_only_if_key_and_value_match() {
         let kv = |k: &str, v: &str| serde_json::json!({"key": encode(k), "value": encode(v)});
         let kvs = [kv("p/00000001", "1"), kv("p/00000002", "3"), kv("q/00000004", "4")];
-        assert_eq!(held(&serde_json::json!({ "kvs": kvs }), "p/"), [1]);
-        assert_eq!(held(&serde_json::json!({}), "p/"), [0_u64; 0]);
+        let range = |json| serde_json::from_value(json).unwrap();
+        assert_eq!(held(&range(serde_json::json!({ "kvs": kvs })), "p/"), [1]);
+        assert_eq!(held(&range(serde_json::json!({})), "p/"), [0_u64; 0]);
     }
 
     #[test]

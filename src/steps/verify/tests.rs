@@ -1,20 +1,27 @@
 //! The samples are responses recorded from etcd 3.3, 3.4 and 3.5.
 
+use serde_json::Value;
+
 use super::*;
 use crate::{
-    cluster::{Address, EtcdVersion},
+    cluster::{Address, ClusterId, EtcdVersion, MemberId},
+    engine::etcd::response::{RangeResponse, StatusResponse},
     event::{
         Intent, MemberPlan, Observation, RunEvent, RunStarted, RunState, Severity, Step,
-        observation::PathSeen,
+        observation::{MemberSeen, PathSeen},
     },
 };
 
-fn json(text: &str) -> Value {
+fn json<T: serde::de::DeserializeOwned>(text: &str) -> T {
     serde_json::from_str(text).unwrap()
 }
 
+fn member(node: &str, status: &str, members: &str) -> Option<MemberSeen> {
+    json::<StatusResponse>(status).observation(&node.parse().unwrap(), json(members))
+}
+
 fn seen(node: &str, status: &str, members: &str) -> MemberSeen {
-    member(&node.parse().unwrap(), &json(status), &json(members)).unwrap()
+    member(node, status, members).unwrap()
 }
 
 fn of_33() -> MemberSeen {
@@ -61,10 +68,9 @@ fn omitted_fields_default_to_zero() {
     assert_eq!(seen.errors, ["NOSPACE"]);
     let known = seen.knows.first().unwrap();
     assert!(known.learner && known.name.is_empty() && known.client_urls.is_empty());
-    let name = "n".parse().unwrap();
-    let refusal = json(r#"{"error":"etcdserver: request timed out","code":14}"#);
-    assert_eq!(member(&name, &refusal, &json(members)), None);
-    assert_eq!(member(&name, &json(status), &refusal), None);
+    let refusal = r#"{"error":"etcdserver: request timed out","code":14}"#;
+    assert_eq!(member("n", refusal, members), None);
+    assert_eq!(member("n", status, refusal), None);
 }
 
 #[test]
@@ -75,10 +81,11 @@ fn uses_the_gateway_path_of_each_version() {
     assert_eq!(member_list(new).0, "/v3/cluster/member/list");
     assert_eq!(read(new).1, r#"{"key":"cXVvcmF0ZS9wcm9vZg=="}"#);
     let (path, body) = write(new, "41");
-    assert_eq!((path.as_str(), json(&body)["value"].as_str()), ("/v3/kv/put", Some("NDE=")));
-    let answer = json(r#"{"kvs":[{"value":"NDE="}],"count":"1"}"#);
-    assert!(holds_value(&answer, "41") && !holds_value(&answer, "42"));
-    assert!(!holds_value(&json("{}"), "41"));
+    assert_eq!(
+        (path.as_str(), json::<Value>(&body)["value"].as_str()),
+        ("/v3/kv/put", Some("NDE="))
+    );
+    assert!(!json::<RangeResponse>("{}").first_value_is("41"));
 }
 
 #[test]
@@ -183,6 +190,7 @@ const NOSPACE: &str = "memberID:1 alarm:NOSPACE ";
 #[test]
 fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
     let answer = json(r#"{"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
+    let alarms = |response: &crate::engine::etcd::response::AlarmResponse| response.status_errors().collect::<Vec<_>>();
     assert_eq!(alarms(&answer), [NOSPACE.trim()]);
     assert_eq!(alarms(&json("{}")), [""; 0]);
     assert_eq!(Question::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");
