@@ -84,7 +84,7 @@ fn main() -> io::Result<()> {
         questions,
         asked: Arc::default(),
         look: Box::new(|emit| {
-            tell(Msg::Checked(practice::check(&practice::Options::default())));
+            emit(Msg::Checked(practice::check(&practice::Options::default())));
         }),
         files: Arc::clone(&files) as Arc<_>,
     };
