@@ -14,7 +14,7 @@ fn main() {
     divan::main();
 }
 
-fn at(ms: u64) -> Model {
+fn model_at(ms: u64) -> Model {
     let mut model = Model::default();
     for stamped in LOG.lines().filter_map(|line| serde_json::from_str::<Stamped>(line).ok()) {
         if stamped.ms <= ms {
@@ -35,7 +35,7 @@ fn flood(ms: u64) -> Option<Stamped> {
 
 #[divan::bench(args = [(80, 24), (120, 40), (200, 60)])]
 fn draw_the_run(bencher: Bencher<'_, '_>, (width, height): (u16, u16)) {
-    let model = at(3000);
+    let model = model_at(3000);
     let screen = Terminal::new(TestBackend::new(width, height));
     let Ok(mut screen) = screen;
     bencher.bench_local(move || screen.draw(|frame| view(&model, frame)).map(|_| ()));
@@ -43,7 +43,7 @@ fn draw_the_run(bencher: Bencher<'_, '_>, (width, height): (u16, u16)) {
 
 #[divan::bench]
 fn draw_the_result(bencher: Bencher<'_, '_>) {
-    let model = at(u64::MAX);
+    let model = model_at(u64::MAX);
     let Ok(mut screen) = Terminal::new(TestBackend::new(200, 60));
     bencher.bench_local(move || screen.draw(|frame| view(&model, frame)).map(|_| ()));
 }
@@ -51,7 +51,7 @@ fn draw_the_result(bencher: Bencher<'_, '_>) {
 /// A million lines in batches of 500, with a frame for each batch.
 #[divan::bench(sample_count = 1, sample_size = 1)]
 fn take_a_million_lines(bencher: Bencher<'_, '_>) {
-    let mut model = at(3000);
+    let mut model = model_at(3000);
     let Ok(mut screen) = Terminal::new(TestBackend::new(80, 24));
     bencher.bench_local(move || {
         for ms in 3000..5000 {

@@ -19,9 +19,9 @@ use std::{
 
 use quorate::{
     cluster::{MemberName, Release},
-    practice::{self, Options, Up},
+    practice::{self, Options, RunningLab},
     ssh::{
-        Call, Cancel, Host, Upload, connect::HostSpec, keys::Keys, prompt::Nobody,
+        Call, Cancel, Host, Upload, connect::HostSpec, keys::KeyCache, prompt::NoPrompter,
         ssh_host::SshHost,
     },
 };
@@ -32,7 +32,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 /// As large as a release of etcd.
 const BYTES: usize = 25_000_000;
-const TO: &str = "/var/cache/quorate/release.tar.gz";
+const REMOTE_PATH: &str = "/var/cache/quorate/release.tar.gz";
 
 fn main() -> std::result::Result<(), Box<dyn Error>> {
     let network = env::var("QUORATE_TEST_NETWORK").unwrap_or("50".to_owned());
@@ -56,7 +56,7 @@ fn main() -> std::result::Result<(), Box<dyn Error>> {
 }
 
 /// The medians of `scp` and of an upload. Each logs in first.
-fn measure(dir: &Path, up: &Up) -> Result<[Duration; 2]> {
+fn measure(dir: &Path, up: &RunningLab) -> Result<[Duration; 2]> {
     let file = dir.join("release.tar.gz");
     let mut random = 1_u64;
     let bytes = std::iter::repeat_with(|| {
@@ -78,7 +78,7 @@ fn measure(dir: &Path, up: &Up) -> Result<[Duration; 2]> {
             })?;
             took.push(started_at.elapsed());
             for machine in &machines {
-                arrived(machine)?;
+                verify_and_delete(machine)?;
             }
         }
     }
@@ -114,22 +114,23 @@ fn scp(spec: &HostSpec, file: &PathBuf) -> Result<()> {
     if status.success() { Ok(()) } else { Err(format!("scp ended with {status}").into()) }
 }
 
-fn connected(spec: &HostSpec) -> Result<SshHost> {
-    Ok(SshHost::connect(spec, &Keys::default(), &Nobody, &Cancel::default())?)
+fn connect(spec: &HostSpec) -> Result<SshHost> {
+    Ok(SshHost::connect(spec, &KeyCache::default(), &NoPrompter, &Cancel::default())?)
 }
 
 fn upload(spec: &HostSpec, file: &PathBuf) -> Result<()> {
-    let upload = Upload { from: file, bytes: BYTES as u64, to: TO, stop: &Cancel::default() };
-    Ok(connected(spec)?.upload(&upload, &mut |_| ())?)
+    let upload =
+        Upload { from: file, bytes: BYTES as u64, to: REMOTE_PATH, stop: &Cancel::default() };
+    Ok(connect(spec)?.upload(&upload, &mut |_| ())?)
 }
 
 /// Checks that exactly one complete file has arrived, and deletes it.
-fn arrived(spec: &HostSpec) -> Result<()> {
+fn verify_and_delete(spec: &HostSpec) -> Result<()> {
     let text = format!(
-        "set -- /var/cache/release.tar.gz {TO}; [ -e \"$1\" ] || shift; wc -c <\"$1\"; rm \"$1\""
+        "set -- /var/cache/release.tar.gz {REMOTE_PATH}; [ -e \"$1\" ] || shift; wc -c <\"$1\"; rm \"$1\""
     );
-    let call = Call { text: text.as_bytes(), root: true, limit: Duration::from_secs(20) };
-    let answers = connected(spec)?.run(&[call], &mut |_, _, _| ())?;
+    let call = Call { script: text.as_bytes(), as_root: true, timeout: Duration::from_secs(20) };
+    let answers = connect(spec)?.run(&[call], &mut |_, _, _| ())?;
     let arrived = answers.iter().any(|answer| answer.stdout.trim() == BYTES.to_string());
     if arrived { Ok(()) } else { Err(format!("nothing arrived on {}", spec.name).into()) }
 }

@@ -29,7 +29,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "{:6.1} {:3} % {}",
             started_at.elapsed().as_secs_f32(),
             progress.percent,
-            progress.doing
+            progress.activity
         );
     };
     match args.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
@@ -37,7 +37,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         ["up"] => println!("{:?}", practice::up(&options, &mut show)?),
         ["stop"] => practice::stop(&options)?,
         ["status"] => practice::status(&options)?.iter().for_each(|s| println!("{s:?}")),
-        ["new", name] => practice::new_nodes(&options, &[name.parse()?])?,
+        ["new", name] => practice::recreate_machines(&options, &[name.parse()?])?,
         ["delete"] => println!("something was there: {}", practice::delete(&options)?),
         other => panic!("{other:?}: build, up, stop, status, new NODE or delete would be right"),
     }

@@ -13,7 +13,7 @@ use std::{
 
 use quorate::{
     event::{Ended, RunEvent, Stamped},
-    screen::{Context, Exit, Model, Order, RunMode, view},
+    screen::{Context, Exit, Model, RunCommand, RunMode, view},
     tui,
 };
 
@@ -33,9 +33,9 @@ fn main() -> io::Result<ExitCode> {
     thread::Builder::new()
         .name("player".to_owned())
         .spawn(move || feed(log, &events, &command_rx, &feed_mode))?;
-    let appearance = tui::look(|name| std::env::var(name).ok());
-    let model = Model::from(Context { setting: run_mode, look: appearance, ..Context::default() });
-    let link = tui::Link::new(event_rx, commands, questions);
+    let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
+    let model = Model::from(Context { mode: run_mode, appearance, ..Context::default() });
+    let link = tui::RunLink::new(event_rx, commands, questions);
     let outcome =
         tui::run_screen_with(&mut tui::Session::default(), model, link, |model, frame| {
             assert!(mode != "draw" || model.run.ended.is_none(), "as the test asked: draw");
@@ -45,7 +45,7 @@ fn main() -> io::Result<ExitCode> {
 }
 
 /// Sends each event at its recorded time; a stop command ends the run.
-fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<Order>, mode: &str) {
+fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<RunCommand>, mode: &str) {
     let started_at = Instant::now();
     for stamped in log {
         let last = matches!(stamped.event, RunEvent::RunEnded { .. });
@@ -64,11 +64,11 @@ fn feed(log: Vec<Stamped>, events: &Sender<Stamped>, commands: &Receiver<Order>,
     }
 }
 
-fn wait_for_stop(commands: &Receiver<Order>, wait: Duration) -> bool {
+fn wait_for_stop(commands: &Receiver<RunCommand>, wait: Duration) -> bool {
     let until = Instant::now() + wait;
     loop {
         match commands.recv_timeout(until.saturating_duration_since(Instant::now())) {
-            Ok(Order::Stop { .. }) | Err(RecvTimeoutError::Disconnected) => return true,
+            Ok(RunCommand::Stop { .. }) | Err(RecvTimeoutError::Disconnected) => return true,
             Ok(_) => {}
             Err(RecvTimeoutError::Timeout) => return false,
         }

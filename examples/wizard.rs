@@ -15,13 +15,13 @@ use quorate::{
     screen::{
         Context, Model, Msg, PageId,
         answers::{
-            certificates::{FolderContents, Wanted},
-            etcd::{Made, NotSaved},
+            certificates::{FolderContents, FolderRequest},
+            etcd::{Answers, SaveError},
         },
         input::form::Completion,
-        pages::welcome::Chosen,
+        pages::welcome::MenuItem,
     },
-    ssh::{Cancel, connect::With, scripted::ScriptedHost},
+    ssh::{Cancel, connect::AuthMethod, scripted::ScriptedHost},
     tui,
 };
 
@@ -36,11 +36,11 @@ impl Connector for FakeConnector {
             let message = format!("{} is not reached.", member.name);
             let finding = Finding::stop("not-reached", Some(&member.name), message, "", "");
             let reason = "no answer within 10 s".to_owned();
-            return Err(Box::new(ConnectFailure { reason, again: true, finding }));
+            return Err(Box::new(ConnectFailure { reason, retryable: true, finding }));
         }
         let host = Box::new(ScriptedHost::default().expect("survey", 0, SURVEY));
         let (user, root) = ("ops".to_owned(), "sudo".to_owned());
-        Ok(Connection { host, user, with: With::Nothing, root })
+        Ok(Connection { host, user, auth_method: AuthMethod::NotRequired, root_method: root })
     }
 }
 
@@ -49,7 +49,7 @@ impl Connector for FakeConnector {
 struct InMemoryFiles(Mutex<String>);
 
 impl tui::Files for InMemoryFiles {
-    fn sort(&self, request: &Wanted) -> Option<Result<FolderContents, String>> {
+    fn sort(&self, request: &FolderRequest) -> Option<Result<FolderContents, String>> {
         Some(Err(format!("No folder {}.", request.folder)))
     }
 
@@ -67,7 +67,7 @@ impl tui::Files for InMemoryFiles {
         Ok(folder.into())
     }
 
-    fn save(&self, answers: &Made, _: bool) -> Result<PathBuf, NotSaved> {
+    fn save(&self, answers: &Answers, _: bool) -> Result<PathBuf, SaveError> {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = file::write(&answers.cluster);
         Ok(answers.folder.clone().into())
     }
@@ -75,23 +75,22 @@ impl tui::Files for InMemoryFiles {
 
 fn main() -> io::Result<()> {
     let (_prompter, questions) = tui::prompter();
-    let appearance = tui::look(|name| std::env::var(name).ok());
-    let model =
-        Model::from(Context { page: PageId::Welcome, look: appearance, ..Context::default() });
+    let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
+    let model = Model::from(Context { page: PageId::Welcome, appearance, ..Context::default() });
     let files = Arc::new(InMemoryFiles::default());
     let services = tui::WizardServices {
-        connect: Arc::new(FakeConnector),
+        connector: Arc::new(FakeConnector),
         questions,
-        asked: Arc::default(),
-        look: Box::new(|emit| {
-            emit(Msg::Checked(practice::check(&practice::Options::default())));
+        prompts_enabled: Arc::default(),
+        scan: Box::new(|emit| {
+            emit(Msg::HostChecked(practice::check(&practice::Options::default())));
         }),
         files: Arc::clone(&files) as Arc<_>,
     };
     let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, services)?;
     let text = files.0.lock().unwrap_or_else(PoisonError::into_inner);
-    let output = match model.chosen.take() {
-        Some(Chosen::Made(_)) => text.clone(),
+    let output = match model.menu_choice.take() {
+        Some(MenuItem::NewCluster(_)) => text.clone(),
         other => format!("{exit:?} {other:?}\n"),
     };
     io::stdout().write_all(output.as_bytes())

@@ -12,7 +12,7 @@ use std::io::{self, Write as _};
 use clap::{CommandFactory, Parser, Subcommand};
 use color_eyre::eyre::Result;
 
-pub use self::error::exit_of;
+pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
@@ -56,11 +56,11 @@ such as `quorate up FILE`.";
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Set up the cluster; run it again to continue
-    Up(up::Up),
+    Up(up::UpArgs),
     /// Show what `up` would do, and the cluster you will get
-    Plan(plan::Plan),
+    Plan(plan::PlanArgs),
     /// Check every step on every machine; changes nothing
-    Check(check::Check),
+    Check(check::CheckArgs),
     /// Show whether clients can write, and how many members can still fail; needs no login
     Status(Target),
     /// Check every member, and print the member table
@@ -68,28 +68,28 @@ enum Command {
     /// Restart all members, one at a time; with three or more, writes continue
     Restart(Target),
     /// Bring a member back on a new machine
-    Replace(up::Replace),
+    Replace(up::ReplaceArgs),
     /// Continue with the newest data that is left, after most members have lost theirs
-    Recover(up::Recover),
+    Recover(up::RecoverArgs),
     /// Undo what `up` did; data is moved aside, not deleted
-    Reset(reset::Reset),
+    Reset(reset::ResetArgs),
     /// Open a shell on a node; `--plain` first prints what is left to do there
     Shell(shell::ShellArgs),
     /// Create practice machines on this computer, and a cluster on them
-    Practice(practice::Practice),
+    Practice(practice::PracticeArgs),
     /// Create or check certificates
     #[command(subcommand)]
-    Certs(certs::Certs),
+    Certs(certs::CertsCommand),
     /// Write what Kubernetes needs to use the cluster: certificates and settings
-    Kubernetes(kubernetes::Kubernetes),
+    Kubernetes(kubernetes::KubernetesArgs),
     /// Save a run as a recording, web page, picture or transcript
-    Export(export::Export),
+    Export(export::ExportArgs),
     /// Replay a run; connects to no machine
-    Replay(replay::Replay),
+    Replay(replay::ReplayArgs),
     /// Replay a recorded example; needs no machines, network or root
-    Demo(replay::Pace),
+    Demo(replay::PlaybackArgs),
     /// Write a report about a run, to hand in or to attach to a ticket
-    Report(export::Report),
+    Report(export::ReportArgs),
     /// Explain a problem that quorate found
     Explain(explain::ExplainArgs),
     /// Print completions for a shell
@@ -105,33 +105,35 @@ enum Command {
 pub fn run(cli: Cli) -> Result<Exit> {
     logging::init()?;
     let Cli { global, command } = cli;
-    let Some(command) = command else { return bare(&global) };
+    let Some(command) = command else { return run_without_command(&global) };
     match command {
         Command::Up(args) => up::up(&global, &args, Request::default()),
         Command::Check(args) => check::check(&global, &args),
-        Command::Status(target) => told(status::status(&global, &target)),
+        Command::Status(target) => ignore_broken_pipe(status::status(&global, &target)),
         Command::Members(target) => members::members(&global, &target),
         Command::Restart(target) => up::restart(&global, target),
         Command::Replace(args) => up::replace(&global, args),
         Command::Recover(args) => up::recover(&global, args),
         Command::Reset(args) => reset::reset(&global, &args),
-        Command::Plan(args) => told(plan::plan(&global, &args)),
+        Command::Plan(args) => ignore_broken_pipe(plan::plan(&global, &args)),
         Command::Practice(args) => practice::practice(&global, &args),
-        Command::Certs(args) => told(certs::certs(&global, &args)),
-        Command::Kubernetes(args) => told(kubernetes::kubernetes(&global, &args)),
+        Command::Certs(args) => ignore_broken_pipe(certs::certs(&global, &args)),
+        Command::Kubernetes(args) => ignore_broken_pipe(kubernetes::kubernetes(&global, &args)),
         Command::Shell(args) => shell::shell(&global, &args),
-        Command::Replay(args) => told(replay::replay(&global, &args)),
-        Command::Demo(pace) => told(replay::demo(&global, &pace)),
+        Command::Replay(args) => ignore_broken_pipe(replay::replay(&global, &args)),
+        Command::Demo(pace) => ignore_broken_pipe(replay::demo(&global, &pace)),
         Command::Export(args) => export::export(&global, &args),
-        Command::Report(args) => told(export::report(&global, &args)),
-        Command::Explain(args) => told(explain::explain(&args)),
-        Command::Completions(args) => told(completions::completions(Cli::command(), &args)),
-        Command::Man => told(man::man(Cli::command())),
+        Command::Report(args) => ignore_broken_pipe(export::report(&global, &args)),
+        Command::Explain(args) => ignore_broken_pipe(explain::explain(&args)),
+        Command::Completions(args) => {
+            ignore_broken_pipe(completions::completions(Cli::command(), &args))
+        }
+        Command::Man => ignore_broken_pipe(man::man(Cli::command())),
     }
 }
 
 /// Treats a broken pipe as success, as in `quorate plan | head`.
-fn told(result: Result<Exit>) -> Result<Exit> {
+fn ignore_broken_pipe(result: Result<Exit>) -> Result<Exit> {
     let is_broken_pipe = |error: &(dyn std::error::Error + 'static)| {
         let error = error.downcast_ref::<io::Error>();
         error.is_some_and(|error| error.kind() == io::ErrorKind::BrokenPipe)
@@ -142,7 +144,7 @@ fn told(result: Result<Exit>) -> Result<Exit> {
 }
 
 /// Opens the wizard, or prints the help if the TUI is unavailable.
-fn bare(global: &GlobalArgs) -> Result<Exit> {
+fn run_without_command(global: &GlobalArgs) -> Result<Exit> {
     if global.wants_tui() {
         let options = Options { dir: support::find::practice_dir(), ..Options::default() };
         return interactive::wizard::open(&options, false);

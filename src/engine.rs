@@ -36,7 +36,7 @@ use std::{
 };
 
 pub use self::{
-    command::{DrillStep, Order},
+    command::{DrillStep, RunCommand},
     config::RunConfig,
     connector::{ConnectFailure, Connection, Connector},
     vault::{Vault, VaultError},
@@ -48,11 +48,11 @@ use crate::{
 };
 
 /// Bounded, so that a node that floods the coordinator with output gets backpressure.
-const WAITING: usize = 4_096;
+const INBOX_CAPACITY: usize = 4_096;
 
 /// A run in progress.
 pub struct Run {
-    pub orders: Sender<Order>,
+    pub commands: Sender<RunCommand>,
     /// Always ends with [`RunEnded`](crate::event::RunEvent::RunEnded).
     pub events: Receiver<Stamped>,
     thread: JoinHandle<()>,
@@ -72,19 +72,19 @@ impl Run {
 /// # Errors
 /// If a thread cannot be spawned.
 pub fn start(config: RunConfig, connector: Arc<dyn Connector>) -> io::Result<Run> {
-    let (commands, command_receiver) = mpsc::channel::<Order>();
+    let (commands, command_receiver) = mpsc::channel::<RunCommand>();
     let (events, event_receiver) = mpsc::channel();
-    let (inbox, messages) = mpsc::sync_channel(WAITING);
+    let (inbox, messages) = mpsc::sync_channel(INBOX_CAPACITY);
     let cancel = Cancel::default();
     let forward = inbox.clone();
     let stop_now = cancel.clone();
     // A separate thread, because "Stop now" must work even while the inbox is full.
     thread::Builder::new().name("orders".to_owned()).spawn(move || {
         for command in command_receiver {
-            if matches!(command, Order::Stop { at_once: true }) {
+            if matches!(command, RunCommand::Stop { at_once: true }) {
                 stop_now.cancel();
             }
-            if forward.send(Message::Order(command)).is_err() {
+            if forward.send(Message::Command(command)).is_err() {
                 return;
             }
         }
@@ -92,12 +92,12 @@ pub fn start(config: RunConfig, connector: Arc<dyn Connector>) -> io::Result<Run
     let thread = thread::Builder::new().name("engine".to_owned()).spawn(move || {
         Coordinator::new(config, events).run_to_end(&connector, &cancel, &inbox, &messages);
     })?;
-    Ok(Run { orders: commands, events: event_receiver, thread })
+    Ok(Run { commands, events: event_receiver, thread })
 }
 
 /// Whether the last step's outcome counts as success for `intent`.
 #[must_use]
-pub fn went_well(intent: Intent, outcome: StepOutcome) -> bool {
+pub fn is_success(intent: Intent, outcome: StepOutcome) -> bool {
     match intent {
         Intent::Check | Intent::Members => outcome == StepOutcome::Unchanged,
         Intent::Up | Intent::Reset => matches!(outcome, StepOutcome::Unchanged | StepOutcome::Done),

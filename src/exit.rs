@@ -16,7 +16,7 @@ pub enum Exit {
     /// 3: stopped before the first change: preflight, a host key, a login.
     Refused,
     /// 4: the cluster is up, but needs attention (`check`).
-    Look,
+    NeedsAttention,
     /// 130: stopped by the user, as shells report Ctrl-C.
     Stopped,
 }
@@ -29,7 +29,7 @@ impl Exit {
             Self::Incomplete => 1,
             Self::Usage => 2,
             Self::Refused => 3,
-            Self::Look => 4,
+            Self::NeedsAttention => 4,
             Self::Stopped => 130,
         }
     }
@@ -45,7 +45,7 @@ impl From<Ended> for Exit {
     fn from(ended: Ended) -> Self {
         match ended {
             Ended::Well => Self::Success,
-            Ended::WithFindings => Self::Look,
+            Ended::WithFindings => Self::NeedsAttention,
             Ended::Incomplete => Self::Incomplete,
             Ended::Refused => Self::Refused,
             Ended::Stopped => Self::Stopped,

@@ -25,7 +25,7 @@ pub fn title(started: &RunStarted) -> String {
 
 /// Returns the run's start event, if the log has one.
 #[must_use]
-pub fn started(events: &[Stamped]) -> Option<&RunStarted> {
+pub fn start_event(events: &[Stamped]) -> Option<&RunStarted> {
     events.iter().find_map(|stamped| match &stamped.event {
         RunEvent::RunStarted(started) => Some(started),
         _ => None,

@@ -15,5 +15,5 @@ mod pattern;
 
 pub use self::{
     catalogue::{Explanation, explain, found, ids, nearest},
-    journal::{journal, overheard},
+    journal::{journal, scan_terminal},
 };

@@ -17,7 +17,7 @@ fn main() -> ExitCode {
         Ok(exit) => exit.into(),
         Err(error) => {
             eprintln!("quorate: {error:#}");
-            cli::exit_of(&error).into()
+            cli::exit_code_for(&error).into()
         }
     }
 }

@@ -23,9 +23,9 @@ pub enum Verbosity {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Manner {
+pub struct OutputOptions {
     pub verbosity: Verbosity,
-    pub colour: bool,
+    pub color: bool,
     /// Print one JSON object per line, instead of text.
     pub json: bool,
 }
@@ -33,13 +33,13 @@ pub struct Manner {
 /// Prints a run as it happens.
 pub struct Reporter<W> {
     out: W,
-    manner: Manner,
+    options: OutputOptions,
     state: RunState,
 }
 
 impl<W: Write> Reporter<W> {
-    pub fn new(out: W, options: Manner) -> Self {
-        Self { out, manner: options, state: RunState::default() }
+    pub fn new(out: W, options: OutputOptions) -> Self {
+        Self { out, options, state: RunState::default() }
     }
 
     /// Everything known about the run so far.
@@ -52,24 +52,24 @@ impl<W: Write> Reporter<W> {
     ///
     /// # Errors
     /// If writing to the output fails.
-    pub fn tell(&mut self, event: &Stamped) -> io::Result<()> {
+    pub fn report(&mut self, event: &Stamped) -> io::Result<()> {
         self.state.apply(event.ms, &event.event);
-        if self.manner.json {
+        if self.options.json {
             serde_json::to_writer(&mut self.out, event)?;
             self.out.write_all(b"\n")?;
             return self.out.flush();
         }
-        let paint = lines::Paint(self.manner.colour);
-        let lines = match (self.manner.verbosity, &event.event) {
+        let paint = lines::Paint(self.options.color);
+        let lines = match (self.options.verbosity, &event.event) {
             // Print blocking findings even with `--quiet`.
             (Verbosity::Quiet, RunEvent::Found { finding })
                 if finding.severity == Severity::Stop =>
             {
-                lines::told(finding, paint)
+                lines::format_finding(finding, paint)
             }
             (Verbosity::Quiet, _) => Vec::new(),
             (verbosity, _) => {
-                lines::lines(&self.state, event, paint, verbosity == Verbosity::Verbose)
+                lines::format_event(&self.state, event, paint, verbosity == Verbosity::Verbose)
             }
         };
         for line in lines {
@@ -82,9 +82,9 @@ impl<W: Write> Reporter<W> {
     ///
     /// # Errors
     /// If writing to the output fails.
-    pub fn end(&mut self, ended: Ended) -> io::Result<()> {
-        if !self.manner.json {
-            let paint = lines::Paint(self.manner.colour);
+    pub fn finish(&mut self, ended: Ended) -> io::Result<()> {
+        if !self.options.json {
+            let paint = lines::Paint(self.options.color);
             write!(self.out, "{}", summary::summary(&self.state, ended, paint))?;
         }
         self.out.flush()

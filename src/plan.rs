@@ -19,17 +19,17 @@ mod version;
 pub mod words;
 
 pub use self::{
-    authority::Authority,
-    change::{Action, Change, Kind},
+    authority::CaStage,
+    change::{Action, Change, ChangeKind},
     forecast::{Plan, plan},
     observed::{
-        Access, Answer, Certificate, Data, Initial, Listed, Lock, Node, NodeIndex, Observed,
-        OldAddress, Place, Program, Request, Settings, Space, Trust, Unit,
+        Access, Certificate, Data, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
+        MemberReport, Node, NodeIndex, Observed, OldAddress, Request, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::{Decision, Reconciler, Round},
     rules::{Rule, Rules},
-    situation::{Situation, unknown_member, voters},
+    situation::{Situation, placeholder_id, voters},
     state::State,
 };
 

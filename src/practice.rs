@@ -24,23 +24,23 @@ use std::{fs, net::Ipv4Addr, path::PathBuf, thread};
 
 use self::{
     agree::{resolve_settings, settings, validate},
-    error::At,
+    error::PathContext,
     machine::{Machine, MachineConfig},
-    place::{Place, Settings},
+    place::{LabDir, Settings},
 };
 pub use self::{
-    check::{Check, THERE, Verdict, check, privileged_commands},
+    check::{Check, MACHINES_LABEL, Verdict, check, privileged_commands},
     error::Error,
     tools::{Package, install, missing_tools},
 };
 use crate::cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source};
 
 /// The default directory for practice machines.
-pub const DIR: &str = "/var/lib/quorate";
+pub const DEFAULT_DIR: &str = "/var/lib/quorate";
 /// The default subnet. It is in RFC 2544 space, which few LANs use.
-pub const SUBNET: Ipv4Addr = Ipv4Addr::new(198, 18, 30, 0);
+pub const DEFAULT_SUBNET: Ipv4Addr = Ipv4Addr::new(198, 18, 30, 0);
 /// The default number of machines.
-pub const MACHINES: usize = 5;
+pub const DEFAULT_MACHINES: usize = 5;
 /// The host number of the lab's first member. The others are numbered consecutively.
 const FIRST_HOST: u8 = 32;
 
@@ -51,9 +51,9 @@ pub struct Options {
     pub dir: PathBuf,
     /// The Debian release. Defaults to [`Release::default`].
     pub release: Option<Release>,
-    /// The number of machines: 3, 5 or 7. Defaults to [`MACHINES`].
+    /// The number of machines: 3, 5 or 7. Defaults to [`DEFAULT_MACHINES`].
     pub machines: Option<usize>,
-    /// A /24 network. Defaults to [`SUBNET`].
+    /// A /24 network. Defaults to [`DEFAULT_SUBNET`].
     pub subnet: Option<Ipv4Addr>,
     /// The cluster token for `cluster.toml`. Defaults to the lab's token.
     pub token: Option<Token>,
@@ -65,7 +65,7 @@ pub struct Options {
 impl Default for Options {
     fn default() -> Self {
         Self {
-            dir: DIR.into(),
+            dir: DEFAULT_DIR.into(),
             release: None,
             machines: None,
             subnet: None,
@@ -81,12 +81,12 @@ pub struct Progress {
     /// From 0 to 100. Never decreases.
     pub percent: u8,
     /// The current activity, worded to follow "now ".
-    pub doing: String,
+    pub activity: String,
 }
 
 /// The result of [`up`].
 #[derive(Clone, Debug)]
-pub struct Up {
+pub struct RunningLab {
     pub cluster_file: PathBuf,
     pub machines: Vec<(MemberName, Ipv4Addr)>,
     /// The number of machines that had to be booted. Zero if all were already running.
@@ -114,8 +114,8 @@ pub struct Status {
 
 /// Whether `dir` is a directory of practice machines.
 #[must_use]
-pub fn owns(dir: &std::path::Path) -> bool {
-    Place::open(dir).is_some()
+pub fn is_practice_dir(dir: &std::path::Path) -> bool {
+    LabDir::open(dir).is_some()
 }
 
 /// Whether the caller must rerun as root. Every command except [`status`] needs root.
@@ -138,12 +138,12 @@ pub fn build(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<()
 ///
 /// # Errors
 /// Same as [`build`]. If a machine fails to boot, the error includes the tail of its console.
-pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Up, Error> {
+pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<RunningLab, Error> {
     let place = lock_or_create(options)?;
     let settings = resolve_settings(&place, options)?;
     image::build(&place, settings.release, progress)?;
     let machines = machines(&place, &settings)?;
-    progress(Progress { percent: 100, doing: format!("booting {} machines", machines.len()) });
+    progress(Progress { percent: 100, activity: format!("booting {} machines", machines.len()) });
     place.save_settings(&settings)?;
     lab::provision(&place, &settings, &machines, options, releases::fetch)?;
     let config = machine_config(&place, &machines)?;
@@ -155,7 +155,7 @@ pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Up, E
     })?;
     write_known_hosts(&place, &machines)?;
     in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::wait_for_ssh)?;
-    Ok(Up {
+    Ok(RunningLab {
         cluster_file: place.file(lab::CLUSTER_FILE),
         machines: config.hosts,
         booted: down.len(),
@@ -197,7 +197,7 @@ pub fn switched_off(dir: &std::path::Path) -> Vec<MemberName> {
 
 /// Returns the machines in `dir`, running or not.
 fn existing_machines(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
-    let Some(place) = Place::open(dir) else { return Ok(Vec::new()) };
+    let Some(place) = LabDir::open(dir) else { return Ok(Vec::new()) };
     let Some(settings) = place.settings() else { return Ok(Vec::new()) };
     machines(&place, &settings)
 }
@@ -206,7 +206,7 @@ fn existing_machines(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
 ///
 /// # Errors
 /// Same as [`up`]. An unknown name fails before any machine is changed.
-pub fn new_nodes(options: &Options, names: &[MemberName]) -> Result<(), Error> {
+pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), Error> {
     let (place, settings) = lock_existing(options)?;
     let machines = machines(&place, &settings)?;
     if let Some(name) = names.iter().find(|name| !machines.iter().any(|m| m.name == **name)) {
@@ -234,7 +234,7 @@ pub fn delete(options: &Options) -> Result<bool, Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
-    let Some(place) = Place::acquire(&options.dir, false)? else { return Ok(false) };
+    let Some(place) = LabDir::acquire(&options.dir, false)? else { return Ok(false) };
     process::kill_all(|| process::all(place.dir()))?;
     // The settings file may be missing, so clean up all seven possible machines.
     let all = Settings { machines: 7, ..settings(&place)? };
@@ -248,25 +248,25 @@ pub fn delete(options: &Options) -> Result<bool, Error> {
     Ok(true)
 }
 
-fn lock_or_create(options: &Options) -> Result<Place, Error> {
+fn lock_or_create(options: &Options) -> Result<LabDir, Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
     validate(options)?;
-    Place::acquire(&options.dir, true)?.ok_or_else(|| Error::NoMachines(options.dir.clone()))
+    LabDir::acquire(&options.dir, true)?.ok_or_else(|| Error::NoMachines(options.dir.clone()))
 }
 
-fn lock_existing(options: &Options) -> Result<(Place, Settings), Error> {
+fn lock_existing(options: &Options) -> Result<(LabDir, Settings), Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
     let no_machines = || Error::NoMachines(options.dir.clone());
-    let place = Place::acquire(&options.dir, false)?.ok_or_else(no_machines)?;
+    let place = LabDir::acquire(&options.dir, false)?.ok_or_else(no_machines)?;
     let settings = place.settings().ok_or_else(no_machines)?;
     Ok((place, settings))
 }
 
-fn machines(place: &Place, settings: &Settings) -> Result<Vec<Machine>, Error> {
+fn machines(place: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error> {
     let tag = place.tag();
     let machine = |(number, host): (usize, u8)| {
         let name: MemberName = format!("icc-etcd-{number}").parse()?;
@@ -282,22 +282,22 @@ fn machines(place: &Place, settings: &Settings) -> Result<Vec<Machine>, Error> {
     (1..=settings.machines).zip(FIRST_HOST..).map(machine).collect()
 }
 
-fn bridge_name(place: &Place) -> String {
+fn bridge_name(place: &LabDir) -> String {
     format!("qrt-{}", place.tag())
 }
 
 /// Collects the hosts, TLS files and user's SSH key. Generates the key on first use.
-fn machine_config(place: &Place, machines: &[Machine]) -> Result<MachineConfig, Error> {
+fn machine_config(place: &LabDir, machines: &[Machine]) -> Result<MachineConfig, Error> {
     let public = place.file("id_ed25519.pub");
     if !public.exists() {
         let key = keys::generate_key_pair("practice")?;
         place.write("id_ed25519", key.private.reveal(), 0o600)?;
         place.write("id_ed25519.pub", key.public.as_bytes(), 0o644)?;
     }
-    let authorized_key = fs::read_to_string(&public).at(&public)?;
+    let authorized_key = fs::read_to_string(&public).with_path(&public)?;
     let tls = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"].map(|name| {
         let path = place.file(name);
-        fs::read(&path).at(&path).map(|content| (name, Secret::new(content)))
+        fs::read(&path).with_path(&path).map(|content| (name, Secret::new(content)))
     });
     let tls = tls.into_iter().collect::<Result<_, Error>>()?;
     let hosts = machines.iter().map(|m| (m.name.clone(), m.address)).collect();
@@ -305,9 +305,9 @@ fn machine_config(place: &Place, machines: &[Machine]) -> Result<MachineConfig, 
 }
 
 /// Host keys are generated before the first boot, so they need no scanning.
-fn write_known_hosts(place: &Place, machines: &[Machine]) -> Result<(), Error> {
+fn write_known_hosts(place: &LabDir, machines: &[Machine]) -> Result<(), Error> {
     let line = |m: &Machine| {
-        let key = fs::read_to_string(m.host_key()).at(&m.host_key())?;
+        let key = fs::read_to_string(m.host_key()).with_path(&m.host_key())?;
         Ok(format!("{},{} {key}", m.name, m.address))
     };
     let lines: Vec<_> = machines.iter().map(line).collect::<Result<_, Error>>()?;
@@ -336,7 +336,7 @@ mod tests {
     #[test]
     fn interface_names_fit_the_kernel_limit() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::acquire(dir.path(), true).unwrap().unwrap();
+        let place = LabDir::acquire(dir.path(), true).unwrap().unwrap();
         let seven = Settings { machines: 7, ..settings(&place).unwrap() };
         let machines = machines(&place, &seven).unwrap();
         assert_eq!(machines.last().map(|m| m.address.octets()[3]), Some(38));
@@ -346,13 +346,13 @@ mod tests {
     #[test]
     fn the_cluster_file_keeps_the_requested_etcd_version() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::acquire(dir.path(), true).unwrap().unwrap();
+        let place = LabDir::acquire(dir.path(), true).unwrap().unwrap();
         let settings = settings(&place).unwrap();
         let machines = machines(&place, &settings).unwrap();
         let provision = |etcd: Option<&str>| {
             let etcd = etcd.map(|version| (version.parse().unwrap(), Source::Upstream));
             let options = Options { etcd, ..Options::default() };
-            let fetch = |place: &Place, _| Ok(place.file("releases"));
+            let fetch = |place: &LabDir, _| Ok(place.file("releases"));
             lab::provision(&place, &settings, &machines, &options, fetch).map_err(|e| e.to_string())
         };
         let written = || fs::read_to_string(place.file(lab::CLUSTER_FILE)).unwrap();

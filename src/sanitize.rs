@@ -52,7 +52,7 @@ pub fn text(text: &str) -> String {
 
 /// Sanitizes a line and truncates it to `max_chars`, plus an ellipsis.
 #[must_use]
-pub fn words(text: &str, max_chars: usize) -> String {
+pub fn truncated_line(text: &str, max_chars: usize) -> String {
     let clean = line(text.as_bytes());
     match clean.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", clean.get(..end).unwrap_or_default()),
@@ -75,13 +75,17 @@ pub fn json(value: Value) -> Value {
 
 /// Like [`json`], for a server response: also limits string lengths and element counts.
 #[must_use]
-pub fn answer(value: Value) -> Value {
+pub fn json_response(value: Value) -> Value {
     match value {
-        Value::String(string) => Value::String(words(&string, MAX_STRING_CHARS)),
-        Value::Array(values) => values.into_iter().take(MAX_ELEMENTS).map(answer).collect(),
+        Value::String(string) => Value::String(truncated_line(&string, MAX_STRING_CHARS)),
+        Value::Array(values) => values.into_iter().take(MAX_ELEMENTS).map(json_response).collect(),
         Value::Object(fields) => {
             let fields = fields.into_iter().take(MAX_ELEMENTS);
-            fields.map(|(name, value)| (words(&name, MAX_STRING_CHARS), answer(value))).collect()
+            fields
+                .map(|(name, value)| {
+                    (truncated_line(&name, MAX_STRING_CHARS), json_response(value))
+                })
+                .collect()
         }
         other => other,
     }
@@ -89,7 +93,7 @@ pub fn answer(value: Value) -> Value {
 
 /// Whether raw JSON might need sanitizing. Most does not, so callers can skip walking the value.
 #[must_use]
-pub fn may_harm(json: &[u8]) -> bool {
+pub fn may_need_sanitizing(json: &[u8]) -> bool {
     !json.is_ascii()
         || json.contains(&0x7f)
         || json.windows(2).any(|pair| matches!(pair, [b'\\', b'u' | b'b' | b'f' | b'r']))
@@ -175,17 +179,17 @@ mod tests {
     #[test]
     fn json_keeps_its_structure_and_safe_strings() {
         let dirty = r#"{"a\u001b[2J":["x\u001b]52;c;aGk=\u0007", 7, null],"b":"one\n\ttwo","c":"one\n\ttwo\r"}"#;
-        assert!(may_harm(dirty.as_bytes()));
+        assert!(may_need_sanitizing(dirty.as_bytes()));
         let clean = json(serde_json::from_str(dirty).unwrap());
         let want = r#"{"a":["x",7,null],"b":"one\n\ttwo","c":"one\n        two"}"#;
         assert_eq!(clean, serde_json::from_str::<Value>(want).unwrap());
-        assert!(!may_harm(br#"{"a":"one\n\ttwo \"three\""}"#));
+        assert!(!may_need_sanitizing(br#"{"a":"one\n\ttwo \"three\""}"#));
     }
 
     #[test]
     fn a_server_response_is_truncated() {
         let long = Value::from(vec!["x".repeat(10_000); 5000]);
-        let Value::Array(kept) = answer(long) else { unreachable!() };
+        let Value::Array(kept) = json_response(long) else { unreachable!() };
         assert_eq!(
             (kept.len(), kept[0].as_str().unwrap().chars().count()),
             (MAX_ELEMENTS, MAX_STRING_CHARS + 1)

@@ -25,15 +25,15 @@ pub mod widgets;
 
 pub(crate) use self::page::{BottomPane, Page};
 pub use self::{
-    context::{Capabilities, Context, Look, OpenedFrom, Overlay, RunMode},
-    dialog::{About, Asked, Choice, Dialog},
+    context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
+    dialog::{Choice, Dialog, DialogKind, PendingPrompt},
     input::key_hints::{KeyHint, key_hints},
     model::Model,
-    msg::{Effect, Exit, Keep, Msg, Watch},
-    navigation::{Open, breadcrumbs::StepStatus},
+    msg::{Artifact, Effect, Exit, Msg, ReplaySource},
+    navigation::{Destination, breadcrumbs::StepStatus},
     pages::{PageId, Pages},
     status_line::status_line,
     update::update,
     view::view,
 };
-pub use crate::engine::{DrillStep, Order};
+pub use crate::engine::{DrillStep, RunCommand};

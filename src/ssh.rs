@@ -37,11 +37,11 @@ pub use self::{cancel::Cancel, upload::Upload};
 #[derive(Clone, Copy)]
 pub struct Call<'a> {
     /// The POSIX `sh` source. It can contain a private key, so this module never logs it.
-    pub text: &'a [u8],
+    pub script: &'a [u8],
     /// Whether to run as root, through sudo if necessary, instead of as the login user.
-    pub root: bool,
+    pub as_root: bool,
     /// The timeout.
-    pub limit: Duration,
+    pub timeout: Duration,
 }
 
 /// Which of the two output streams a line came from.
@@ -53,20 +53,20 @@ pub enum Stream {
 
 /// The result of a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct ScriptOutput {
     /// The exit status, 0 to 255.
     pub status: i32,
-    /// Sanitized, and truncated to [`Answer::KEPT`] bytes.
+    /// Sanitized, and truncated to [`ScriptOutput::MAX_CAPTURED_BYTES`] bytes.
     pub stdout: String,
     /// Sanitized and truncated like `stdout`.
     pub stderr: String,
     /// The duration, measured locally.
-    pub took: Duration,
+    pub duration: Duration,
 }
 
-impl Answer {
+impl ScriptOutput {
     /// The maximum number of bytes kept per stream. The sink still receives every line.
-    pub const KEPT: usize = 256 * 1024;
+    pub const MAX_CAPTURED_BYTES: usize = 256 * 1024;
 }
 
 /// A failed operation on a node. The message follows a prefix such as "failed to start etcd on n3:
@@ -99,16 +99,16 @@ pub enum HostError {
     },
     /// The file cannot be read locally, or cannot be stored on the node.
     #[error("{0}")]
-    NotUploaded(String),
+    UploadFailed(String),
     /// Root access was denied.
     #[error("{0}")]
     NoRoot(String),
 }
 
 /// A bidirectional byte stream from a node to another address.
-pub trait Wire: Read + Write {}
+pub trait ByteStream: Read + Write {}
 
-impl<T: Read + Write> Wire for T {}
+impl<T: Read + Write> ByteStream for T {}
 
 /// A connection to a node. Only one thread uses it, because libssh2's handles must not be shared.
 pub trait Host: Send {
@@ -124,7 +124,7 @@ pub trait Host: Send {
         &mut self,
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError>;
+    ) -> Result<Vec<ScriptOutput>, HostError>;
 
     /// Called every few seconds while nothing runs, so that the server does not hang up.
     ///
@@ -149,7 +149,11 @@ pub trait Host: Send {
     ///
     /// # Errors
     /// If the server does not forward connections, or `to` is unreachable.
-    fn dial(&mut self, to: SocketAddr, timeout: Duration) -> Result<Box<dyn Wire + '_>, HostError>;
+    fn dial(
+        &mut self,
+        to: SocketAddr,
+        timeout: Duration,
+    ) -> Result<Box<dyn ByteStream + '_>, HostError>;
 
     /// Connects to several addresses, so that they can be queried concurrently. The result can be
     /// shorter than `to`: the first address is always tried, and those without a result were not.
@@ -157,7 +161,7 @@ pub trait Host: Send {
         &mut self,
         to: &[SocketAddr],
         timeout: Duration,
-    ) -> Vec<Result<Box<dyn Wire + '_>, HostError>> {
+    ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
         to.first().map(|to| self.dial(*to, timeout)).into_iter().collect()
     }
 }

@@ -1,7 +1,7 @@
 //! Builds a node's tasks from its facts. This module does no I/O.
 //!
 //! [`survey()`] returns a read-only script whose output is parsed into [`Facts`]. [`tasks`] turns
-//! the facts into the tasks of a step, and [`across()`] finds conflicts between nodes.
+//! the facts into the tasks of a step, and [`check_across_nodes()`] finds conflicts between nodes.
 
 pub mod certificates;
 pub mod configure;
@@ -20,15 +20,16 @@ pub mod training;
 pub mod verify;
 
 pub use self::{
-    preflight::cross_node::across,
+    preflight::cross_node::check_across_nodes,
     reconcile::request::Request,
     survey::{
-        facts::{BadAnswer, Facts},
+        facts::{Facts, ParseFactsError},
         survey,
     },
     task::{
-        ClientMaterial, Material, Task, by_hand,
+        ClientFiles, NodeFiles, Task,
         context::NodeContext,
+        manual_tasks,
         script::{LocalFile, Script, Upload},
         tasks,
     },

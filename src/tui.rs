@@ -25,58 +25,70 @@ use std::{
 
 use ratatui::Frame;
 
-use self::prompter::Pending;
+use self::prompter::PendingPrompts;
 pub use self::{
-    building::while_building,
+    building::show_build_progress,
     by_hand::ShellOpener,
     prompter::{GatedPrompter, PrompterSlot, Question, ScreenPrompter, prompter},
-    replay::{Showing, replay},
+    replay::{ReplayOptions, replay},
     session::Session,
-    wizard::{Files, LookAround, WizardServices, wizard},
+    wizard::{Files, LocalScan, WizardServices, wizard},
 };
 use crate::{
     cluster::MemberName,
     engine::status::Status,
     event::{Ended, Stamped},
     history::run_log_reader::RunLogReader,
-    screen::{Effect, Exit, Keep, Look, Model, Msg, Order, Watch, view, widgets::farewell},
-    steps::training::faults::Mishap,
+    screen::{
+        Appearance, Artifact, Effect, Exit, Model, Msg, ReplaySource, RunCommand, view,
+        widgets::farewell,
+    },
+    steps::training::faults::InjectedFault,
 };
 
 /// Saves an artifact to disk, and returns its path. The error is a clause.
-pub type Keeps = dyn Fn(&Keep) -> Result<String, String> + Send + Sync;
+pub type ArtifactSaver = dyn Fn(&Artifact) -> Result<String, String> + Send + Sync;
 
 /// Injects a fault into practice machines. The error is a clause.
-pub type Damages = dyn Fn(Mishap, &[MemberName]) -> Result<(), String> + Send + Sync;
+pub type FaultInjector = dyn Fn(InjectedFault, &[MemberName]) -> Result<(), String> + Send + Sync;
 
 /// The screen's connection to a run.
-pub struct Link {
+pub struct RunLink {
     pub events: Receiver<Stamped>,
-    pub orders: Sender<Order>,
+    pub commands: Sender<RunCommand>,
     /// From [`prompter`].
     pub questions: Receiver<Question>,
     /// Saves files; `None` hides the commands that need it.
-    pub keep: Option<Arc<Keeps>>,
+    pub save_artifact: Option<Arc<ArtifactSaver>>,
     /// Opens shells on nodes; `None` hides that command.
-    pub hands: Option<ShellOpener>,
+    pub shell_opener: Option<ShellOpener>,
     /// Asks the members for their status; without it, the page is never refreshed.
-    pub health: Option<Arc<dyn Fn() -> Status + Send + Sync>>,
+    pub poll_status: Option<Arc<dyn Fn() -> Status + Send + Sync>>,
     /// Breaks practice machines; `None` hides that command.
-    pub damage: Option<Arc<Damages>>,
+    pub inject_fault: Option<Arc<FaultInjector>>,
     /// Recorded runs; `None` hides the replay and the report.
     pub archive: Option<Arc<dyn Archive>>,
 }
 
-impl Link {
+impl RunLink {
     /// A link without the optional parts.
     #[must_use]
     pub fn new(
         events: Receiver<Stamped>,
-        orders: Sender<Order>,
+        orders: Sender<RunCommand>,
         questions: Receiver<Question>,
     ) -> Self {
         let (keep, hands, health, damage, archive) = (None, None, None, None, None);
-        Self { events, orders, questions, keep, hands, health, damage, archive }
+        Self {
+            events,
+            commands: orders,
+            questions,
+            save_artifact: keep,
+            shell_opener: hands,
+            poll_status: health,
+            inject_fault: damage,
+            archive,
+        }
     }
 }
 
@@ -86,7 +98,7 @@ pub trait Archive: Send + Sync {
     ///
     /// # Errors
     /// If the run log cannot be read. The message is a sentence.
-    fn tape(&self, source: Watch) -> Result<(RunLogReader, Showing), String>;
+    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, ReplayOptions), String>;
 
     /// Writes this run's report to a new file.
     ///
@@ -109,7 +121,7 @@ pub struct Outcome {
 ///
 /// # Errors
 /// If the terminal cannot be set up or written to.
-pub fn run_screen(session: &mut Session, model: Model, link: Link) -> io::Result<Outcome> {
+pub fn run_screen(session: &mut Session, model: Model, link: RunLink) -> io::Result<Outcome> {
     run_screen_with(session, model, link, view)
 }
 
@@ -120,18 +132,27 @@ pub fn run_screen(session: &mut Session, model: Model, link: Link) -> io::Result
 pub fn run_screen_with(
     session: &mut Session,
     mut model: Model,
-    link: Link,
+    link: RunLink,
     view: impl FnMut(&Model, &mut Frame<'_>),
 ) -> io::Result<Outcome> {
-    let Link { events, orders, questions, keep, hands, health, damage, archive } = link;
-    model.can.damage = damage.is_some();
-    model.can.refresh = health.is_some();
-    model.can.keep = keep.is_some();
-    model.can.by_hand = hands.is_some();
-    model.can.archive = archive.is_some();
+    let RunLink {
+        events,
+        commands: orders,
+        questions,
+        save_artifact: keep,
+        shell_opener: hands,
+        poll_status: health,
+        inject_fault: damage,
+        archive,
+    } = link;
+    model.capabilities.inject_faults = damage.is_some();
+    model.capabilities.refresh = health.is_some();
+    model.capabilities.save = keep.is_some();
+    model.capabilities.shell = hands.is_some();
+    model.capabilities.archive = archive.is_some();
     let mut replay_seek_tx: Option<Sender<u64>> = None;
     let mut shell: Option<by_hand::OpenShell> = None;
-    let pending = Pending::default();
+    let pending = PendingPrompts::default();
     let forwarded = pending.clone();
     let start_threads = move |messages: &SyncSender<Msg>| {
         forward_events(events, messages.clone())?;
@@ -139,9 +160,9 @@ pub fn run_screen_with(
     };
     let exit = session.show(&mut model, view, start_threads, |effect, messages| match effect {
         // The send fails once the run has ended, which is harmless.
-        Effect::Order(order) => drop(orders.send(order)),
+        Effect::Send(order) => drop(orders.send(order)),
         Effect::Reply { id, reply } => pending.answer(id, reply),
-        Effect::TakeOver { node, rows, columns } => {
+        Effect::OpenShell { node, rows, columns } => {
             // Only one shell can be open at a time.
             shell = None;
             let start = |hands| by_hand::OpenShell::start(hands, &node, (rows, columns), messages);
@@ -150,49 +171,51 @@ pub fn run_screen_with(
                 Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
             }
         }
-        Effect::FitShell { rows, columns } => {
+        Effect::ResizeShell { rows, columns } => {
             if let Some(shell) = &shell {
                 shell.resize(rows, columns);
             }
         }
-        Effect::Type(bytes) => {
+        Effect::ShellInput(bytes) => {
             if let Some(shell) = &shell {
                 shell.send_keys(bytes);
             }
         }
-        Effect::LetGo => shell = None,
-        Effect::Keep(artifact) => {
+        Effect::CloseShell => shell = None,
+        Effect::SaveArtifact(artifact) => {
             if let Some(keep) = keep.clone() {
-                meanwhile("keep", messages, move || {
+                spawn_job("keep", messages, move || {
                     let how = keep(&artifact);
-                    Some(Msg::Kept { keep: artifact, how })
+                    Some(Msg::ArtifactSaved { artifact, result: how })
                 });
             }
         }
-        Effect::Damage { mishap, nodes } => {
+        Effect::InjectFault { fault: mishap, nodes } => {
             if let Some(damage) = damage.clone() {
-                meanwhile("damage", messages, move || Some(Msg::Damaged(damage(mishap, &nodes))));
+                spawn_job("damage", messages, move || {
+                    Some(Msg::FaultInjected(damage(mishap, &nodes)))
+                });
             }
         }
         Effect::Refresh => {
             if let Some(health) = health.clone() {
-                meanwhile("status", messages, move || Some(Msg::Refreshed(Box::new(health()))));
+                spawn_job("status", messages, move || Some(Msg::Refreshed(Box::new(health()))));
             }
         }
         Effect::Report => {
             if let Some(archive) = archive.clone() {
-                meanwhile("report", messages, move || Some(Msg::Reported(archive.report())));
+                spawn_job("report", messages, move || Some(Msg::ReportWritten(archive.report())));
             }
         }
-        Effect::Watch(source) => {
+        Effect::OpenReplay(source) => {
             if let Some(archive) = archive.clone() {
-                match replay::spawn_embedded(move || archive.tape(source), messages.clone()) {
+                match replay::spawn_embedded(move || archive.open_log(source), messages.clone()) {
                     Ok(seek_tx) => replay_seek_tx = Some(seek_tx),
                     Err(error) => tracing::error!("failed to show a run again: {error}"),
                 }
             }
         }
-        Effect::Wind { to_ms } => {
+        Effect::Seek { to_ms } => {
             if let Some(seek_tx) = &replay_seek_tx {
                 // The send fails once the replay is closed.
                 let _ = seek_tx.send(to_ms);
@@ -201,14 +224,14 @@ pub fn run_screen_with(
         _ => {}
     })?;
     drop(shell);
-    if matches!(exit, Exit::Left | Exit::Saved) {
+    if matches!(exit, Exit::Quit | Exit::Saved) {
         session.print_on_exit(farewell::lines(&model));
     }
     Ok(Outcome { exit, ended: model.run.ended })
 }
 
 /// Does slow work on its own thread, so that keys still respond, and sends the result.
-fn meanwhile(
+fn spawn_job(
     name: &str,
     messages: &SyncSender<Msg>,
     work: impl FnOnce() -> Option<Msg> + Send + 'static,
@@ -233,7 +256,7 @@ fn forward_events(events: Receiver<Stamped>, messages: SyncSender<Msg>) -> io::R
                 return;
             }
         }
-        drop(messages.send(Msg::RunGone));
+        drop(messages.send(Msg::EngineExited));
     })?;
     Ok(())
 }
@@ -243,7 +266,7 @@ fn forward_events(events: Receiver<Stamped>, messages: SyncSender<Msg>) -> io::R
 /// `NO_COLOR` counts if it is set and not empty (no-color.org). The Linux console's font lacks most
 /// of the symbols, and a locale without UTF-8 has none.
 #[must_use]
-pub fn look(variable: impl Fn(&str) -> Option<String>) -> Look {
+pub fn detect_appearance(variable: impl Fn(&str) -> Option<String>) -> Appearance {
     let set = |name| variable(name).filter(|value| !value.is_empty());
     let term = set("TERM").unwrap_or_default();
     let locale = set("LC_ALL").or_else(|| set("LC_CTYPE")).or_else(|| set("LANG"));
@@ -251,7 +274,10 @@ pub fn look(variable: impl Fn(&str) -> Option<String>) -> Look {
         let l = l.to_ascii_lowercase();
         l.contains("utf-8") || l.contains("utf8")
     });
-    Look { colour: set("NO_COLOR").is_none() && term != "dumb", ascii: !utf8 || term == "linux" }
+    Appearance {
+        color: set("NO_COLOR").is_none() && term != "dumb",
+        ascii: !utf8 || term == "linux",
+    }
 }
 
 #[cfg(test)]
@@ -260,7 +286,7 @@ mod tests {
 
     #[test]
     fn detects_capabilities_from_the_environment() {
-        for (environment, colour, ascii) in [
+        for (environment, color, ascii) in [
             (vec![("LANG", "C.UTF-8"), ("TERM", "xterm")], true, false),
             (vec![("LANG", "C.UTF-8"), ("TERM", "xterm"), ("NO_COLOR", "")], true, false),
             (vec![("LANG", "C.UTF-8"), ("TERM", "xterm"), ("NO_COLOR", "1")], false, false),
@@ -271,7 +297,7 @@ mod tests {
             let variable = |name: &str| {
                 environment.iter().find(|(n, _)| *n == name).map(|(_, v)| (*v).to_owned())
             };
-            assert_eq!(look(variable), Look { colour, ascii }, "{environment:?}");
+            assert_eq!(detect_appearance(variable), Appearance { color, ascii }, "{environment:?}");
         }
     }
 }

@@ -156,7 +156,7 @@ fn every_toml_file_in_the_documents_is_read() {
         }
     }
     for text in &narrations {
-        assert!(Narration::read(text).is_ok_and(|told| !told.chapter.is_empty()), "{text}");
+        assert!(Narration::parse(text).is_ok_and(|told| !told.chapter.is_empty()), "{text}");
     }
 }
 
@@ -217,9 +217,11 @@ fn figures_are_the_same_everywhere() {
     assert!(seen >= 3, "only {seen} figures were found");
 
     let machines = text("docs/practice-machines.md");
-    let subnet = practice::SUBNET.to_string();
+    let subnet = practice::DEFAULT_SUBNET.to_string();
     let first = format!("{}.32", subnet.strip_suffix(".0").unwrap());
-    for default in [practice::DIR, &first, &format!("icc-etcd-{}", practice::MACHINES)] {
+    for default in
+        [practice::DEFAULT_DIR, &first, &format!("icc-etcd-{}", practice::DEFAULT_MACHINES)]
+    {
         assert!(machines.contains(default), "{default}");
     }
     let help = run(&scratch(false), "quorate --help");

@@ -18,7 +18,7 @@ use std::{
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
     event::Stamped,
-    export::film::{RenderOptions, film, still},
+    export::film::{RenderOptions, render_frames, render_still},
 };
 use ratatui::buffer::Buffer;
 
@@ -68,7 +68,7 @@ fn rows(picture: &Buffer) -> Vec<String> {
 
 /// The screen at the end of a run.
 fn last_screen(log: &str) -> Vec<String> {
-    rows(&still(&events(log), u64::MAX, &RenderOptions::default()))
+    rows(&render_still(&events(log), u64::MAX, &RenderOptions::default()))
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
     events.push(Stamped { ms: from + 20_000, ..end });
     let started_at = std::time::Instant::now();
     let mut pictures = 0;
-    let Ok(()) = film(&events, &[], &RenderOptions::default(), |_| {
+    let Ok(()) = render_frames(&events, &[], &RenderOptions::default(), |_| {
         pictures += 1;
         Ok::<(), std::convert::Infallible>(())
     });

@@ -41,7 +41,7 @@ impl Lab {
             .expect("ssh starts")
     }
 
-    fn says(&self, host: u8, command: &str) -> String {
+    fn run(&self, host: u8, command: &str) -> String {
         let output = self.ssh(host, command);
         assert!(output.status.success(), "{command}: {output:?}");
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
@@ -94,7 +94,7 @@ fn pids_with(dir: &Path) -> Vec<i32> {
 }
 
 /// Polls `condition`, and panics if it is still false after a minute.
-fn until(what: &str, mut condition: impl FnMut() -> bool) {
+fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_mins(1);
     while !condition() {
         assert!(Instant::now() < deadline, "{what}: not within a minute");
@@ -126,23 +126,23 @@ fn machines_survive_restarts_and_are_deleted_without_a_trace() {
     assert_eq!(lab.up(), 5);
     println!("up: {:?}", started_at.elapsed());
     assert_eq!(lab.up(), 0, "up again boots nothing");
-    assert_eq!(lab.says(36, "hostname -s"), "icc-etcd-5");
-    assert!(lab.says(32, "getent hosts icc-etcd-5").starts_with(&format!("{SUBNET}.36 ")));
+    assert_eq!(lab.run(36, "hostname -s"), "icc-etcd-5");
+    assert!(lab.run(32, "getent hosts icc-etcd-5").starts_with(&format!("{SUBNET}.36 ")));
     let ids: std::collections::BTreeSet<_> =
-        (32..=36).map(|host| lab.says(host, "cat /etc/machine-id")).collect();
+        (32..=36).map(|host| lab.run(host, "cat /etc/machine-id")).collect();
     assert_eq!(ids.len(), 5, "each has its own machine-id: {ids:?}");
-    a_lab_is_ready(&options);
-    what_else_is_asked_is_refused(&options);
+    assert_lab_ready(&options);
+    assert_conflicts_refused(&options);
 
     // Reboot: another boot of the same disk.
-    lab.says(32, "echo kept >/root/disk; sync");
-    let boot = lab.says(32, "cat /proc/sys/kernel/random/boot_id");
+    lab.run(32, "echo kept >/root/disk; sync");
+    let boot = lab.run(32, "cat /proc/sys/kernel/random/boot_id");
     lab.ssh(32, "reboot");
-    until("the reboot", || {
+    wait_until("the reboot", || {
         let now = lab.ssh(32, "cat /proc/sys/kernel/random/boot_id");
         now.status.success() && String::from_utf8_lossy(&now.stdout).trim() != boot
     });
-    assert_eq!(lab.says(32, "cat /root/disk"), "kept");
+    assert_eq!(lab.run(32, "cat /root/disk"), "kept");
 
     // After kill -9 of its nspawn and keeper, a machine is reported as broken, and `up` repairs it.
     let machine = options.dir.join("machines").join(FIRST);
@@ -150,20 +150,21 @@ fn machines_survive_restarts_and_are_deleted_without_a_trace() {
         let killed = Command::new("kill").args(["-9", &pid.to_string()]).status();
         assert!(killed.is_ok_and(|s| s.success()));
     }
-    until("the kill", || pids_with(&machine).is_empty());
+    wait_until("the kill", || pids_with(&machine).is_empty());
     assert_eq!(lab.state(FIRST), State::Broken, "its init outlives its nspawn");
     assert_eq!(lab.up(), 1);
-    assert_eq!(lab.says(32, "cat /root/disk"), "kept");
+    assert_eq!(lab.run(32, "cat /root/disk"), "kept");
 
     practice::stop(&options).expect("a stop");
     assert_eq!(lab.state(FIRST), State::Stopped);
     assert!(pids_with(&options.dir).is_empty());
     assert_eq!(lab.up(), 5);
-    assert_eq!(lab.says(32, "cat /root/disk"), "kept");
+    assert_eq!(lab.run(32, "cat /root/disk"), "kept");
 
-    practice::new_nodes(&options, &[FIRST.parse().expect("a name")]).expect("a new machine");
+    practice::recreate_machines(&options, &[FIRST.parse().expect("a name")])
+        .expect("a new machine");
     assert!(!lab.ssh(32, "test -e /root/disk").status.success(), "a fresh disk is empty");
-    assert!(!ids.contains(&lab.says(32, "cat /etc/machine-id")), "a fresh disk is a new machine");
+    assert!(!ids.contains(&lab.run(32, "cat /etc/machine-id")), "a fresh disk is a new machine");
 
     // Delete, with one machine half dead.
     for pid in pids_with(&machine) {
@@ -197,17 +198,17 @@ fn a_killed_build_leaves_no_process_and_no_image() {
         .expect("this test starts");
     let image = lab.0.dir.join("image/bookworm");
     let unpacked = lab.0.dir.join("image/bookworm.new/usr/bin/dpkg");
-    until("the unpacking", || unpacked.exists());
+    wait_until("the unpacking", || unpacked.exists());
     assert!(!pids_with(&lab.0.dir).is_empty(), "something builds");
     builder.kill().expect("a kill");
     builder.wait().expect("its end");
-    until("the end of all builders", || pids_with(&lab.0.dir).is_empty());
+    wait_until("the end of all builders", || pids_with(&lab.0.dir).is_empty());
     assert!(!image.exists(), "it looks finished");
     assert!(practice::delete(&lab.0).expect("a delete"));
     assert_eq!(lab.traces(), Vec::<String>::new());
 }
 
-const NOWHERE: &str = "/var/lib/quorate-test-nowhere";
+const MISSING_DIR: &str = "/var/lib/quorate-test-nowhere";
 
 #[test]
 #[ignore = "needs root: run scripts/test --all"]
@@ -216,19 +217,19 @@ fn invalid_options_are_usage_errors() {
     for (args, expected) in [
         (&["delete", "--dir", "/nope"][..], "such as /var/lib/mine"),
         (&["up", "--yes", "--dir", "mine", "--subnet", "198.18.27.0"], "such as /var/lib/mine"),
-        (&["up", "--yes", "--dir", NOWHERE, "--subnet", "198.18.27.1"], "198.18.30.0"),
+        (&["up", "--yes", "--dir", MISSING_DIR, "--subnet", "198.18.27.1"], "198.18.30.0"),
     ] {
         let mut program = Command::new(env!("CARGO_BIN_EXE_quorate"));
         let output = program.arg("practice").args(args).output().expect("quorate starts");
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(2), "{args:?}: {stderr}");
         assert!(stderr.contains(expected), "{args:?}: {stderr}");
-        assert!(!Path::new(NOWHERE).exists(), "nothing is made");
+        assert!(!Path::new(MISSING_DIR).exists(), "nothing is made");
     }
 }
 
 /// Asserts that the lab has a valid cluster file and certificates.
-fn a_lab_is_ready(options: &Options) {
+fn assert_lab_ready(options: &Options) {
     let path = options.dir.join("cluster.toml");
     let text = fs::read_to_string(path).expect("a cluster file");
     let read = file::read(&text, &options.dir, None).expect("a good cluster file");
@@ -239,10 +240,10 @@ fn a_lab_is_ready(options: &Options) {
     }
 }
 
-fn what_else_is_asked_is_refused(options: &Options) {
+fn assert_conflicts_refused(options: &Options) {
     let other = Options { release: Some(Release::Trixie), ..options.clone() };
     let error = practice::up(&other, &mut |_| ()).expect_err("another release");
-    assert!(matches!(error, Error::Different { .. }), "{error}");
+    assert!(matches!(error, Error::SettingConflict { .. }), "{error}");
     // Hold the lock, as a concurrent command would.
     let dir = fs::File::open(&options.dir).expect("the folder");
     rustix::fs::flock(&dir, rustix::fs::FlockOperation::LockExclusive).expect("a lock");

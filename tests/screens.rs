@@ -34,7 +34,7 @@ mod wizard;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Stamped, Step},
-    screen::{Look, Model, Msg, RunMode, update, view, widgets::farewell},
+    screen::{Appearance, Model, Msg, RunMode, update, view, widgets::farewell},
     ssh::prompt::Prompt,
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -45,7 +45,7 @@ const FOREIGN_DATA: &str = include_str!("screens/foreign-data.ndjson");
 const AGREES: &str = include_str!("screens/agrees.ndjson");
 
 /// Returns the model after the first `ms` milliseconds of a run log.
-fn at(log: &str, ms: u64) -> Model {
+fn model_at(log: &str, ms: u64) -> Model {
     play(log, &[], ms)
 }
 
@@ -61,7 +61,7 @@ fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
         if let RunEvent::RunStarted(started) = &stamped.event
             && started.practice
         {
-            model.setting = RunMode::Practice;
+            model.mode = RunMode::Practice;
         }
         if stamped.ms <= ms {
             update(&mut model, Msg::Run(Box::new(stamped)));
@@ -81,11 +81,11 @@ fn draw(model: &Model, width: u16, height: u16) -> Terminal<TestBackend> {
 /// Takes snapshots at 80×24, at 120×40, and at 80×24 in ASCII without color.
 fn snapshot(name: &str, mut model: Model) {
     for (size, width, height, look) in [
-        ("80x24", 80, 24, Look::default()),
-        ("120x40", 120, 40, Look::default()),
-        ("ascii", 80, 24, Look { colour: false, ascii: true }),
+        ("80x24", 80, 24, Appearance::default()),
+        ("120x40", 120, 40, Appearance::default()),
+        ("ascii", 80, 24, Appearance { color: false, ascii: true }),
     ] {
-        model.look = look;
+        model.appearance = look;
         insta::assert_snapshot!(format!("{name}-{size}"), draw(&model, width, height).backend());
     }
 }
@@ -108,7 +108,7 @@ fn pages() {
         ("refused", FOREIGN_DATA, end),
         ("agrees", AGREES, end),
     ] {
-        snapshot(name, at(log, ms));
+        snapshot(name, model_at(log, ms));
     }
 }
 
@@ -138,7 +138,7 @@ fn in_the_smallest_window_every_way_on_is_shown() {
     let todo = ["Run it on all five", "Run it on icc", "Do it by hand", rest, "Show the commands"];
     for (ms, ways) in [(500, &todo[..]), (1110, &[next, rest])] {
         let mut model = play(HEALTHY, TO_CERTIFICATES, ms);
-        model.can.by_hand = true;
+        model.capabilities.shell = true;
         let screen = draw(&model, 60, 16).backend().to_string();
         assert!(ways.iter().all(|way| screen.contains(way)), "{screen}");
     }
@@ -147,7 +147,7 @@ fn in_the_smallest_window_every_way_on_is_shown() {
 /// Prompts from worker threads: a host key to compare, and a masked password.
 #[test]
 fn questions() {
-    let mut model = at(NO_PACKAGES, 100);
+    let mut model = model_at(NO_PACKAGES, 100);
     let ask = Prompt::HostKey {
         host: "icc-etcd-2".to_owned(),
         address: None,
@@ -155,11 +155,14 @@ fn questions() {
         fingerprint: "SHA256:OLTmUuRNp/I3DZ4mDicTZVCko6bQf1wMMy+LEiQIP9I".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 0, ask });
+    update(&mut model, Msg::Prompt { id: 0, prompt: ask });
     snapshot("ask-host-key", model);
-    let mut model = at(NO_PACKAGES, 100);
+    let mut model = model_at(NO_PACKAGES, 100);
     let (user, host) = ("ops".to_owned(), "icc-etcd-1".to_owned());
-    update(&mut model, Msg::Asked { id: 0, ask: Prompt::SudoPassword { user, host, again: true } });
+    update(
+        &mut model,
+        Msg::Prompt { id: 0, prompt: Prompt::SudoPassword { user, host, is_retry: true } },
+    );
     "xyzzy".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     assert!(!ui_text(&model).contains("xyz"), "{}", ui_text(&model));
     snapshot("ask-password", model);
@@ -180,30 +183,31 @@ fn what_lies_over_a_page() {
         ("stop", HEALTHY, "q"),
         ("nothing-here", HEALTHY, "v"),
     ] {
-        let mut model = at(log, 3000);
+        let mut model = model_at(log, 3000);
         keys.chars().for_each(|ch| key(&mut model, Char(ch)));
         snapshot(name, model);
     }
-    let mut model = at(HEALTHY, 3000);
+    let mut model = model_at(HEALTHY, 3000);
     key(&mut model, Char('?'));
     key(&mut model, KeyCode::PageDown);
     snapshot("help-words", model);
-    let mut model = at(HEALTHY, u64::MAX);
+    let mut model = model_at(HEALTHY, u64::MAX);
     key(&mut model, Char('t'));
     snapshot("table", model);
 }
 
 #[test]
 fn what_stays_in_the_terminal() {
-    insta::assert_snapshot!("farewell", farewell::lines(&at(HEALTHY, u64::MAX)).join("\n"));
-    let mut elsewhere = at(&HEALTHY.replace("\"practice\":false", "\"practice\":true"), u64::MAX);
-    elsewhere.elsewhere = Some("/srv/machines".into());
+    insta::assert_snapshot!("farewell", farewell::lines(&model_at(HEALTHY, u64::MAX)).join("\n"));
+    let mut elsewhere =
+        model_at(&HEALTHY.replace("\"practice\":false", "\"practice\":true"), u64::MAX);
+    elsewhere.practice_dir = Some("/srv/machines".into());
     let lines = farewell::lines(&elsewhere);
     let words = lines.iter().filter(|line| !line.starts_with(['+', '|']));
     assert!(words.clone().count() > 4 && words.clone().all(|line| line.len() <= 80), "{lines:?}");
     insta::assert_snapshot!("farewell-elsewhere", lines.join("\n"));
     insta::assert_snapshot!(
         "farewell-stopped",
-        farewell::lines(&at(NO_PACKAGES, u64::MAX)).join("\n")
+        farewell::lines(&model_at(NO_PACKAGES, u64::MAX)).join("\n")
     );
 }

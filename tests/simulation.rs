@@ -21,7 +21,7 @@ use quorate::plan::{Rule, Rules};
 const HISTORIES: Range<u64> = 0..4_000;
 
 /// The first seed whose history fails.
-fn failure(rules: Rules, script: &[&str], seeds: Range<u64>) -> Option<u64> {
+fn first_failing_seed(rules: Rules, script: &[&str], seeds: Range<u64>) -> Option<u64> {
     let next = AtomicU64::new(seeds.start);
     let end = AtomicU64::new(seeds.end);
     let run = || {
@@ -56,17 +56,17 @@ fn sample(full: Range<u64>) -> Range<u64> {
     if env::var_os("QUORATE_FULL_SIMULATION").is_some() { full } else { 0..full.end / 20 }
 }
 
-fn assert_all_end_well(script: &[&str], seeds: Range<u64>) {
-    let report = failure(Rules::ALL, script, seeds).map(|seed| {
+fn assert_histories_pass(script: &[&str], seeds: Range<u64>) {
+    let report = first_failing_seed(Rules::ALL, script, seeds).map(|seed| {
         let failure = history::run(seed, script, Rules::ALL, true).unwrap_err();
-        format!("QUORATE_SEED={seed}: {}\n{}", failure.what, failure.story.join("\n"))
+        format!("QUORATE_SEED={seed}: {}\n{}", failure.message, failure.trace.join("\n"))
     });
     assert!(report.is_none(), "{}", report.unwrap_or_default());
 }
 
 #[test]
 fn every_history_ends_well() {
-    assert_all_end_well(&[], sample(HISTORIES));
+    assert_histories_pass(&[], sample(HISTORIES));
 }
 
 /// Random histories rarely combine these events.
@@ -82,7 +82,7 @@ fn difficult_histories_end_well() {
         &["adds a member", "grows", "not mounted"],
     ];
     for script in scripts {
-        assert_all_end_well(script, sample(0..100));
+        assert_histories_pass(script, sample(0..100));
     }
 }
 

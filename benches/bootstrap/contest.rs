@@ -11,18 +11,18 @@ use std::{
 
 use super::{
     Result, figures,
-    lab::{Lab, beside, ended_well},
+    lab::{Lab, bench_script, run_checked},
 };
 
 /// A method of setting up a cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Player {
+pub(super) enum Method {
     Quorate,
     ByHand,
     Ansible,
 }
 
-impl Player {
+impl Method {
     pub(super) const ALL: [Self; 3] = [Self::ByHand, Self::Quorate, Self::Ansible];
     pub(super) const UP: &str = "up";
     pub(super) const AGAIN: &str = "up again";
@@ -31,9 +31,9 @@ impl Player {
 }
 
 /// A timed run.
-pub(super) struct Finish {
+pub(super) struct Measurement {
     pub(super) name: &'static str,
-    pub(super) took: Duration,
+    pub(super) elapsed: Duration,
     pub(super) first_output: Duration,
     /// Step durations from the run log. Only quorate has them.
     pub(super) steps: Vec<(String, Duration)>,
@@ -45,7 +45,7 @@ pub(super) struct Contest<'a> {
     quorate: PathBuf,
     venv: PathBuf,
     /// The directory for the inventory, run logs and sockets.
-    place: PathBuf,
+    work_dir: PathBuf,
 }
 
 impl<'a> Contest<'a> {
@@ -54,9 +54,9 @@ impl<'a> Contest<'a> {
         let venv = place.join("venv");
         fs::create_dir_all(&place)?;
         if !venv.join("bin/ansible-playbook").exists() {
-            ended_well(Command::new("python3").args(["-m", "venv"]).arg(&venv))?;
+            run_checked(Command::new("python3").args(["-m", "venv"]).arg(&venv))?;
             let mut pip = Command::new(venv.join("bin/pip"));
-            ended_well(pip.args(["install", "-q", "ansible-core"]))?;
+            run_checked(pip.args(["install", "-q", "ansible-core"]))?;
         }
         let line = |(name, ip): &(String, String)| format!("{name} ansible_host={ip}\n");
         let members: String = lab.members.iter().map(line).collect();
@@ -71,23 +71,23 @@ impl<'a> Contest<'a> {
             ),
         )?;
         let quorate = env::var_os("QUORATE").unwrap_or(env!("CARGO_BIN_EXE_quorate").into());
-        Ok(Self { lab, quorate: quorate.into(), venv, place })
+        Ok(Self { lab, quorate: quorate.into(), venv, work_dir: place })
     }
 
     /// Resets the machines, sets up a cluster, and verifies it.
-    pub(super) fn play(&self, method: Player) -> Result<Vec<Finish>> {
-        self.lab.as_new()?;
+    pub(super) fn measure(&self, method: Method) -> Result<Vec<Measurement>> {
+        self.lab.reset()?;
         let measurements = match method {
-            Player::Quorate => {
-                vec![self.up(Player::UP)?, self.up(Player::AGAIN)?]
+            Method::Quorate => {
+                vec![self.up(Method::UP)?, self.up(Method::AGAIN)?]
             }
-            Player::ByHand => {
-                let mut script = beside("by_hand.sh");
+            Method::ByHand => {
+                let mut script = bench_script("by_hand.sh");
                 script.arg(self.lab.dir());
                 script.args(self.lab.members.iter().map(|(name, ip)| format!("{name}={ip}")));
-                vec![timed(Player::BY_HAND, &mut script)?]
+                vec![timed(Method::BY_HAND, &mut script)?]
             }
-            Player::Ansible => vec![timed(Player::ANSIBLE, &mut self.ansible())?],
+            Method::Ansible => vec![timed(Method::ANSIBLE, &mut self.ansible())?],
         };
         self.check()?;
         Ok(measurements)
@@ -95,12 +95,15 @@ impl<'a> Contest<'a> {
 
     fn quorate(&self, verb: &[&str]) -> Command {
         let mut command = Command::new(&self.quorate);
-        command.args(verb).arg(self.lab.cluster()).env("QUORATE_STATE", self.place.join("state"));
+        command
+            .args(verb)
+            .arg(self.lab.cluster())
+            .env("QUORATE_STATE", self.work_dir.join("state"));
         command
     }
 
-    fn up(&self, name: &'static str) -> Result<Finish> {
-        let logs = self.place.join("state/runs");
+    fn up(&self, name: &'static str) -> Result<Measurement> {
+        let logs = self.work_dir.join("state/runs");
         if logs.exists() {
             fs::remove_dir_all(&logs)?;
         }
@@ -109,12 +112,12 @@ impl<'a> Contest<'a> {
         let is_log = |path: &PathBuf| path.extension().is_some_and(|kind| kind == "ndjson");
         let mut files = fs::read_dir(logs.join("practice"))?.flatten().map(|entry| entry.path());
         let log = files.find(is_log).ok_or("there is no run log")?;
-        Ok(Finish { steps: figures::steps(&log)?, ..finish })
+        Ok(Measurement { steps: figures::steps(&log)?, ..finish })
     }
 
     fn ansible(&self) -> Command {
         let mut command = Command::new(self.venv.join("bin/ansible-playbook"));
-        command.arg("-i").arg(self.place.join("inventory"));
+        command.arg("-i").arg(self.work_dir.join("inventory"));
         command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/playbook.yml"));
         command.envs([("ANSIBLE_PIPELINING", "1"), ("ANSIBLE_FORKS", "10")]);
         // Connections are shared within a run, and gone before the next.
@@ -138,7 +141,7 @@ impl<'a> Contest<'a> {
     /// Measures the peak memory of `up` in KiB, in a separate run. The kernel's high-water mark
     /// disappears with the process, so it is polled.
     pub(super) fn peak_memory(&self) -> Result<(u64, Duration)> {
-        self.lab.as_new()?;
+        self.lab.reset()?;
         let started_at = Instant::now();
         let mut up = self.quorate(&["up", "--yes", "--plain"]);
         let mut child = up.stdin(Stdio::null()).stdout(Stdio::null()).spawn()?;
@@ -162,7 +165,7 @@ impl<'a> Contest<'a> {
 }
 
 /// Times a command, which must succeed.
-fn timed(name: &'static str, command: &mut Command) -> Result<Finish> {
+fn timed(name: &'static str, command: &mut Command) -> Result<Measurement> {
     let started_at = Instant::now();
     command.stdin(Stdio::null()).stdout(Stdio::piped());
     let mut child = command.spawn()?;
@@ -178,7 +181,7 @@ fn timed(name: &'static str, command: &mut Command) -> Result<Finish> {
         let output = String::from_utf8_lossy(&output);
         return Err(format!("{command:?} ended with {status}: {output}").into());
     }
-    Ok(Finish { name, took, first_output, steps: Vec::new() })
+    Ok(Measurement { name, elapsed: took, first_output, steps: Vec::new() })
 }
 
 fn nanos() -> u128 {

@@ -39,10 +39,10 @@ impl Lab {
         let up = practice::up(&lab.options, &mut |_| ())?;
         let members = up.machines.iter();
         lab.members = members.map(|(n, a)| (n.to_string(), a.to_string())).collect();
-        lab.as_new()?;
-        let mut python = beside("python.sh");
+        lab.reset()?;
+        let mut python = bench_script("python.sh");
         python.arg(lab.dir()).arg(RELEASE.to_string()).args(lab.addresses());
-        ended_well(&mut python)?;
+        run_checked(&mut python)?;
         Ok(lab)
     }
 
@@ -59,18 +59,18 @@ impl Lab {
     }
 
     /// Resets the machines to "packages installed, nothing configured".
-    pub(super) fn as_new(&self) -> Result<()> {
-        ended_well(beside("as_new.sh").arg(self.dir()).args(self.addresses()))
+    pub(super) fn reset(&self) -> Result<()> {
+        run_checked(bench_script("as_new.sh").arg(self.dir()).args(self.addresses()))
     }
 }
 
 /// A command that runs a script from `benches/`.
-pub(super) fn beside(name: &str) -> Command {
+pub(super) fn bench_script(name: &str) -> Command {
     Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("benches").join(name))
 }
 
 /// Runs a command, and shows its output only if it fails.
-pub(super) fn ended_well(command: &mut Command) -> Result<()> {
+pub(super) fn run_checked(command: &mut Command) -> Result<()> {
     let output = command.stdin(Stdio::null()).output()?;
     if output.status.success() {
         return Ok(());

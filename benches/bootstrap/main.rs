@@ -14,7 +14,7 @@ mod lab;
 use std::{env, error::Error, time::Duration};
 
 use self::{
-    contest::{Contest, Finish, Player},
+    contest::{Contest, Measurement, Method},
     figures::{median, seconds},
     lab::Lab,
 };
@@ -27,25 +27,25 @@ fn main() -> Result<()> {
     let lab = Lab::new()?;
     let contest = Contest::new(&lab)?;
     let (peak_kib, _) = contest.peak_memory()?;
-    let mut all: Vec<Finish> = Vec::new();
+    let mut all: Vec<Measurement> = Vec::new();
     for round in 0..rounds {
-        let mut order = Player::ALL;
-        order.rotate_left(round % Player::ALL.len());
+        let mut order = Method::ALL;
+        order.rotate_left(round % Method::ALL.len());
         for player in order {
-            let finishes = contest.play(player)?;
+            let finishes = contest.measure(player)?;
             for finish in &finishes {
                 eprintln!(
                     "round {} of {rounds}: {} {}",
                     round + 1,
                     finish.name,
-                    seconds(finish.took)
+                    seconds(finish.elapsed)
                 );
             }
             all.extend(finishes);
         }
     }
     print(&all, peak_kib, rounds);
-    let missed = missed(&all, peak_kib);
+    let missed = exceeded_limits(&all, peak_kib);
     for limit in &missed {
         println!("MISSED: {limit}");
     }
@@ -54,13 +54,13 @@ fn main() -> Result<()> {
 }
 
 /// Describes each limit that was exceeded.
-fn missed(all: &[Finish], peak_kib: u64) -> Vec<String> {
+fn exceeded_limits(all: &[Measurement], peak_kib: u64) -> Vec<String> {
     let of = |name| median_of(all, name).as_secs_f64();
-    let up = of(Player::UP);
+    let up = of(Method::UP);
     let limits = [
-        ("`up` takes at most 1.1 times as long as by hand", up / of(Player::BY_HAND), 1.1),
-        ("`up` is at least 7 times faster than Ansible", 7.0 * up / of(Player::ANSIBLE), 1.0),
-        ("`up` again takes at most 1.5 s", of(Player::AGAIN), 1.5),
+        ("`up` takes at most 1.1 times as long as by hand", up / of(Method::BY_HAND), 1.1),
+        ("`up` is at least 7 times faster than Ansible", 7.0 * up / of(Method::ANSIBLE), 1.0),
+        ("`up` again takes at most 1.5 s", of(Method::AGAIN), 1.5),
         (
             "`up` has at most 30 MB",
             f64::from(u32::try_from(peak_kib).unwrap_or(u32::MAX)),
@@ -71,33 +71,33 @@ fn missed(all: &[Finish], peak_kib: u64) -> Vec<String> {
     over.map(|(words, value, limit)| format!("{words}: {value:.2}, limit {limit}")).collect()
 }
 
-fn median_of(all: &[Finish], name: &str) -> Duration {
-    median(all.iter().filter(|f| f.name == name).map(|f| f.took))
+fn median_of(all: &[Measurement], name: &str) -> Duration {
+    median(all.iter().filter(|f| f.name == name).map(|f| f.elapsed))
 }
 
-fn print(all: &[Finish], peak_kib: u64, rounds: usize) {
+fn print(all: &[Measurement], peak_kib: u64, rounds: usize) {
     let of = |name| median_of(all, name);
     let times = |a: Duration, b: Duration| format!("{:.2}", a.as_secs_f64() / b.as_secs_f64());
-    let up = of(Player::UP);
+    let up = of(Method::UP);
     println!("Five machines, Debian 12, packages installed; medians of {rounds} rounds in turn.\n");
     println!("| | median | against `quorate up` |\n|---|---|---|");
     let rows = [
-        (Player::UP, "`quorate up`: changes and proofs"),
-        (Player::BY_HAND, "by hand: one `ssh` per machine at once, no proofs"),
-        (Player::ANSIBLE, "Ansible playbook, no proofs"),
-        (Player::AGAIN, "`quorate up` again: nothing to change"),
+        (Method::UP, "`quorate up`: changes and proofs"),
+        (Method::BY_HAND, "by hand: one `ssh` per machine at once, no proofs"),
+        (Method::ANSIBLE, "Ansible playbook, no proofs"),
+        (Method::AGAIN, "`quorate up` again: nothing to change"),
     ];
     for (name, words) in rows {
         println!("| {words} | {} | {} |", seconds(of(name)), times(of(name), up));
     }
-    let first = median(all.iter().filter(|f| f.name == Player::UP).map(|f| f.first_output));
+    let first = median(all.iter().filter(|f| f.name == Method::UP).map(|f| f.first_output));
     println!("\nFirst output after {} ms, peak memory {} MB.", first.as_millis(), peak_kib / 1024);
     println!("\n| step | `up` | again |\n|---|---|---|");
-    for (step, _) in all.iter().find(|f| f.name == Player::UP).map_or(&[][..], |f| &f.steps) {
+    for (step, _) in all.iter().find(|f| f.name == Method::UP).map_or(&[][..], |f| &f.steps) {
         let step_of = |name| {
             let run = all.iter().filter(|f| f.name == name).flat_map(|f| &f.steps);
             seconds(median(run.filter(|(s, _)| s == step).map(|(_, took)| *took)))
         };
-        println!("| {step} | {} | {} |", step_of(Player::UP), step_of(Player::AGAIN));
+        println!("| {step} | {} | {} |", step_of(Method::UP), step_of(Method::AGAIN));
     }
 }

@@ -14,7 +14,7 @@ use super::Result;
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Shape {
     /// Only the nodes' output.
-    Talks,
+    Output,
     /// The whole run, from the first step to the last.
     Changes,
 }
@@ -22,14 +22,14 @@ pub(super) enum Shape {
 impl Shape {
     pub(super) fn name(self) -> &'static str {
         match self {
-            Self::Talks => "a million events, most of them output",
+            Self::Output => "a million events, most of them output",
             Self::Changes => "a million events, a run over and over",
         }
     }
 }
 
 /// The time before each added event, in milliseconds.
-const NEXT: u64 = 5;
+const GAP_MS: u64 = 5;
 
 /// Writes a log of `events` events, which starts and ends like the demo run.
 pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
@@ -44,7 +44,7 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
     let mut log = Log { out: BufWriter::new(File::create(path)?), ms: 0 };
     log.write(first, 0)?;
     match shape {
-        Shape::Talks => {
+        Shape::Output => {
             let is_output = |s: &&Stamped| matches!(s.event, RunEvent::Output { .. });
             let outputs = body.iter().filter(is_output).count();
             let mut left = body_len - body.len();
@@ -57,7 +57,7 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
                     // Spread the repeats evenly. The last output event gets the remainder.
                     let repeats = left / outputs_left;
                     for _ in 0..repeats {
-                        log.write(stamped, NEXT)?;
+                        log.write(stamped, GAP_MS)?;
                     }
                     (left, outputs_left) = (left - repeats, outputs_left - 1);
                 }
@@ -67,13 +67,13 @@ pub(super) fn write(shape: Shape, events: usize, path: &Path) -> Result<()> {
             let mut previous_ms = 0;
             for stamped in body.iter().cycle().take(body_len) {
                 // The timestamps go backward where the cycle restarts.
-                log.write(stamped, stamped.ms.checked_sub(previous_ms).unwrap_or(NEXT))?;
+                log.write(stamped, stamped.ms.checked_sub(previous_ms).unwrap_or(GAP_MS))?;
                 previous_ms = stamped.ms;
             }
         }
     }
     for stamped in &ends {
-        log.write(stamped, NEXT)?;
+        log.write(stamped, GAP_MS)?;
     }
     Ok(log.out.flush()?)
 }

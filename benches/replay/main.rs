@@ -31,24 +31,24 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// How many events a long log has.
 const EVENTS: usize = 1_000_000;
 /// The number of seeks measured on the log reader.
-const MOMENTS: u64 = 300;
+const SEEKS: u64 = 300;
 
 fn main() -> Result<()> {
     let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("replay");
     fs::create_dir_all(&work_dir)?;
     let mut rows = vec![demo()];
-    for shape in [Shape::Talks, Shape::Changes] {
+    for shape in [Shape::Output, Shape::Changes] {
         let file = work_dir.join(format!("{shape:?}.ndjson"));
         eprintln!("a log that {shape:?}");
         long::write(shape, EVENTS, &file)?;
         rows.extend(screen(shape, &file)?);
-        rows.push(moments(shape, &file)?);
+        rows.push(measure_seeks(shape, &file)?);
         fs::remove_file(&file)?;
     }
     table::print(rows)
 }
 
-fn middle(mut times: Vec<f64>) -> f64 {
+fn median(mut times: Vec<f64>) -> f64 {
     times.sort_by(f64::total_cmp);
     times.get(times.len() / 2).copied().unwrap_or(f64::INFINITY)
 }
@@ -56,7 +56,7 @@ fn middle(mut times: Vec<f64>) -> f64 {
 fn demo() -> Row {
     eprintln!("the demo");
     let times = (0..11).map(|_| launch(&["demo"]).1).collect();
-    Row("demo: first frame after exec".to_owned(), middle(times), 100.0, "ms")
+    Row("demo: first frame after exec".to_owned(), median(times), 100.0, "ms")
 }
 
 /// Measures the first frame, jumps to the end and back, and peak memory.
@@ -87,24 +87,24 @@ fn screen(shape: Shape, file: &Path) -> Result<[Row; 3]> {
     let memory = peak_memory_mb(&session)?;
     let name = |label: &str| format!("{}: {label}", shape.name());
     Ok([
-        Row(name("first frame after exec"), middle(startup_times), 1000.0, "ms"),
+        Row(name("first frame after exec"), median(startup_times), 1000.0, "ms"),
         Row(name("key to the other end's frame, longest"), longest, 100.0, "ms"),
         Row(name("memory, at its highest"), memory, 200.0, "MB"),
     ])
 }
 
 /// Seeks all over the log, in an order that defeats read-ahead.
-fn moments(shape: Shape, file: &Path) -> Result<Row> {
+fn measure_seeks(shape: Shape, file: &Path) -> Result<Row> {
     let reader = RunLogReader::open(file)?;
     assert_eq!(reader.len(), EVENTS, "{:?}", reader.notes());
     let mut longest: f64 = 0.0;
-    for nth in 0..MOMENTS {
-        let moment = reader.end_ms() / MOMENTS * (nth * 127 % MOMENTS) + nth;
+    for nth in 0..SEEKS {
+        let moment = reader.end_ms() / SEEKS * (nth * 127 % SEEKS) + nth;
         let started_at = Instant::now();
         let (state, _) = reader.seek(moment);
         longest = longest.max(ms(started_at.elapsed()));
         assert!(state.ms <= moment, "{} is after {moment}", state.ms);
     }
-    let label = format!("{}: seeking any of {MOMENTS} moments, longest", shape.name());
+    let label = format!("{}: seeking any of {SEEKS} moments, longest", shape.name());
     Ok(Row(label, longest, 100.0, "ms"))
 }

@@ -17,16 +17,16 @@ use quorate::{
     engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
     event::Intent,
     screen::{Context, Model},
-    ssh::{Answer, Call, Cancel, Host, HostError, Stream, Wire, connect::With},
+    ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
     tui,
 };
 
 use super::Result;
 
 /// The environment variable with the cluster file. If it is set, this process is the subprocess.
-pub(super) const CLUSTER: &str = "QUORATE_BENCH_CLUSTER";
+pub(super) const CLUSTER_VAR: &str = "QUORATE_BENCH_CLUSTER";
 /// The environment variable with the file that receives the number of lines printed so far.
-pub(super) const SAID: &str = "QUORATE_BENCH_SAID";
+pub(super) const COUNT_FILE_VAR: &str = "QUORATE_BENCH_SAID";
 /// The minimum size of the flood: 70 MB at 70 bytes per line.
 pub(super) const LINES: u64 = 1_000_000;
 
@@ -48,21 +48,21 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
         cluster,
         intent: Intent::Up,
         practice: true,
-        go: true,
+        approved: true,
         request: Arc::default(),
         lock: None,
         reviewed: None,
-        stays: false,
+        keep_open: false,
         nonce: "flood".to_owned(),
-        soon_days: 30,
-        at: "2026-01-01T00:00:00Z".to_owned(),
-        at_unix: i64::try_from(now().as_secs())?,
+        expiry_warning_days: 30,
+        started_at: "2026-01-01T00:00:00Z".to_owned(),
+        started_unix: i64::try_from(now().as_secs())?,
     };
-    let said = env::var_os(SAID).map(PathBuf::from).unwrap_or_default();
-    let run = engine::start(config, Arc::new(Pretended { said }))?;
+    let said = env::var_os(COUNT_FILE_VAR).map(PathBuf::from).unwrap_or_default();
+    let run = engine::start(config, Arc::new(FakeConnector { count_file: said }))?;
     let (_prompter, questions) = tui::prompter();
     let (events, arriving) = channel();
-    let orders = run.orders.clone();
+    let orders = run.commands.clone();
     thread::spawn(move || {
         // Sending fails once the screen has closed.
         run.events
@@ -71,9 +71,11 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
             .take_while(|sent| *sent)
             .count()
     });
-    let link = tui::Link::new(arriving, orders, questions);
-    let model =
-        Model::from(Context { look: tui::look(|name| env::var(name).ok()), ..Context::default() });
+    let link = tui::RunLink::new(arriving, orders, questions);
+    let model = Model::from(Context {
+        appearance: tui::detect_appearance(|name| env::var(name).ok()),
+        ..Context::default()
+    });
     tui::run_screen(&mut tui::Session::default(), model, link)?;
     Ok(())
 }
@@ -82,39 +84,44 @@ fn now() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-struct Pretended {
-    said: PathBuf,
+struct FakeConnector {
+    count_file: PathBuf,
 }
 
-impl Connector for Pretended {
+impl Connector for FakeConnector {
     fn connect(
         &self,
         member: &Member,
         _: &Cancel,
     ) -> std::result::Result<Connection, Box<ConnectFailure>> {
-        let floods = (member.name.as_str() == "n1").then(|| self.said.clone());
+        let floods = (member.name.as_str() == "n1").then(|| self.count_file.clone());
         let (user, root) = ("root".into(), "root".into());
-        Ok(Connection { host: Box::new(Node { floods }), user, with: With::Nothing, root })
+        Ok(Connection {
+            host: Box::new(FakeHost { count_file: floods }),
+            user,
+            auth_method: AuthMethod::NotRequired,
+            root_method: root,
+        })
     }
 }
 
 /// A fake host whose probes fail until the change has run. One host floods during Install.
-struct Node {
-    floods: Option<PathBuf>,
+struct FakeHost {
+    count_file: Option<PathBuf>,
 }
 
-impl Host for Node {
+impl Host for FakeHost {
     fn run(
         &mut self,
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> std::result::Result<Vec<Answer>, HostError> {
-        let text = |call: &Call<'_>| String::from_utf8_lossy(call.text).into_owned();
-        let answer = |status, stdout| Answer {
+    ) -> std::result::Result<Vec<ScriptOutput>, HostError> {
+        let text = |call: &Call<'_>| String::from_utf8_lossy(call.script).into_owned();
+        let answer = |status, stdout| ScriptOutput {
             status,
             stdout,
             stderr: String::new(),
-            took: Duration::from_millis(1),
+            duration: Duration::from_millis(1),
         };
         // The survey is batched with the script that locks the node.
         if let Some(at) = calls.iter().position(|call| text(call).contains("survey ends")) {
@@ -130,7 +137,9 @@ impl Host for Node {
         let first = calls.first().map(text).unwrap_or_default();
         // A change is batched with its probe.
         let changes = calls.len() == 2;
-        if let Some(said) = self.floods.as_ref().filter(|_| changes && first.contains("apt-get")) {
+        if let Some(said) =
+            self.count_file.as_ref().filter(|_| changes && first.contains("apt-get"))
+        {
             for n in 0_u64.. {
                 sink(
                     0,
@@ -149,7 +158,7 @@ impl Host for Node {
         &mut self,
         to: SocketAddr,
         _: Duration,
-    ) -> std::result::Result<Box<dyn Wire + '_>, HostError> {
+    ) -> std::result::Result<Box<dyn ByteStream + '_>, HostError> {
         Err(HostError::Unreachable { to, reason: "pretended".to_owned() })
     }
 }

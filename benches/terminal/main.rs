@@ -43,7 +43,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 const IDLE: Duration = Duration::from_secs(20);
 
 fn main() -> Result<()> {
-    if let Some(cluster) = env::var_os(flooded::CLUSTER) {
+    if let Some(cluster) = env::var_os(flooded::CLUSTER_VAR) {
         return flooded::screen(Path::new(&cluster));
     }
     let work_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("terminal");
@@ -69,7 +69,7 @@ fn cpu_seconds(session: &Session) -> Result<f64> {
 }
 
 /// Returns the `n`th percentile, by nearest rank.
-fn of_hundred(mut times: Vec<f64>, n: usize) -> f64 {
+fn percentile(mut times: Vec<f64>, n: usize) -> f64 {
     times.sort_by(f64::total_cmp);
     let index = (times.len() * n).div_ceil(100).saturating_sub(1);
     times.get(index).copied().unwrap_or(f64::INFINITY)
@@ -79,7 +79,7 @@ fn of_hundred(mut times: Vec<f64>, n: usize) -> f64 {
 fn first_frame() -> Row {
     eprintln!("first frame");
     let times = (0..21).map(|_| launch(&[]).1).collect();
-    Row("first frame after exec".to_owned(), of_hundred(times, 50), 10.0, "ms")
+    Row("first frame after exec".to_owned(), percentile(times, 50), 10.0, "ms")
 }
 
 /// Draws a full window after each event. Measures the thread's CPU time, to exclude other load.
@@ -98,7 +98,7 @@ fn draw() -> Row {
             times.push(ms(cpu_time().saturating_sub(started_at)));
         }
     }
-    Row("drawing 200×60, 99 of 100".to_owned(), of_hundred(times, 99), 1.0, "ms")
+    Row("drawing 200×60, 99 of 100".to_owned(), percentile(times, 99), 1.0, "ms")
 }
 
 /// Measures CPU use and output while the Welcome page is idle.
@@ -137,7 +137,8 @@ fn flood(work_dir: &Path) -> Result<[Row; 2]> {
     }
     let count_file = dir.join("said");
     fs::write(&count_file, "0")?;
-    let vars = [(flooded::CLUSTER, file.as_path()), (flooded::SAID, count_file.as_path())];
+    let vars =
+        [(flooded::CLUSTER_VAR, file.as_path()), (flooded::COUNT_FILE_VAR, count_file.as_path())];
     let mut session = Session::start_with_env(&env::current_exe()?, &[], WINDOW, &vars);
     let lines =
         || fs::read_to_string(&count_file).ok().and_then(|n| n.parse::<u64>().ok()).unwrap_or(0);
@@ -157,7 +158,7 @@ fn flood(work_dir: &Path) -> Result<[Row; 2]> {
     let memory = peak_memory_mb(&session)?;
     eprintln!("{} lines while {} keys were pressed", lines(), times.len());
     Ok([
-        Row("key to frame in a flood, 99 of 100".to_owned(), of_hundred(times, 99), 20.0, "ms"),
+        Row("key to frame in a flood, 99 of 100".to_owned(), percentile(times, 99), 20.0, "ms"),
         Row("memory after a million lines".to_owned(), memory, 40.0, "MB"),
     ])
 }

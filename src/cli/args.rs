@@ -7,7 +7,7 @@ use std::{
 
 use clap::{Args, ValueEnum};
 
-use crate::plain::{Manner, Verbosity};
+use crate::plain::{OutputOptions, Verbosity};
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent command-line flags")]
@@ -34,7 +34,7 @@ pub(crate) struct GlobalArgs {
 
 impl GlobalArgs {
     /// Resolves the output options from the flags and the environment.
-    pub(crate) fn manner(&self) -> Manner {
+    pub(crate) fn output_options(&self) -> OutputOptions {
         let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
         let color = match self.color {
             ColorChoice::Always => true,
@@ -49,7 +49,7 @@ impl GlobalArgs {
             (_, true) => Verbosity::Verbose,
             _ => Verbosity::Normal,
         };
-        Manner { verbosity, colour: color, json: self.json }
+        OutputOptions { verbosity, color, json: self.json }
     }
 
     /// Whether to open the TUI: there is a terminal, and nothing asks for plain output.

@@ -14,7 +14,7 @@ struct CliError {
 
 /// Returns the exit code of the first user error in the chain, or [`Exit::Incomplete`].
 #[must_use]
-pub fn exit_of(error: &Report) -> Exit {
+pub fn exit_code_for(error: &Report) -> Exit {
     let exit = |error: &(dyn std::error::Error + 'static)| {
         let practice_error = error.downcast_ref().filter(|error: &&MachinesError| error.is_usage());
         let user_exit = error.downcast_ref::<CliError>().map(|user_exit| user_exit.exit);
@@ -24,11 +24,11 @@ pub fn exit_of(error: &Report) -> Exit {
 }
 
 /// An error in the command line or the cluster file (exit code 2).
-pub(super) fn wrong(message: impl Into<String>) -> Report {
+pub(super) fn usage_error(message: impl Into<String>) -> Report {
     CliError { message: message.into(), exit: Exit::Usage }.into()
 }
 
 /// An error that stops a command before its first change (exit code 3).
-pub(super) fn refused(message: impl Into<String>) -> Report {
+pub(super) fn refusal_error(message: impl Into<String>) -> Report {
     CliError { message: message.into(), exit: Exit::Refused }.into()
 }

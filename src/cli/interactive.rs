@@ -19,12 +19,12 @@ use openssl::x509::X509;
 use self::services::Archive;
 use super::support::{
     find::LoadedCluster,
-    launch::{begin_log, begins, vault},
-    machines::over_ssh,
+    launch::{create_log, open_vault, set_start_time},
+    machines::ssh_connector,
 };
 use crate::{
     engine,
-    engine::{Order, Run, RunConfig, connector::ssh::SshConnector},
+    engine::{Run, RunCommand, RunConfig, connector::ssh::SshConnector},
     event::{Ended, Intent, Stamped},
     exit::Exit,
     history::run_log::RunLog,
@@ -36,7 +36,7 @@ use crate::{
 
 /// The wizard's SSH login. The run reuses it, so that nothing is asked twice.
 pub(super) struct SharedLogin {
-    pub connect: Arc<SshConnector>,
+    pub connector: Arc<SshConnector>,
     /// Routes the connector's prompts to the current screen.
     pub relay: Arc<tui::PrompterSlot>,
 }
@@ -55,26 +55,26 @@ pub(super) enum NextAction {
 pub(super) type Origin<'a> = Option<(OpenedFrom, Option<&'a SharedLogin>)>;
 
 /// Shows one run after another until the user leaves.
-pub(super) fn follow(
+pub(super) fn run_loop(
     terminal: &mut tui::Session,
     loaded: &LoadedCluster,
     config: &RunConfig,
     accept_new: bool,
     origin: Origin<'_>,
 ) -> Result<NextAction> {
-    let mut next = RunConfig { stays: true, ..config.clone() };
+    let mut next = RunConfig { keep_open: true, ..config.clone() };
     loop {
-        let (exit, ended) = once(terminal, loaded, next.clone(), accept_new, origin)?;
+        let (exit, ended) = run_once(terminal, loaded, next.clone(), accept_new, origin)?;
         match (exit, ended) {
             // After a reset, return to the review of the original run.
-            (screen::Exit::Again, Some(Ended::Well)) if next.intent == Intent::Reset => {
-                (next.intent, next.go) = (config.intent, config.go);
+            (screen::Exit::Rerun, Some(Ended::Well)) if next.intent == Intent::Reset => {
+                (next.intent, next.approved) = (config.intent, config.approved);
             }
-            (screen::Exit::Again, _) => {}
-            (screen::Exit::TakeBack, _) => {
-                (next.intent, next.go, next.reviewed) = (Intent::Reset, true, None);
+            (screen::Exit::Rerun, _) => {}
+            (screen::Exit::UndoAll, _) => {
+                (next.intent, next.approved, next.reviewed) = (Intent::Reset, true, None);
             }
-            (screen::Exit::Ask, _) => next.intent = Intent::Check,
+            (screen::Exit::Check, _) => next.intent = Intent::Check,
             (exit @ (screen::Exit::Repair | screen::Exit::Operate { .. }), _) => {
                 next.request = if let screen::Exit::Operate { operation, node } = exit {
                     let node = loaded.cluster.members.get(node).map(|member| &member.name);
@@ -82,9 +82,9 @@ pub(super) fn follow(
                 } else {
                     Arc::clone(&config.request)
                 };
-                (next.intent, next.go, next.reviewed) = (Intent::Up, false, None);
+                (next.intent, next.approved, next.reviewed) = (Intent::Up, false, None);
                 // The certificates may have changed.
-                next.vault = vault(loaded)?;
+                next.vault = open_vault(loaded)?;
             }
             (screen::Exit::Back, ended) => {
                 let is_up = matches!(ended, Some(Ended::Well | Ended::WithFindings));
@@ -97,7 +97,7 @@ pub(super) fn follow(
     }
 }
 
-fn once(
+fn run_once(
     terminal: &mut tui::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
@@ -105,51 +105,57 @@ fn once(
     origin: Origin<'_>,
 ) -> Result<(screen::Exit, Option<Ended>)> {
     let now = jiff::Timestamp::now();
-    begins(&mut config, now);
-    let log = begin_log(loaded, &config)?;
+    set_start_time(&mut config, now);
+    let log = create_log(loaded, &config)?;
     let (prompter, questions) = tui::prompter();
     let connector = if let Some(login) = origin.and_then(|(_, login)| login) {
-        login.relay.to(Some(Arc::new(prompter)));
-        login.connect.by(loaded.cluster.login.clone())
+        login.relay.set(Some(Arc::new(prompter)));
+        login.connector.with_login(loaded.cluster.login.clone())
     } else {
-        over_ssh(loaded, Arc::new(prompter), accept_new)
+        ssh_connector(loaded, Arc::new(prompter), accept_new)
     };
     let connector = Arc::new(connector.with_replaced(config.request.replace.clone()));
-    let shell_opener =
-        tui::ShellOpener { cluster: Arc::clone(&loaded.cluster), connect: Arc::clone(&connector) };
+    let shell_opener = tui::ShellOpener {
+        cluster: Arc::clone(&loaded.cluster),
+        connector: Arc::clone(&connector),
+    };
     let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
     let (cluster, vault) = (Arc::clone(&config.cluster), Arc::clone(&config.vault));
-    let first = vault.materials().values().next();
+    let first = vault.node_files().values().next();
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
-    let health = services::health(cluster, vault, &connector);
-    let inject_fault = config.practice.then(|| services::damages(loaded, &connector));
+    let health = services::health_reader(cluster, vault, &connector);
+    let inject_fault = config.practice.then(|| services::fault_injector(loaded, &connector));
     let (intent, request) = (config.intent, Arc::clone(&config.request));
     let run = engine::start(config, connector).wrap_err("failed to start")?;
-    let save_artifact = services::keeps(loaded, log.path());
+    let save_artifact = services::artifact_saver(loaded, log.path());
     let archive = Archive { log: log.path().to_owned() };
-    let commands = run.orders.clone();
-    let (events, log_thread) = written_down(run, log)?;
+    let commands = run.commands.clone();
+    let (events, log_thread) = spawn_log_writer(run, log)?;
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok();
     let zone = jiff::tz::TimeZone::system();
     let model = Model::from(Context {
         signer,
-        setting: mode,
+        mode,
         request,
-        elsewhere: loaded.elsewhere(),
-        look: tui::look(|name| std::env::var(name).ok()),
+        practice_dir: loaded.custom_practice_dir(),
+        appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
-        can: Capabilities { back: origin.map(|(page, _)| page), renew, ..Capabilities::of(intent) },
+        capabilities: Capabilities {
+            back: origin.map(|(page, _)| page),
+            renew,
+            ..Capabilities::for_intent(intent)
+        },
         ..Context::default()
     });
-    let link = tui::Link {
+    let link = tui::RunLink {
         events,
-        orders: commands.clone(),
+        commands: commands.clone(),
         questions,
-        keep: Some(save_artifact),
-        hands: Some(shell_opener),
-        health: Some(health),
-        damage: inject_fault,
+        save_artifact: Some(save_artifact),
+        shell_opener: Some(shell_opener),
+        poll_status: Some(health),
+        inject_fault,
         archive: Some(Arc::new(archive)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
@@ -157,9 +163,10 @@ fn once(
         // The run may take a while to stop.
         terminal.release()?;
         // The user left, so begin no new change. The send fails if the run has ended.
-        let _ = commands.send(Order::Stop { at_once: outcome.exit == screen::Exit::Terminated });
+        let _ =
+            commands.send(RunCommand::Stop { at_once: outcome.exit == screen::Exit::Terminated });
     }
-    let _ = commands.send(Order::Leave);
+    let _ = commands.send(RunCommand::Leave);
     drop(commands);
     match log_thread.join() {
         Ok(written) => written?,
@@ -169,7 +176,7 @@ fn once(
 }
 
 /// Writes every event to the log, even after the screen is closed, and passes it on to the screen.
-fn written_down(
+fn spawn_log_writer(
     run: Run,
     mut log: RunLog,
 ) -> io::Result<(Receiver<Stamped>, JoinHandle<Result<()>>)> {

@@ -7,7 +7,7 @@ use std::{env, fs::OpenOptions, os::unix::fs::OpenOptionsExt};
 use color_eyre::eyre::Result;
 use tracing::Level;
 
-use super::error::wrong;
+use super::error::usage_error;
 
 const LOG_ENV: &str = "QUORATE_LOG";
 
@@ -17,7 +17,9 @@ pub(super) fn init() -> Result<()> {
     let file = OpenOptions::new().append(true).create(true).mode(0o600).open(&path);
     let file = file.map_err(|error| {
         let path = path.display();
-        wrong(format!("failed to open {path}: {error}; set {LOG_ENV} to a file you can write"))
+        usage_error(format!(
+            "failed to open {path}: {error}; set {LOG_ENV} to a file you can write"
+        ))
     })?;
     let subscriber = tracing_subscriber::fmt()
         .with_max_level(Level::DEBUG)

@@ -17,7 +17,7 @@ use std::{
 
 pub(crate) use self::etcd::DATA_DIR;
 use self::{
-    error::bad,
+    error::error_at,
     table::{Located, Table, parse},
 };
 pub use self::{
@@ -38,7 +38,7 @@ pub struct Read {
 }
 
 /// The base directories for relative paths and `~/`.
-struct Places<'a> {
+struct BaseDirs<'a> {
     dir: &'a Path,
     home: Option<&'a Path>,
 }
@@ -61,10 +61,10 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
     // Check the version first: other format versions can have other keys.
     let version = root.required("version", Table::integer)?;
     if version.value != VERSION {
-        return Err(bad(version.line, Problem::Version(version.value)));
+        return Err(error_at(version.line, Problem::Version(version.value)));
     }
     root.reject_unknown_keys(&["version", "name", "token", "ssh", "tls", "etcd", "members"])?;
-    let places = Places { dir, home };
+    let places = BaseDirs { dir, home };
     let table = root.table("etcd", "in [etcd]")?;
     let cluster = Cluster {
         name: root.name("name", "the name")?.value,
@@ -85,7 +85,7 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
     Ok((Read { cluster, warnings }, etcd))
 }
 
-fn ssh(root: &Table<'_>, places: &Places<'_>) -> Result<Login, FileError> {
+fn ssh(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Login, FileError> {
     let Some(ssh) = root.table("ssh", "in [ssh]")? else { return Ok(Login::default()) };
     ssh.reject_unknown_keys(&["user", "port", "identity", "known_hosts"])?;
     login(&ssh, places, ["user", "port", "identity", "known_hosts"])
@@ -94,7 +94,7 @@ fn ssh(root: &Table<'_>, places: &Places<'_>) -> Result<Login, FileError> {
 /// Parses the four SSH settings, given their key names in `table`.
 fn login(
     table: &Table<'_>,
-    places: &Places<'_>,
+    places: &BaseDirs<'_>,
     [user, port, identity, known_hosts]: [&'static str; 4],
 ) -> Result<Login, FileError> {
     Ok(Login {
@@ -105,22 +105,22 @@ fn login(
     })
 }
 
-fn tls(root: &Table<'_>, places: &Places<'_>) -> Result<TlsPaths, FileError> {
+fn tls(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<TlsPaths, FileError> {
     let tls = root.required("tls", |root, _| root.table("tls", "in [tls]"))?;
     tls.reject_unknown_keys(&["ca", "cert", "key", "client_ca"])?;
     let path = |key| tls.required(key, |tls, key| tls.path(key, places.dir, places.home));
     if let Some(ca) = tls.text("ca")?.filter(|ca| ca.value.contains("{member}")) {
-        return Err(bad(ca.line, Problem::CaPerMember));
+        return Err(error_at(ca.line, Problem::CaPerMember));
     }
     Ok(TlsPaths { ca: path("ca")?, cert: path("cert")?, key: path("key")? })
 }
 
-fn client_ca(root: &Table<'_>, places: &Places<'_>) -> Result<Option<PathBuf>, FileError> {
+fn client_ca(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Option<PathBuf>, FileError> {
     let Some(tls) = root.table("tls", "in [tls]")? else { return Ok(None) };
     tls.path("client_ca", places.dir, places.home)
 }
 
-fn members(root: &Table<'_>, places: &Places<'_>) -> Result<Vec<Member>, FileError> {
+fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileError> {
     let tables = root.required("members", |root, key| root.tables(key, "in [[members]]"))?;
     let mut names = BTreeMap::new();
     let mut addresses = BTreeMap::new();
@@ -155,7 +155,7 @@ fn members(root: &Table<'_>, places: &Places<'_>) -> Result<Vec<Member>, FileErr
         });
     }
     if members.is_empty() {
-        return Err(bad(root.line_of("members"), Problem::NoMembers));
+        return Err(error_at(root.line_of("members"), Problem::NoMembers));
     }
     Ok(members)
 }
@@ -165,7 +165,7 @@ fn duplicate_error(
     duplicate: &Located<impl ToString>,
     first: usize,
 ) -> FileError {
-    bad(duplicate.line, Problem::Twice { what, text: duplicate.value.to_string(), first })
+    error_at(duplicate.line, Problem::Twice { what, text: duplicate.value.to_string(), first })
 }
 
 /// Warns about cluster sizes that work but are a poor choice (etcd's FAQ, "Why an odd number of

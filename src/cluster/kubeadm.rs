@@ -53,7 +53,7 @@ pub fn settings(version: EtcdVersion) -> BTreeMap<String, String> {
 }
 
 /// Renames settings as `version` requires; `None` if no name changes.
-pub(crate) fn renamed(etcd: &Etcd, version: EtcdVersion) -> Option<Etcd> {
+pub(crate) fn with_renamed_settings(etcd: &Etcd, version: EtcdVersion) -> Option<Etcd> {
     // 3.6 accepts both names.
     let mut renamed = (version >= EtcdVersion::new(3, 7, 0)).then(|| etcd.clone())?;
     let value = renamed.settings.remove("experimental-initial-corrupt-check")?;
@@ -80,11 +80,18 @@ mod tests {
     #[test]
     fn the_corruption_check_follows_its_rename() {
         let [oldest, middle, newest] = RELEASES;
-        assert_eq!(renamed(&etcd(oldest), middle), None, "it still knows the old name");
-        assert_eq!(renamed(&etcd(oldest), newest).unwrap().settings, settings(newest));
+        assert_eq!(
+            with_renamed_settings(&etcd(oldest), middle),
+            None,
+            "it still knows the old name"
+        );
+        assert_eq!(
+            with_renamed_settings(&etcd(oldest), newest).unwrap().settings,
+            settings(newest)
+        );
         let mut own = etcd(oldest);
         own.settings.insert("feature-gates".to_owned(), "Other=true".to_owned());
-        let gates = &renamed(&own, newest).unwrap().settings["feature-gates"];
+        let gates = &with_renamed_settings(&own, newest).unwrap().settings["feature-gates"];
         assert_eq!(gates, "Other=true,InitialCorruptCheck=true");
     }
 

@@ -6,7 +6,7 @@ use crate::{
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum RunCommand {
     /// Run all steps.
     Go,
     /// Run all steps up to this one, on these nodes.
@@ -20,14 +20,14 @@ pub enum Order {
         step: Step,
     },
     /// Check again, because the user typed something.
-    LookAgain {
+    Recheck {
         /// Wait briefly, so that the typed command can finish.
-        soon: bool,
+        delayed: bool,
     },
     /// Stop checking manual steps.
     Unwatch,
     /// Record that a hint was shown.
-    Hinted {
+    RecordHint {
         node: MemberName,
         task: TaskId,
         hint: Hint,
@@ -38,7 +38,7 @@ pub enum Order {
         step: Step,
     },
     /// A known mistake showed up in the user's shell.
-    Overheard(Finding),
+    RecordShellFinding(Finding),
     /// Try a failed node again.
     Retry(MemberName),
     /// Accept a copy from a peer, and retry the failed node.
@@ -47,9 +47,9 @@ pub enum Order {
         remedy: Remedy,
     },
     /// Set a bookmark in the log.
-    Mark(String),
+    Bookmark(String),
     /// Record a change of view, for replay.
-    Looked(Looked),
+    RecordView(Looked),
     Drill(DrillStep),
     /// Stop after the current change, and end the run.
     Leave,
@@ -69,7 +69,7 @@ pub enum DrillStep {
         typed: Option<String>,
     },
     /// Start all members again.
-    Back,
+    RestartAll,
     /// Start all members again, check all writes, and end the drill.
     End,
 }

@@ -18,23 +18,23 @@ pub struct RunConfig {
     /// The nodes are practice machines.
     pub practice: bool,
     /// The user has approved changes in advance.
-    pub go: bool,
+    pub approved: bool,
     /// After its verdict, the run keeps accepting commands until the user leaves.
-    pub stays: bool,
+    pub keep_open: bool,
     /// Operations that the user requested explicitly, such as a restart.
     pub request: Arc<Request>,
     /// `None` for practice clusters, which are often recreated.
     pub lock: Option<Arc<dyn LockFile>>,
     /// If set, the run refuses to apply any other plan.
-    pub reviewed: Option<Arc<Reviewed>>,
+    pub reviewed: Option<Arc<ReviewedPlan>>,
     /// A unique value for the verify step's test write.
     pub nonce: String,
     /// Warn about certificates that expire within this many days.
-    pub soon_days: i32,
+    pub expiry_warning_days: i32,
     /// The start time, as RFC 3339 in UTC.
-    pub at: String,
+    pub started_at: String,
     /// The start time, in Unix seconds.
-    pub at_unix: i64,
+    pub started_unix: i64,
 }
 
 /// `cluster.lock`, which the front end stores.
@@ -46,7 +46,7 @@ pub trait LockFile: Send + Sync {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reviewed {
+pub struct ReviewedPlan {
     pub number: String,
     /// The saved plan, if it was found.
     pub text: Option<String>,
@@ -57,7 +57,7 @@ pub struct Reviewed {
 impl RunConfig {
     /// Reads the current contents of `cluster.lock`.
     #[must_use]
-    pub fn known(&self) -> Option<KnownCluster> {
+    pub fn known_cluster(&self) -> Option<KnownCluster> {
         self.lock.as_ref()?.read()
     }
 
@@ -73,13 +73,13 @@ impl RunConfig {
 
     /// Whether the run may change nodes once the user approves.
     #[must_use]
-    pub fn changes(&self) -> bool {
+    pub fn is_mutating(&self) -> bool {
         matches!(self.intent, Intent::Up | Intent::Reset)
     }
 
     /// Builds the run's first event.
     #[must_use]
-    pub fn started(&self, frame: &str) -> RunStarted {
+    pub fn start_event(&self, frame: &str) -> RunStarted {
         let identity = Identity::predict(&self.cluster);
         let members = self.cluster.members.iter().filter_map(|m| {
             let id = *identity.members.get(&m.name)?;
@@ -88,7 +88,7 @@ impl RunConfig {
         RunStarted {
             format: FORMAT,
             quorate: env!("CARGO_PKG_VERSION").to_owned(),
-            at: self.at.clone(),
+            at: self.started_at.clone(),
             intent: self.intent,
             practice: self.practice,
             cluster: self.cluster.name.clone(),

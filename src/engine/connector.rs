@@ -5,16 +5,16 @@ pub mod ssh;
 use crate::{
     cluster::Member,
     event::Finding,
-    ssh::{Cancel, Host, connect::With},
+    ssh::{Cancel, Host, connect::AuthMethod},
 };
 
 /// A connection to a node.
 pub struct Connection {
     pub host: Box<dyn Host>,
     pub user: String,
-    pub with: With,
+    pub auth_method: AuthMethod,
     /// How root privileges are obtained, for display: for example, "sudo".
-    pub root: String,
+    pub root_method: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct ConnectFailure {
     /// A lower-case clause, such as "the host key has changed".
     pub reason: String,
     /// The node did not respond, so a retry may succeed.
-    pub again: bool,
+    pub retryable: bool,
     pub finding: Finding,
 }
 

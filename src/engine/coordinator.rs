@@ -17,12 +17,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use self::output::Outputs;
+use self::output::OutputBatcher;
 use super::{
     config::RunConfig,
     connector::Connector,
     etcd::quorum_monitor,
-    job::{Done, Job},
+    job::{Job, JobResult},
     message::Message,
     scheduler::{NextAction, manual_step, progress, progress::RunProgress, schedule},
     worker::Worker,
@@ -30,16 +30,16 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, RunEvent, RunState, Severity, Stamped, Step},
-    plan::{Kind, Reconciler},
+    plan::{ChangeKind, Reconciler},
     ssh::{Cancel, frame},
     steps::Facts,
 };
 
 /// The receive timeout when no timer is pending.
-const IDLE: Duration = Duration::from_hours(1);
+const IDLE_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// How long to wait for members that are just starting, or electing a leader, before anything is planned.
-const STARTING: Duration = Duration::from_secs(10);
+const STARTUP_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 /// Owns the state of a run, and emits all its events.
 pub(super) struct Coordinator {
@@ -48,10 +48,10 @@ pub(super) struct Coordinator {
     /// The last survey of each node, even if it is out of date.
     surveyed: BTreeMap<MemberName, Facts>,
     state: RunState,
-    began: Instant,
+    started_at: Instant,
     events: Sender<Stamped>,
     workers: BTreeMap<MemberName, (Sender<Job>, JoinHandle<()>)>,
-    outputs: Outputs,
+    outputs: OutputBatcher,
     /// Stops the quorum monitor, once it has been started.
     monitor: Option<Cancel>,
     /// When to check the user's work again.
@@ -72,7 +72,7 @@ pub(super) struct Coordinator {
     surveyed_at: Option<Instant>,
     drill: Option<drill::Drill>,
     /// Kept for starting the drill's clients.
-    connect: Option<Arc<dyn Connector>>,
+    connector: Option<Arc<dyn Connector>>,
     inbox: Option<SyncSender<Message>>,
 }
 
@@ -83,10 +83,10 @@ impl Coordinator {
             config,
             surveyed: BTreeMap::new(),
             state: RunState::default(),
-            began: Instant::now(),
+            started_at: Instant::now(),
             events,
             workers: BTreeMap::new(),
-            outputs: Outputs::default(),
+            outputs: OutputBatcher::default(),
             monitor: None,
             next_check: None,
             verdict: None,
@@ -97,7 +97,7 @@ impl Coordinator {
             overview: None,
             surveyed_at: None,
             drill: None,
-            connect: None,
+            connector: None,
             inbox: None,
         }
     }
@@ -110,31 +110,32 @@ impl Coordinator {
         inbox: &SyncSender<Message>,
         messages: &Receiver<Message>,
     ) {
-        self.tell(RunEvent::RunStarted(self.config.started(&format!(
+        self.emit(RunEvent::RunStarted(self.config.start_event(&format!(
             "{}TEXT{}",
-            frame::BEFORE,
-            frame::AFTER
+            frame::PROLOGUE,
+            frame::EPILOGUE
         ))));
         if self.start_workers(connector, cancel, inbox).is_err() {
-            self.tell(RunEvent::RunEnded { ended: Ended::Incomplete });
+            self.emit(RunEvent::RunEnded { ended: Ended::Incomplete });
             return;
         }
-        (self.connect, self.inbox) = (Some(Arc::clone(connector)), Some(inbox.clone()));
+        (self.connector, self.inbox) = (Some(Arc::clone(connector)), Some(inbox.clone()));
         let first = self.config.steps().first().copied().unwrap_or(Step::Preflight);
         for member in self.config.cluster.members.clone() {
-            self.tell(RunEvent::StepStarted { node: member.name, step: first });
+            self.emit(RunEvent::StepStarted { node: member.name, step: first });
         }
-        while !(self.hand_out_jobs() && self.is_over()) {
-            self.measure_quorum(connector, inbox);
-            let due = self.outputs.due().into_iter().chain(self.next_check).min();
-            let wait = due.map_or(IDLE, |due| due.saturating_duration_since(Instant::now()));
+        while !(self.dispatch_jobs() && self.is_over()) {
+            self.update_quorum_monitor(connector, inbox);
+            let due = self.outputs.next_deadline().into_iter().chain(self.next_check).min();
+            let wait =
+                due.map_or(IDLE_TIMEOUT, |due| due.saturating_duration_since(Instant::now()));
             match messages.recv_timeout(wait) {
                 Ok(message) => self.handle(message),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => break,
             }
             let due = self.outputs.take_due(Instant::now());
-            self.tell_all(due);
+            self.emit_all(due);
             self.check_again(Instant::now());
             let should_stop = self.state.stopping || (self.leaving && self.verdict.is_none());
             if should_stop {
@@ -149,7 +150,7 @@ impl Coordinator {
             monitor.cancel();
         }
         let ended = self.verdict.unwrap_or(Ended::Incomplete);
-        self.tell(RunEvent::RunEnded { ended });
+        self.emit(RunEvent::RunEnded { ended });
         for (jobs, thread) in std::mem::take(&mut self.workers).into_values() {
             drop(jobs);
             let _ = thread.join();
@@ -162,11 +163,11 @@ impl Coordinator {
         if self.verdict.is_none() {
             let ended = self.evaluate();
             self.verdict = Some(ended);
-            if self.config.stays && !self.leaving {
-                self.tell(RunEvent::Judged { ended });
+            if self.config.keep_open && !self.leaving {
+                self.emit(RunEvent::Judged { ended });
             }
         }
-        !self.config.stays || (self.leaving && self.drill.is_none())
+        !self.config.keep_open || (self.leaving && self.drill.is_none())
     }
 
     fn start_workers(
@@ -194,14 +195,18 @@ impl Coordinator {
     /// Schedules another check of the manual steps, if the timer has expired.
     fn check_again(&mut self, now: Instant) {
         if self.next_check.is_some_and(|due| due <= now) {
-            self.next_check = self.run.check_again().then(|| now + manual_step::EVERY);
+            self.next_check = self.run.check_again().then(|| now + manual_step::POLL_INTERVAL);
         }
     }
 
     /// Runs the quorum monitor while members start.
-    fn measure_quorum(&mut self, connector: &Arc<dyn Connector>, inbox: &SyncSender<Message>) {
+    fn update_quorum_monitor(
+        &mut self,
+        connector: &Arc<dyn Connector>,
+        inbox: &SyncSender<Message>,
+    ) {
         let starting = |progress: &progress::NodeProgress| {
-            progress.starts_etcd() || progress.is_doing_by_hand(Step::Start)
+            progress.is_starting_etcd() || progress.is_in_manual_step(Step::Start)
         };
         let starting = self.run.nodes.values().any(starting);
         match &self.monitor {
@@ -222,7 +227,7 @@ impl Coordinator {
     }
 
     /// Dispatches all runnable jobs. Returns `true` if no work remains.
-    fn hand_out_jobs(&mut self) -> bool {
+    fn dispatch_jobs(&mut self) -> bool {
         loop {
             self.evaluate_surveys();
             let next = schedule(&self.config, &self.run);
@@ -236,26 +241,26 @@ impl Coordinator {
             for (node, next) in next {
                 let events = match next {
                     NextAction::PlanStep => self.run.plan_step(&self.config, &node),
-                    NextAction::EndStep(outcome) => self.run.end(&node, outcome),
+                    NextAction::EndStep(outcome) => self.run.end_step(&node, outcome),
                     NextAction::GoTo(step) => {
                         if let Some(progress) = self.run.nodes.get_mut(&node) {
                             progress.go_to(step);
                         }
                         Vec::new()
                     }
-                    NextAction::BeginByHand(step) => {
-                        self.run.begin_by_hand(&self.config, &node, step)
+                    NextAction::BeginManualStep(step) => {
+                        self.run.begin_manual_step(&self.config, &node, step)
                     }
                     NextAction::Job(job) => {
                         jobs.push((node, job));
                         Vec::new()
                     }
                 };
-                self.tell_all(events);
+                self.emit_all(events);
             }
             self.run.mark_busy(&jobs);
             for (node, job) in jobs {
-                if job.changes() {
+                if job.is_mutating() {
                     self.changing.insert(node.clone());
                 }
                 if let Some((worker, _)) = self.workers.get(&node) {
@@ -270,7 +275,7 @@ impl Coordinator {
 
     /// Whether the run waits for the user to confirm the plan or allow more steps.
     fn waits_for_user(&self) -> bool {
-        if self.run.stopping || !self.run.cleared || !self.config.changes() {
+        if self.run.stopping || !self.run.preflight_passed || !self.config.is_mutating() {
             return false;
         }
         if self.run.nodes.values().any(progress::NodeProgress::has_open_manual_step) {
@@ -283,18 +288,18 @@ impl Coordinator {
     }
 
     /// Whether the grace period for starting members is still running.
-    fn is_patient(&mut self) -> bool {
+    fn in_grace_period(&mut self) -> bool {
         // Before etcd 3.5, members at outdated addresses keep forcing elections. Wait longer, to
         // catch a moment with a leader.
         let moved = self.run.nodes.keys().any(|node| self.run.has_moved(&self.config, node));
-        let limit = if moved { 4 * STARTING } else { STARTING };
+        let limit = if moved { 4 * STARTUP_GRACE_PERIOD } else { STARTUP_GRACE_PERIOD };
         self.surveyed_at.get_or_insert_with(Instant::now).elapsed() < limit
     }
 
     /// Once all nodes were surveyed: reports problems, and decides whether the run can continue.
     fn evaluate_surveys(&mut self) {
         let busy = self.run.nodes.values().any(|progress| progress.busy);
-        if self.run.cleared
+        if self.run.preflight_passed
             || self.overview.is_some()
             || busy
             || !self.run.all_past(Step::Preflight)
@@ -302,45 +307,45 @@ impl Coordinator {
             return;
         }
         let Some(overview) = self.assess() else { return };
-        let (expiry, mut findings) = super::evaluate::before(&self.config, &overview);
+        let (expiry, mut findings) = super::evaluate::before_run(&self.config, &overview);
         findings.extend(super::evaluate::differs_from_review(&self.config, &overview));
-        if self.run.is_kept_out() {
+        if self.run.has_lock_conflict() {
             // Another run is changing the nodes, so the findings may be stale.
             findings.clear();
         }
         if let Some(observation) = expiry {
-            self.tell(RunEvent::Seen { what: observation });
+            self.emit(RunEvent::Seen { what: observation });
         }
         let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
         for finding in findings {
             let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
-            self.tell(RunEvent::Found { finding });
+            self.emit(RunEvent::Found { finding });
             if let Some(node) = node {
                 self.compare(node, None);
             }
         }
         if self.config.intent == Intent::Up {
             stop |= overview.plan.refusal().is_some();
-            self.run.reconciles = !overview.plan.has(Kind::SetUp);
+            self.run.reconciles = !overview.plan.has(ChangeKind::SetUp);
         }
         if self.run.reconciles {
             // The planner has already accounted for unreachable nodes.
             self.run.absent = self.run.unreachable().into_iter().filter(|_| !stop).collect();
         }
         let all_passed = self.run.all_ended(Step::Preflight);
-        self.run.cleared = !self.config.changes() || (all_passed && !stop);
-        if self.run.cleared && self.config.changes() {
+        self.run.preflight_passed = !self.config.is_mutating() || (all_passed && !stop);
+        if self.run.preflight_passed && self.config.is_mutating() {
             if self.run.reconciles {
                 self.review_changes(&overview);
             }
             if self.config.intent == Intent::Up {
-                self.tell(super::evaluate::numbered(&self.config, &overview));
+                self.emit(super::evaluate::numbered_plan(&self.config, &overview));
             }
-            self.tell(RunEvent::Ready);
-            if self.config.go {
-                self.tell(RunEvent::Went);
+            self.emit(RunEvent::Ready);
+            if self.config.approved {
+                self.emit(RunEvent::Went);
             }
-        } else if !self.run.cleared {
+        } else if !self.run.preflight_passed {
             // The run is refused before the first change.
             self.run.stopping = true;
         }
@@ -348,57 +353,57 @@ impl Coordinator {
     }
 
     fn handle(&mut self, message: Message) {
-        if let Message::Done(node, ..) = &message {
+        if let Message::JobFinished(node, ..) = &message {
             self.changing.remove(node);
         }
         match message {
             Message::Event(event) => {
                 if let RunEvent::TaskEnded { node, .. } | RunEvent::TaskUndone { node, .. } = &event
                 {
-                    let output = self.outputs.end(node);
-                    self.tell_all(output);
+                    let output = self.outputs.flush(node);
+                    self.emit_all(output);
                 }
-                self.tell(event.clone());
+                self.emit(event.clone());
                 if let RunEvent::Drill { what: drill_event } = &event {
-                    self.drill_saw(drill_event);
+                    self.handle_drill_event(drill_event);
                 }
             }
             Message::Line(node, task, line) => {
-                self.outputs.line(&node, &task, line, Instant::now());
+                self.outputs.push_line(&node, &task, line, Instant::now());
             }
-            Message::Done(node, result, _) if self.drill_done(&node, &result) => {}
+            Message::JobFinished(node, result, _) if self.handle_drill_result(&node, &result) => {}
             Message::Resurveyed(node, facts, resolves) => {
                 self.surveyed.insert(node.clone(), *facts);
                 self.compare(node, resolves);
             }
-            Message::Done(node, result, took_ms) => {
-                if let Done::Surveyed(facts) = &result {
+            Message::JobFinished(node, result, took_ms) => {
+                if let JobResult::Surveyed(facts) = &result {
                     self.surveyed.insert(node.clone(), (**facts).clone());
                 }
                 let events = self.run.apply_report(&self.config, &node, result, took_ms);
-                self.tell_all(events);
+                self.emit_all(events);
             }
-            Message::Order(command) => self.handle_order(command),
+            Message::Command(command) => self.handle_command(command),
         }
     }
 
     fn evaluate(&mut self) -> Ended {
-        let (findings, ended) = super::evaluate::after(&self.config, &self.run, &self.state);
+        let (findings, ended) = super::evaluate::after_run(&self.config, &self.run, &self.state);
         let summary = self.summary().filter(|_| ended == Ended::Incomplete);
         for finding in findings.into_iter().chain(summary) {
-            self.tell(RunEvent::Found { finding });
+            self.emit(RunEvent::Found { finding });
         }
         ended
     }
 
-    fn tell_all(&mut self, events: impl IntoIterator<Item = RunEvent>) {
+    fn emit_all(&mut self, events: impl IntoIterator<Item = RunEvent>) {
         for event in events {
-            self.tell(event);
+            self.emit(event);
         }
     }
 
-    fn tell(&mut self, event: RunEvent) {
-        let ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
+    fn emit(&mut self, event: RunEvent) {
+        let ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.update_lock(&event);
         self.state.apply(ms, &event);
         // Without a listener, the run still comes to a safe end.

@@ -19,7 +19,7 @@ use std::{
 use super::{
     config::RunConfig,
     connector::Connector,
-    etcd::{NoAnswer, connection::EtcdConnection, identity::Identity},
+    etcd::{RequestError, connection::EtcdConnection, identity::TlsIdentity},
     message::Message,
 };
 use crate::{
@@ -32,35 +32,35 @@ use crate::{
     steps::training::drill,
 };
 
-const EVERY: Duration = Duration::from_millis(100);
+const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
 /// Short, because a request forwarded to a stopped leader never gets a response.
-const LIMIT: Duration = Duration::from_millis(400);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
 
 /// A client's main loop. Returns when the connection is lost or the drill ends.
-type Act = fn(&Shared, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>;
+type ClientLoop = fn(&ClientContext, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>;
 
 /// State shared by the client threads.
-struct Shared {
+struct ClientContext {
     config: RunConfig,
     version: EtcdVersion,
     prefix: String,
-    connect: Arc<dyn Connector>,
+    connector: Arc<dyn Connector>,
     reports: SyncSender<Message>,
     cancel: Cancel,
     /// Once set, writing stops and all writes are read back through this member.
-    finish: Mutex<Option<MemberName>>,
+    verify_through: Mutex<Option<MemberName>>,
     /// The number of acknowledged writes, which is also the next sequence number.
     acked: AtomicU64,
-    due: AtomicU64,
+    writes_due: AtomicU64,
     written: AtomicU64,
-    read: AtomicU64,
-    plain: AtomicU64,
-    wrong: AtomicU64,
+    linearizable_reads: AtomicU64,
+    serializable_reads: AtomicU64,
+    mismatched_reads: AtomicU64,
 }
 
 /// The threads of a drill.
 pub(super) struct Clients {
-    shared: Arc<Shared>,
+    shared: Arc<ClientContext>,
     threads: Vec<JoinHandle<()>>,
 }
 
@@ -77,20 +77,20 @@ impl Clients {
         reports: SyncSender<Message>,
     ) -> std::io::Result<Self> {
         let prefix = format!("{}{}/", drill::PREFIX, config.nonce);
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(ClientContext {
             config: config.clone(),
             version,
             prefix: prefix.clone(),
-            connect: connector,
+            connector,
             reports,
             cancel: Cancel::default(),
-            finish: Mutex::default(),
+            verify_through: Mutex::default(),
             acked: AtomicU64::new(0),
-            due: AtomicU64::new(0),
+            writes_due: AtomicU64::new(0),
             written: AtomicU64::new(0),
-            read: AtomicU64::new(0),
-            plain: AtomicU64::new(0),
-            wrong: AtomicU64::new(0),
+            linearizable_reads: AtomicU64::new(0),
+            serializable_reads: AtomicU64::new(0),
+            mismatched_reads: AtomicU64::new(0),
         });
         let others: Vec<_> =
             config.cluster.members.iter().filter(|m| m.name != *avoid).cloned().collect();
@@ -98,36 +98,36 @@ impl Clients {
         let (Some(writer), Some(reader), Some(leader_monitor)) = (nth(0), nth(1), nth(2)) else {
             return Err(std::io::Error::other("no other member"));
         };
-        shared.tell(Drilled::Began {
+        shared.emit(Drilled::Began {
             writer: writer.name.clone(),
             reader: reader.name.clone(),
             prefix,
-            back_s: drill::BACK_S,
+            back_s: drill::RESTART_AFTER_SECS,
         });
-        let clients: [(&str, Member, Act); 3] = [
+        let clients: [(&str, Member, ClientLoop); 3] = [
             ("writer", writer, writer::write),
             ("reader", reader, reader::read),
-            ("leader_monitor", leader_monitor, leader_monitor::look),
+            ("leader_monitor", leader_monitor, leader_monitor::poll),
         ];
         let mut threads = Vec::new();
         for (name, member, client_loop) in clients {
             let shared = Arc::clone(&shared);
-            let run = move || shared.connected(name, &member, client_loop);
+            let run = move || shared.run_client(name, &member, client_loop);
             threads.push(thread::Builder::new().name(format!("drill-{name}")).spawn(run)?);
         }
         let pulse = Arc::clone(&shared);
-        let run = move || pulse.pulse();
+        let run = move || pulse.emit_pulses();
         threads.push(thread::Builder::new().name("drill-pulse".to_owned()).spawn(run)?);
         Ok(Self { shared, threads })
     }
 
     /// Stops writing, verifies all writes through the given member, and deletes the drill's keys.
     pub(super) fn finish(&self, through: MemberName) {
-        *self.shared.finish.lock().unwrap_or_else(PoisonError::into_inner) = Some(through);
+        *self.shared.verify_through.lock().unwrap_or_else(PoisonError::into_inner) = Some(through);
     }
 
     /// Cancels and joins all threads.
-    pub(super) fn end(self) {
+    pub(super) fn shut_down(self) {
         self.shared.cancel.cancel();
         for thread in self.threads {
             // The panic hook has already reported any panic.
@@ -136,38 +136,40 @@ impl Clients {
     }
 }
 
-impl Shared {
-    fn tell(&self, event: Drilled) {
+impl ClientContext {
+    fn emit(&self, event: Drilled) {
         // The channel closes only during shutdown.
         let _ = self.reports.send(Message::Event(RunEvent::Drill { what: event }));
     }
 
     fn finishing(&self) -> Option<MemberName> {
-        self.finish.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.verify_through.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Runs a client on its own SSH connection, and reconnects whenever that is lost.
-    fn connected(
+    fn run_client(
         &self,
         name: &str,
         member: &Member,
         client_loop: impl Fn(&Self, &Member, &mut dyn Host, &TlsClient) -> Result<(), HostError>,
     ) {
-        let identity = Identity::of(&self.config.vault, &member.name);
+        let identity = TlsIdentity::for_member(&self.config.vault, &member.name);
         let Some(Ok(identity)) = identity else { return };
-        let tls = identity.on(CLIENT_PORT);
+        let tls = identity.for_port(CLIENT_PORT);
         while !self.cancel.is_cancelled() {
-            match self.connect.connect(member, &self.cancel) {
+            match self.connector.connect(member, &self.cancel) {
                 Ok(mut connection) => {
                     if client_loop(self, member, connection.host.as_mut(), tls).is_ok() {
                         return;
                     }
                 }
                 // Once writing has begun, the pulse events reveal a disconnected client.
-                Err(failure) if self.due.load(SeqCst) == 0 && !self.cancel.is_cancelled() => {
+                Err(failure)
+                    if self.writes_due.load(SeqCst) == 0 && !self.cancel.is_cancelled() =>
+                {
                     let (node, reason) = (&member.name, &failure.reason);
                     let message = format!("The {name} cannot connect to {node} yet: {reason}.");
-                    self.tell(Drilled::Failed { says: message });
+                    self.emit(Drilled::Failed { says: message });
                 }
                 Err(_) => {}
             }
@@ -177,18 +179,18 @@ impl Shared {
         }
     }
 
-    fn pulse(&self) {
-        while !self.cancel.sleep(EVERY) {
-            if self.due.load(SeqCst) == 0 {
+    fn emit_pulses(&self) {
+        while !self.cancel.sleep(REQUEST_INTERVAL) {
+            if self.writes_due.load(SeqCst) == 0 {
                 continue;
             }
-            let waiting = self.due.load(SeqCst).saturating_sub(self.acked.load(SeqCst));
-            self.tell(Drilled::Pulse(Pulse {
+            let waiting = self.writes_due.load(SeqCst).saturating_sub(self.acked.load(SeqCst));
+            self.emit(Drilled::Pulse(Pulse {
                 written: self.written.swap(0, SeqCst),
                 waiting,
-                read: self.read.swap(0, SeqCst),
-                plain: self.plain.swap(0, SeqCst),
-                wrong: self.wrong.swap(0, SeqCst),
+                read: self.linearizable_reads.swap(0, SeqCst),
+                plain: self.serializable_reads.swap(0, SeqCst),
+                wrong: self.mismatched_reads.swap(0, SeqCst),
             }));
         }
     }
@@ -207,9 +209,16 @@ fn connect<'a>(
     tls: &TlsClient,
     address: Address,
 ) -> Result<Option<EtcdConnection<'a>>, HostError> {
-    match EtcdConnection::open(host, tls, SocketAddr::new(address.ip(), CLIENT_PORT), LIMIT) {
+    match EtcdConnection::open(
+        host,
+        tls,
+        SocketAddr::new(address.ip(), CLIENT_PORT),
+        REQUEST_TIMEOUT,
+    ) {
         Ok(connection) => Ok(Some(connection)),
-        Err(NoAnswer::Node(error @ (HostError::Lost { .. } | HostError::Cancelled))) => Err(error),
+        Err(RequestError::Node(error @ (HostError::Lost { .. } | HostError::Cancelled))) => {
+            Err(error)
+        }
         Err(_) => Ok(None),
     }
 }

@@ -8,4 +8,4 @@ pub mod identity;
 pub mod quorum_monitor;
 pub(crate) mod response;
 
-pub use self::error::NoAnswer;
+pub use self::error::RequestError;

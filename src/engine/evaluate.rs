@@ -7,9 +7,9 @@ use crate::{
     engine::{
         config::RunConfig,
         diagnose::failures,
+        is_success,
         observe::tls,
-        scheduler::progress::{RunProgress, WriteProof},
-        went_well,
+        scheduler::progress::{RunProgress, WriteCheck},
     },
     event::{
         Ended, Finding, Intent, MemberPlan, Observation, RunEvent, RunState, Severity, StepOutcome,
@@ -17,7 +17,7 @@ use crate::{
     },
     findings,
     pki::{Bundle, Need, inspect::BadBundle},
-    plan::{Kind, Plan, Reason, Rules},
+    plan::{ChangeKind, Plan, Reason, Rules},
     steps,
     steps::{
         Facts, NodeContext, preflight, reconcile,
@@ -38,8 +38,8 @@ pub struct Overview {
 impl Overview {
     #[must_use]
     pub fn new(config: &RunConfig, mut facts: BTreeMap<MemberName, Facts>) -> Self {
-        let known = config.known();
-        let digest = FileVersion::digest(&config.cluster, config.vault.materials());
+        let known = config.known_cluster();
+        let digest = FileVersion::digest(&config.cluster, config.vault.node_files());
         let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut facts);
         Self { plan: assessment.plan(), facts, assessment, known }
     }
@@ -51,7 +51,7 @@ impl Overview {
     /// Converts the planner's reason for stopping into a finding.
     #[must_use]
     pub fn explain(&self, config: &RunConfig, reason: Reason) -> Finding {
-        let users = config.vault.materials().values().filter_map(tls::client_name);
+        let users = config.vault.node_files().values().filter_map(tls::client_name);
         let users: Vec<_> = users.collect();
         let lock = config.lock.as_ref().map(|lock| lock.path());
         let local = reconcile::LocalNames { users: &users, lock: lock.as_deref() };
@@ -74,18 +74,20 @@ impl Overview {
 
     /// Explains why the plan ends early, unless another finding already does. The result is only a
     /// warning if the plan can still make progress.
-    fn left(&self, config: &RunConfig, found: &[Finding]) -> Option<Finding> {
-        let reason = self.plan.left?;
+    fn explain_blocker(&self, config: &RunConfig, found: &[Finding]) -> Option<Finding> {
+        let reason = self.plan.blocker?;
         let is_reported = match reason {
             Reason::NotAnswering { .. } | Reason::NotReached(_) => true,
-            Reason::SomeoneElses { .. } => found.iter().any(|f| f.severity == Severity::Stop),
-            Reason::Unclear(Some(_)) => self.assessment.existing.is_none() || !config.changes(),
-            Reason::ConfirmCluster(_) | Reason::Disconnected => !config.changes(),
+            Reason::ForeignData { .. } => found.iter().any(|f| f.severity == Severity::Stop),
+            Reason::DataUnknown(Some(_)) => {
+                self.assessment.existing.is_none() || !config.is_mutating()
+            }
+            Reason::ConfirmCluster(_) | Reason::Disconnected => !config.is_mutating(),
             _ => false,
         };
         let finding = (!is_reported).then(|| self.explain(config, reason))?;
-        let stops =
-            self.plan.refusal().is_some() && (config.changes() || finding.id != "cannot-change");
+        let stops = self.plan.refusal().is_some()
+            && (config.is_mutating() || finding.id != "cannot-change");
         Some(if stops { finding } else { finding.look() })
     }
 }
@@ -100,49 +102,50 @@ fn inputs<'a>(
 
 /// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
 #[must_use]
-pub fn before(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
+pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
     let Overview { facts, assessment, plan, .. } = overview;
     let bundles = bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
     let mut found =
-        reconcile::findings(overview.inputs(config), assessment, facts, plan, config.changes());
+        reconcile::findings(overview.inputs(config), assessment, facts, plan, config.is_mutating());
     match config.intent {
         Intent::Members => return (expiry, Vec::new()),
         // A reset must not stop an etcd that belongs to another cluster.
         Intent::Reset => {
-            found.extend(overview.left(config, &found));
+            found.extend(overview.explain_blocker(config, &found));
             found.retain(|f| matches!(f.id.as_str(), "foreign-etcd" | "unknown-cluster"));
             return (expiry, found);
         }
         Intent::Up | Intent::Check => {}
     }
-    let nodes = || NodeContext::all(&config.cluster, config.vault.materials(), facts);
-    found.extend(nodes().flat_map(|node| preflight::node(&node)));
+    let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), facts);
+    found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
     found.extend(reconcile::preflight(nodes()));
-    found.extend(certificates(config, &bundles, facts));
+    found.extend(check_certificates(config, &bundles, facts));
     found.extend(steps::install::tarball::findings(
         &config.cluster,
-        config.vault.materials(),
+        config.vault.node_files(),
         facts,
     ));
-    found.extend(steps::across(&config.cluster, facts));
-    (expiry, overview.left(config, &found).into_iter().chain(found).collect())
+    found.extend(steps::check_across_nodes(&config.cluster, facts));
+    (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
 
 /// Describes the existing cluster, if its members or IDs differ from those the file predicts.
 #[must_use]
-pub fn changed_since(config: &RunConfig, overview: &Overview) -> Option<Observation> {
+pub fn existing_cluster(config: &RunConfig, overview: &Overview) -> Option<Observation> {
     let existing = overview.assessment.existing.as_ref()?;
     let calculated = Identity::predict(&config.cluster);
     let survivor = overview.plan.survivor().and_then(|index| config.cluster.members.get(index));
-    let removes =
-        |id| overview.plan.changes.iter().any(|c| c.kind == Kind::Remove && c.about == Some(id));
+    let removes = |id| {
+        overview.plan.changes.iter().any(|c| c.kind == ChangeKind::Remove && c.about == Some(id))
+    };
     let members = config.cluster.members.iter().filter_map(|m| {
         let id = match existing.role(&m.name).entry() {
             _ if survivor.is_some_and(|survivor| survivor.name != m.name) => return None,
             // The node will rejoin with a new member ID.
-            Some(id) if config.changes() && removes(id) => return None,
+            Some(id) if config.is_mutating() && removes(id) => return None,
             Some(id) => id,
             None if existing.members.is_some() => return None,
             // Without a quorum, the member list is unknown.
@@ -159,7 +162,7 @@ pub fn changed_since(config: &RunConfig, overview: &Overview) -> Option<Observat
 
 /// The plan with its number, as `quorate plan --live` shows it for a review.
 #[must_use]
-pub fn numbered(config: &RunConfig, overview: &Overview) -> RunEvent {
+pub fn numbered_plan(config: &RunConfig, overview: &Overview) -> RunEvent {
     current_plan(config, overview, |plan| RunEvent::Numbered {
         plan: plan.number(),
         text: plan.ticket(),
@@ -195,25 +198,25 @@ fn current_plan<T>(
 ) -> T {
     // A reviewed plan covers only the file, not what the user asked for on top of it.
     let reviewed =
-        |facts: &Facts| Facts { aside_agreed: false, request: Arc::default(), ..facts.clone() };
+        |facts: &Facts| Facts { may_move_aside: false, request: Arc::default(), ..facts.clone() };
     let facts =
         overview.facts.iter().map(|(name, facts)| (name.clone(), reviewed(facts))).collect();
-    let materials = config.vault.materials();
-    let text = PlanText::new(&config.cluster, materials, &facts, Basis::Asked);
+    let materials = config.vault.node_files();
+    let text = PlanText::new(&config.cluster, materials, &facts, Basis::Surveyed);
     read(&text.with_changes(materials, &facts, &overview.assessment, overview.plan.clone()))
 }
 
 /// Checks each member's certificate against its node's clock, merging identical findings.
-fn certificates(
+fn check_certificates(
     config: &RunConfig,
-    bundles: &[Read<'_>],
+    bundles: &[MemberBundle<'_>],
     facts: &BTreeMap<MemberName, Facts>,
 ) -> Vec<Finding> {
     let mut found: Vec<(Finding, Vec<&str>)> = Vec::new();
     for bundle in bundles {
         let name = &bundle.0.name;
         let skew_secs = facts.get(name).map_or(0, |f| f.ahead_ms / 1000);
-        for finding in certificate(config, bundle, config.at_unix + skew_secs) {
+        for finding in check_certificate(config, bundle, config.started_unix + skew_secs) {
             let name = name.as_str();
             match found.iter_mut().find(|(known, _)| known.says == finding.says) {
                 Some((_, names)) => names.push(name),
@@ -221,7 +224,7 @@ fn certificates(
             }
         }
     }
-    let clients = client_certificate(config).into_iter();
+    let clients = check_client_certificate(config).into_iter();
     found.extend(clients.map(|finding| (finding, vec!["the operator"])));
     found
         .into_iter()
@@ -238,26 +241,26 @@ fn certificates(
 }
 
 /// Checks the nodes' client certificate, if clients have a separate CA.
-fn client_certificate(config: &RunConfig) -> Vec<Finding> {
+fn check_client_certificate(config: &RunConfig) -> Vec<Finding> {
     let first = config.cluster.members.first().map(|member| &member.name);
     let Some((name, (client, key))) = first.and_then(|n| Some((n, config.vault.client(n)?))) else {
         return Vec::new();
     };
     let found = match Bundle::read(client.ca.as_bytes(), client.cert.as_bytes(), key) {
         Ok(bundle) => {
-            let rows = bundle.inspect_client(config.at_unix).into_iter();
+            let rows = bundle.inspect_client(config.started_unix).into_iter();
             rows.filter_map(|row| failures::certificate(name, row)).collect()
         }
-        Err(error) => vec![failures::unreadable(name, error.to_string())],
+        Err(error) => vec![failures::unreadable_certificate(name, error.to_string())],
     };
     let cause = "The nodes connect to etcd with it.";
     found.into_iter().map(|f| Finding { node: None, cause: cause.to_owned(), ..f }).collect()
 }
 
 /// A member and the result of parsing its certificate files.
-type Read<'a> = (&'a Member, Result<Bundle, BadBundle>);
+type MemberBundle<'a> = (&'a Member, Result<Bundle, BadBundle>);
 
-fn bundles(config: &RunConfig) -> Vec<Read<'_>> {
+fn bundles(config: &RunConfig) -> Vec<MemberBundle<'_>> {
     let parsed = config.cluster.members.iter().filter_map(|member| {
         let (files, key) = config.vault.tls(&member.name)?;
         Some((member, Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key)))
@@ -265,13 +268,17 @@ fn bundles(config: &RunConfig) -> Vec<Read<'_>> {
     parsed.collect()
 }
 
-fn certificate(config: &RunConfig, (member, bundle): &Read<'_>, now_unix: i64) -> Vec<Finding> {
+fn check_certificate(
+    config: &RunConfig,
+    (member, bundle): &MemberBundle<'_>,
+    now_unix: i64,
+) -> Vec<Finding> {
     let name = &member.name;
     let bundle = match bundle {
         Ok(bundle) => bundle,
-        Err(error) => return vec![failures::unreadable(name, error.to_string())],
+        Err(error) => return vec![failures::unreadable_certificate(name, error.to_string())],
     };
-    let soon_days = config.soon_days;
+    let soon_days = config.expiry_warning_days;
     let need = Need { soon_days, ..Need::member(name.clone(), member.address.ip()) };
     let rows = bundle.inspect(&need, now_unix).into_iter();
     rows.filter_map(|row| failures::certificate(name, row)).collect()
@@ -279,10 +286,10 @@ fn certificate(config: &RunConfig, (member, bundle): &Read<'_>, now_unix: i64) -
 
 /// Returns the findings of verification and the outcome of the run.
 #[must_use]
-pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
-    let verified = run.nodes.values().any(|progress| progress.proved);
+pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
+    let verified = run.nodes.values().any(|progress| progress.verified);
     let mut found = if verified { verify::findings(state) } else { Vec::new() };
-    if config.intent == Intent::Up && run.cleared && !run.reconciles {
+    if config.intent == Intent::Up && run.preflight_passed && !run.reconciles {
         found.extend(reconcile::ignored_settings(
             run.nodes.values().filter_map(|node| node.facts.as_ref()),
         ));
@@ -290,9 +297,10 @@ pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Fi
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));
     let last = config.steps().last();
     let participants =
-        run.nodes.iter().filter(|(name, _)| config.changes() || !run.is_outside(name));
+        run.nodes.iter().filter(|(name, _)| config.is_mutating() || !run.is_outside(name));
     let completed = participants.map(|(_, progress)| progress).all(|progress| {
-        last.and_then(|step| progress.ended.get(step)).is_some_and(|o| went_well(config.intent, *o))
+        last.and_then(|step| progress.ended.get(step))
+            .is_some_and(|o| is_success(config.intent, *o))
     });
     // Findings emitted while querying the members also fail verification.
     let fails_verification = |f: &Finding| matches!(f.id.as_str(), "no-answer" | "restarted");
@@ -301,7 +309,7 @@ pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Fi
         && !found.iter().any(|f| f.severity == Severity::Stop);
     // With authentication enabled, even a healthy cluster denies the test write.
     let write_verified =
-        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::sees_all(state);
+        state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
     let is_informational = |f: &Finding| matches!(f.id.as_str(), "etcd-users" | "release-kept");
     let has_warnings = found.iter().chain(&state.findings).any(|f| !is_informational(f));
     let differs = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Differs));
@@ -315,10 +323,10 @@ pub fn after(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Fi
         ));
     }
     let ended = match config.intent {
-        _ if !run.cleared && config.changes() && !state.stopping => Ended::Refused,
-        _ if run.came_second() => Ended::Refused,
+        _ if !run.preflight_passed && config.is_mutating() && !state.stopping => Ended::Refused,
+        _ if run.lost_lock_race() => Ended::Refused,
         Intent::Up
-            if run.write_proof == WriteProof::Over
+            if run.write_check == WriteCheck::Finished
                 && completed
                 && agree
                 && write_verified

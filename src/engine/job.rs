@@ -7,7 +7,7 @@ use crate::{
     event::{Finding, Remedy, Step, TaskId, TaskOutcome},
     steps::{
         Facts, Task,
-        install::peer_copy::{Deb, Donation, Missing},
+        install::peer_copy::{Deb, MissingItem, PeerCopy},
     },
 };
 
@@ -15,7 +15,7 @@ use crate::{
 pub enum Job {
     /// Survey the node. This and [`Job::Lock`] connect to it first, if necessary.
     Survey {
-        after: Duration,
+        delay: Duration,
         /// Nodes that this computer cannot reach. Their members are asked from this node.
         unreachable: Vec<MemberName>,
     },
@@ -28,36 +28,36 @@ pub enum Job {
     /// Run a task, and check it again.
     Apply(Box<Task>),
     /// Probe all tasks of a step that the user does manually. Read-only.
-    CheckByHand(Step, Vec<Task>),
+    CheckManualStep(Step, Vec<Task>),
     Undo(Box<Task>),
     /// Check whether this node has files that another node is missing. Read-only.
-    Ask {
+    FindCopy {
         to: MemberName,
-        missing: Missing,
+        missing: MissingItem,
     },
     /// Copy this node's packages to this computer, for another node.
     Fetch {
         to: MemberName,
         debs: Vec<Deb>,
     },
-    /// Verify a member. Read-only, except for [`Proof::Write`].
-    Prove(Proof),
+    /// Verify a member. Read-only, except for [`VerifyCheck::Write`].
+    Verify(VerifyCheck),
 }
 
 impl Job {
     /// A survey with no delay.
-    pub const SURVEY: Self = Self::Survey { after: Duration::ZERO, unreachable: Vec::new() };
+    pub const SURVEY: Self = Self::Survey { delay: Duration::ZERO, unreachable: Vec::new() };
 
     /// Whether the job changes a node, and so must not be interrupted.
     #[must_use]
-    pub fn changes(&self) -> bool {
+    pub fn is_mutating(&self) -> bool {
         matches!(self, Self::Apply(_) | Self::Undo(_) | Self::Fetch { .. })
     }
 }
 
 /// A check in the verify step. At most one key is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Proof {
+pub enum VerifyCheck {
     /// The member answers, its disk is fast enough, it reaches all others, and it has not
     /// restarted in the meantime.
     Member,
@@ -68,41 +68,41 @@ pub enum Proof {
 }
 
 #[derive(Clone, Debug)]
-pub enum Done {
+pub enum JobResult {
     /// The login failed, and trying again would not help.
     Refused,
     /// The connection is gone.
-    Lost {
+    Disconnected {
         reason: String,
         /// The next survey connects again.
-        again: bool,
+        will_retry: bool,
     },
     Surveyed(Box<Facts>),
     Locked,
     Unlocked,
     /// Another run has locked the node.
-    KeptOut(Box<Finding>),
+    LockConflict(Box<Finding>),
     /// The tasks that are already done.
     Probed(Vec<TaskId>),
     /// Whether the user has completed all tasks of the manual step.
-    CheckedByHand(bool),
+    ManualStepChecked(bool),
     Undone(TaskOutcome),
     Applied(TaskOutcome),
-    /// The result of [`Job::Ask`].
-    Offers {
+    /// The result of [`Job::FindCopy`].
+    CopyOffer {
         to: MemberName,
-        missing: Missing,
+        missing: MissingItem,
         /// The available copy, and the remedy to offer to the user.
-        donation: Option<Box<(Donation, Remedy)>>,
+        copy: Option<Box<(PeerCopy, Remedy)>>,
     },
     /// The result of [`Job::Fetch`].
     Fetched {
         to: MemberName,
         /// Why the download failed, as a lower-case clause.
-        wrong: Option<String>,
+        error: Option<String>,
     },
     /// The member was queried. Its responses were emitted as events, to be evaluated later.
-    Proved,
+    Verified,
     Written,
     ReadBack,
     /// The job failed, and has emitted the reason as an event.

@@ -1,6 +1,6 @@
 //! The coordinator's input: reports from other threads, and commands from the user.
 
-use super::{command::Order, job::Done};
+use super::{command::RunCommand, job::JobResult};
 use crate::{
     cluster::MemberName,
     event::{RunEvent, TaskId},
@@ -17,6 +17,6 @@ pub enum Message {
     /// mirror's host name resolves, or `None` if the mirror has no name.
     Resurveyed(MemberName, Box<Facts>, Option<bool>),
     /// A job's result, and its duration in milliseconds.
-    Done(MemberName, Done, u64),
-    Order(Order),
+    JobFinished(MemberName, JobResult, u64),
+    Command(RunCommand),
 }

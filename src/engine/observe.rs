@@ -14,19 +14,19 @@ use std::{
 use self::examine::Examination;
 use super::{
     connector::{Connection, Connector},
-    diagnose::failures::no_survey,
+    diagnose::failures::survey_failed,
     etcd::discover,
-    exec::{lines, read_only},
+    exec::{output_lines, root_call},
     vault::Vault,
 };
 use crate::{
     cluster::{Cluster, Etcd, Member, MemberName},
     event::{Finding, Intent, Step},
-    ssh::{Answer, Cancel, Host, HostError},
+    ssh::{Cancel, Host, HostError, ScriptOutput},
     steps,
     steps::{
-        BadAnswer, Facts, Material, NodeContext, Script, Task, diagnose::common_mistakes,
-        reconcile::KnownCluster, task::works, tasks,
+        Facts, NodeContext, NodeFiles, ParseFactsError, Script, Task, diagnose::common_mistakes,
+        reconcile::KnownCluster, task::probe_passed, tasks,
     },
 };
 
@@ -39,10 +39,10 @@ pub fn survey(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-) -> Result<Result<Facts, BadAnswer>, HostError> {
+) -> Result<Result<Facts, ParseFactsError>, HostError> {
     let (_, mut facts) = survey_after(None, host, cluster, member, etcd)?;
     if let Ok(facts) = &mut facts {
-        facts.running = discover::ask(host, member, facts, None)?;
+        facts.running = discover::running_etcd(host, member, facts, None)?;
     }
     Ok(facts)
 }
@@ -54,43 +54,46 @@ pub(super) fn survey_after(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-) -> Result<(Option<Answer>, Result<Facts, BadAnswer>), HostError> {
+) -> Result<(Option<ScriptOutput>, Result<Facts, ParseFactsError>), HostError> {
     let script = steps::survey(cluster, member);
     let mut clock_received_ms = 0;
-    let calls: Vec<_> = first.into_iter().chain([&script]).map(read_only).collect();
+    let calls: Vec<_> = first.into_iter().chain([&script]).map(root_call).collect();
     let mut answers = host.run(&calls, &mut |_, _, line| {
         if line.starts_with("clock ") {
             clock_received_ms = unix_ms();
         }
     })?;
     let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
-    Ok((answers.pop(), Facts::read(&output, clock_received_ms).map(|facts| facts.wanting(etcd))))
+    Ok((
+        answers.pop(),
+        Facts::parse(&output, clock_received_ms).map(|facts| facts.with_etcd_config(etcd)),
+    ))
 }
 
 /// Checks whether a node can download the etcd release, if it needs to.
-pub(super) fn try_release(
+pub(super) fn check_release_download(
     host: &mut dyn Host,
     cluster: &Cluster,
     member: &Member,
     facts: &mut Facts,
 ) -> Result<(), HostError> {
-    let Some(script) = steps::install::tarball::trial(cluster, member, facts) else {
+    let Some(script) = steps::install::tarball::trial_download(cluster, member, facts) else {
         return Ok(());
     };
-    let answers = host.run(&[read_only(&script)], &mut |_, _, _| {})?;
-    let output = answers.first().filter(|answer| answer.status == 1).map(lines);
-    facts.release_fault = output.and_then(|mut lines| lines.pop());
+    let answers = host.run(&[root_call(&script)], &mut |_, _, _| {})?;
+    let output = answers.first().filter(|answer| answer.status == 1).map(output_lines);
+    facts.download_error = output.and_then(|mut lines| lines.pop());
     Ok(())
 }
 
 /// Logs in to a node and surveys it.
-fn enter(
+fn connect_and_survey(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
     connector: &dyn Connector,
 ) -> Result<(Connection, Facts), Box<Finding>> {
-    let survey_failed = |reason: &str| Box::new(no_survey(&member.name, reason));
+    let survey_failed = |reason: &str| Box::new(survey_failed(&member.name, reason));
     let connection = connector.connect(member, &Cancel::default());
     let mut connection = connection.map_err(|failure| Box::new(failure.finding))?;
     match survey_after(None, connection.host.as_mut(), cluster, member, etcd)
@@ -108,7 +111,7 @@ fn enter(
 /// One finding for each node that could not be surveyed.
 pub fn survey_all(
     cluster: &Cluster,
-    node_files: &BTreeMap<MemberName, Material>,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
     vault: Option<&Vault>,
     connector: &dyn Connector,
     known: Option<&KnownCluster>,
@@ -116,13 +119,14 @@ pub fn survey_all(
     let survey_node = |member: &Member| -> Result<Facts, Box<Finding>> {
         let files = node_files
             .get(&member.name)
-            .ok_or_else(|| no_survey(&member.name, "it has no certificate"))?;
-        let (mut connection, mut facts) = enter(cluster, member, &files.etcd, connector)?;
+            .ok_or_else(|| survey_failed(&member.name, "it has no certificate"))?;
+        let (mut connection, mut facts) =
+            connect_and_survey(cluster, member, &files.etcd, connector)?;
         let host = connection.host.as_mut();
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
             .run(host, &mut facts, &mut None)
-            .and_then(|()| try_release(host, cluster, member, &mut facts))
-            .map_err(|error| Box::new(no_survey(&member.name, &error.to_string())))?;
+            .and_then(|()| check_release_download(host, cluster, member, &mut facts))
+            .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
         Ok(facts)
     };
     let (mut facts, mut findings) = (BTreeMap::new(), Vec::new());
@@ -138,7 +142,9 @@ pub fn survey_all(
             }
             Ok(Err(finding)) => findings.push(*finding),
             // A panic fails only this node.
-            Err(_) => findings.push(no_survey(&member.name, "internal error; please report it")),
+            Err(_) => {
+                findings.push(survey_failed(&member.name, "internal error; please report it"))
+            }
         }
     }
     if !findings.is_empty() {
@@ -154,36 +160,38 @@ pub struct ObservedStep {
     /// Each task, whether it is done, and its probe's output.
     pub tasks: Vec<(Task, bool, Vec<String>)>,
     /// The output of the probe for common mistakes.
-    pub beside: Vec<String>,
+    pub mistake_output: Vec<String>,
 }
 
 /// Finds the first incomplete step on a node. Returns `None` if all steps are done.
 ///
 /// # Errors
 /// If the node could not be surveyed or probed.
-pub fn first_open(
+pub fn first_incomplete_step(
     cluster: &Cluster,
     member: &Member,
-    files: &Material,
+    files: &NodeFiles,
     connector: &dyn Connector,
 ) -> Result<Option<ObservedStep>, Box<Finding>> {
-    let (mut connection, facts) = enter(cluster, member, &files.etcd, connector)?;
+    let (mut connection, facts) = connect_and_survey(cluster, member, &files.etcd, connector)?;
     let node = NodeContext { cluster, member, files, facts: &facts };
     let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
         let (step_tasks, mistake_probe) = (tasks(step, &node), common_mistakes::probe(step));
         let scripts: Vec<_> =
-            step_tasks.iter().map(|task| &task.holds).chain(&mistake_probe).collect();
-        let calls: Vec<_> = scripts.into_iter().map(read_only).collect();
+            step_tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
+        let calls: Vec<_> = scripts.into_iter().map(root_call).collect();
         let answers = host
             .run(&calls, &mut |_, _, _| {})
-            .map_err(|error| Box::new(no_survey(&member.name, &error.to_string())))?;
+            .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
         if answers.iter().zip(&step_tasks).any(|(answer, _)| answer.status != 0) {
-            let mistake_output = answers.get(step_tasks.len()).map(lines).unwrap_or_default();
-            let seen =
-                |(task, answer): (Task, &Answer)| (task, works(answer.status), lines(answer));
+            let mistake_output =
+                answers.get(step_tasks.len()).map(output_lines).unwrap_or_default();
+            let seen = |(task, answer): (Task, &ScriptOutput)| {
+                (task, probe_passed(answer.status), output_lines(answer))
+            };
             let tasks = step_tasks.into_iter().zip(&answers).map(seen).collect();
-            return Ok(Some(ObservedStep { step, tasks, beside: mistake_output }));
+            return Ok(Some(ObservedStep { step, tasks, mistake_output }));
         }
     }
     Ok(None)

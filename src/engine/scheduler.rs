@@ -10,10 +10,10 @@ pub mod progress;
 pub mod round;
 pub mod undo;
 
-use self::progress::{NodeProgress, RunProgress, WriteProof};
+use self::progress::{NodeProgress, RunProgress, WriteCheck};
 use super::{
     config::RunConfig,
-    job::{Job, Proof},
+    job::{Job, VerifyCheck},
 };
 use crate::{
     cluster::MemberName,
@@ -28,7 +28,7 @@ pub enum NextAction {
     /// Build the tasks of the node's current step.
     PlanStep,
     /// Begin a step that the user does by hand.
-    BeginByHand(Step),
+    BeginManualStep(Step),
     EndStep(StepOutcome),
 }
 
@@ -40,22 +40,23 @@ pub fn schedule(config: &RunConfig, run: &RunProgress) -> Vec<(MemberName, NextA
         .iter()
         .filter(|(_, progress)| !progress.busy && !progress.given_up)
         .filter_map(|(name, progress)| {
-            let own_action = next(config, run, name, progress);
-            let next = own_action.or_else(|| peer_copy::next(config, run, name, progress))?;
+            let own_action = next_action(config, run, name, progress);
+            let next =
+                own_action.or_else(|| peer_copy::next_donor_action(config, run, name, progress))?;
             Some((name.clone(), next))
         })
         .collect();
-    node_lock::before_changes(config, run, next)
+    node_lock::lock_before_changes(config, run, next)
 }
 
-fn next(
+fn next_action(
     config: &RunConfig,
     run: &RunProgress,
     name: &MemberName,
     progress: &NodeProgress,
 ) -> Option<NextAction> {
     let job =
-        || Job::Survey { after: run.survey_delay, unreachable: run.asked_through_others.clone() };
+        || Job::Survey { delay: run.survey_delay, unreachable: run.unreachable_at_survey.clone() };
     let survey = || progress.facts.is_none().then(|| NextAction::Job(job()));
     if run.observing {
         return survey();
@@ -68,27 +69,27 @@ fn next(
             || undo.front().map(|task| NextAction::Job(Job::Undo(Box::new(task.clone()))));
         return survey().or_else(undo_next);
     }
-    if let Some(copy) = &progress.donations.awaits {
-        return peer_copy::waits(run, copy);
+    if let Some(copy) = &progress.peer_copies.pending {
+        return peer_copy::abort_wait(run, copy);
     }
     if progress.failed() {
         return manual_step::check_finished(config, name, progress);
     }
     if let Some(outcome) = progress.ended.get(&progress.step) {
         let next_step =
-            following(config, run, progress.step).filter(|_| *outcome != StepOutcome::Stopped);
+            step_after(config, run, progress.step).filter(|_| *outcome != StepOutcome::Stopped);
         let advance = next_step.and_then(|step| {
             let enters = may_enter(config, run, name, step);
             let begin_manual = || {
                 manual_step::may_begin(config, run, progress, step)
-                    .then_some(NextAction::BeginByHand(step))
+                    .then_some(NextAction::BeginManualStep(step))
             };
             enters.then_some(NextAction::GoTo(step)).or_else(begin_manual)
         });
         return advance.or_else(|| manual_step::check_finished(config, name, progress));
     }
     // Take over a manual step once the user allows it.
-    if progress.by_hand && may_enter(config, run, name, progress.step) {
+    if progress.is_manual && may_enter(config, run, name, progress.step) {
         return Some(NextAction::GoTo(progress.step));
     }
     if progress.facts.is_none() {
@@ -96,14 +97,14 @@ fn next(
     }
     match progress.step {
         Step::Preflight => Some(NextAction::EndStep(StepOutcome::Unchanged)),
-        _ if progress.by_hand && progress.tasks.planned => manual_step::next_check(run, progress),
+        _ if progress.is_manual && progress.tasks.planned => manual_step::next_check(run, progress),
         Step::Verify => verify(config, run, name, progress),
         _ if !progress.tasks.planned => Some(NextAction::PlanStep),
         _ if !progress.tasks.probed => {
             Some(NextAction::Job(Job::Probe(progress.tasks.todo.iter().cloned().collect())))
         }
         _ if waits_for_another(config, run, progress) => None,
-        _ => Some(work(config, run, progress)),
+        _ => Some(next_task_action(config, run, progress)),
     }
 }
 
@@ -122,14 +123,14 @@ fn waits_for_another(config: &RunConfig, run: &RunProgress, progress: &NodeProgr
     let will_run = run.takes_part(first)
         && run.run_until.get(first).is_some_and(|run_until| step <= *run_until)
         && !other.failed()
-        && !other.by_hand
+        && !other.is_manual
         && !other.ended.contains_key(&step);
     let same = |other: &Task| other.id == task.id;
     let has_run = other.step == step && other.tasks.probed && !other.tasks.todo.iter().any(same);
     will_run && !has_run
 }
 
-fn work(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> NextAction {
+fn next_task_action(config: &RunConfig, run: &RunProgress, progress: &NodeProgress) -> NextAction {
     match progress.tasks.todo.front() {
         None if progress.tasks.changed => NextAction::EndStep(StepOutcome::Done),
         None => NextAction::EndStep(StepOutcome::Unchanged),
@@ -151,32 +152,32 @@ fn verify(
     if run.is_outside(name) {
         return Some(NextAction::EndStep(StepOutcome::Differs));
     }
-    if !progress.proved {
-        return Some(NextAction::Job(Job::Prove(Proof::Member)));
+    if !progress.verified {
+        return Some(NextAction::Job(Job::Verify(VerifyCheck::Member)));
     }
     // The write check starts once all members have been verified.
-    if !run.nodes.iter().all(|(name, s)| s.proved || s.failed() || run.is_outside(name)) {
+    if !run.nodes.iter().all(|(name, s)| s.verified || s.failed() || run.is_outside(name)) {
         return None;
     }
     if config.intent != Intent::Up || run.nodes.values().any(NodeProgress::failed) {
         return Some(NextAction::EndStep(StepOutcome::Unchanged));
     }
-    match run.write_proof {
-        WriteProof::Before if run.stopping => Some(NextAction::EndStep(StepOutcome::Stopped)),
-        WriteProof::Before => {
+    match run.write_check {
+        WriteCheck::Pending if run.stopping => Some(NextAction::EndStep(StepOutcome::Stopped)),
+        WriteCheck::Pending => {
             let first = config.cluster.members.first()?;
-            let write = Job::Prove(Proof::Write(config.nonce.clone()));
+            let write = Job::Verify(VerifyCheck::Write(config.nonce.clone()));
             (first.name == *name).then_some(NextAction::Job(write))
         }
-        WriteProof::Write => None,
-        WriteProof::Read => {
+        WriteCheck::Write => None,
+        WriteCheck::Read => {
             // If possible, read through neither the writer nor its neighbor.
             let members = &config.cluster.members;
             let reader = members.get(members.len().saturating_sub(2).max(1)).or(members.first())?;
-            let read = Job::Prove(Proof::Read(config.nonce.clone()));
+            let read = Job::Verify(VerifyCheck::Read(config.nonce.clone()));
             (reader.name == *name).then_some(NextAction::Job(read))
         }
-        WriteProof::Over => Some(NextAction::EndStep(StepOutcome::Done)),
+        WriteCheck::Finished => Some(NextAction::EndStep(StepOutcome::Done)),
     }
 }
 
@@ -189,13 +190,13 @@ fn may_enter(config: &RunConfig, run: &RunProgress, name: &MemberName, step: Ste
     let barrier = match previous {
         None => true,
         Some(_) if !step.behind_barrier() && step != Step::Reset => true,
-        Some(previous) if config.changes() => run.all_ended(*previous),
+        Some(previous) if config.is_mutating() => run.all_ended(*previous),
         Some(previous) => run.all_past(*previous),
     };
-    let stopped = run.stopping && config.changes();
-    allowed && barrier && run.cleared && !stopped
+    let stopped = run.stopping && config.is_mutating();
+    allowed && barrier && run.preflight_passed && !stopped
 }
 
-fn following(config: &RunConfig, run: &RunProgress, step: Step) -> Option<Step> {
+fn step_after(config: &RunConfig, run: &RunProgress, step: Step) -> Option<Step> {
     run.steps(config).iter().skip_while(|s| **s != step).nth(1).copied()
 }

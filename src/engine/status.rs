@@ -5,33 +5,33 @@ mod poll;
 use std::collections::BTreeSet;
 
 pub use self::poll::{LogIn, StatusReader, log_in};
-use super::etcd::NoAnswer;
+use super::etcd::RequestError;
 use crate::{
     cluster::{Address, MemberId, fault_tolerance, quorum},
     event::{
         observation::{KnownMember, MemberSeen},
-        words::{all, capital, number},
+        words::{all, capitalize, number},
     },
     ssh::HostError,
-    steps::{diagnose::why_down::WhyDown, verify},
+    steps::{diagnose::why_down::DownCause, verify},
 };
 
 /// The result of polling all members once.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Status {
     /// Members in cluster file order, followed by any that are only in etcd's member list.
-    pub members: Vec<Asked>,
+    pub members: Vec<MemberStatus>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Asked {
+pub struct MemberStatus {
     pub name: String,
     pub address: Address,
-    pub said: Result<MemberSeen, NoAnswer>,
+    pub response: Result<MemberSeen, RequestError>,
     /// The maximum database size, if known.
     pub quota_bytes: Option<u64>,
     /// The diagnosis, if the member is down.
-    pub why: Option<WhyDown>,
+    pub cause: Option<DownCause>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,74 +59,75 @@ impl Health {
     }
 }
 
-impl Asked {
+impl MemberStatus {
     /// Whether the member served a linearizable read.
     #[must_use]
     pub fn is_up(&self) -> bool {
-        self.said.as_ref().is_ok_and(|seen| seen.reads)
+        self.response.as_ref().is_ok_and(|seen| seen.reads)
     }
 
     /// Why the member does not count as up, as a lower-case clause.
     #[must_use]
-    pub fn trouble(&self) -> Option<String> {
-        match &self.said {
+    pub fn problem(&self) -> Option<String> {
+        match &self.response {
             Err(why) => Some(why.to_string()),
             Ok(seen) => (!seen.reads).then(|| "it answers, but has no quorum".to_owned()),
         }
     }
 
     fn needs_login(&self) -> bool {
-        self.said.as_ref().is_err_and(needs_login)
+        self.response.as_ref().is_err_and(needs_login)
     }
 
     /// Whether the member's certificate has expired. etcd may still be running.
     fn has_expired(&self) -> bool {
-        self.said.as_ref().is_err_and(NoAnswer::has_expired)
+        self.response.as_ref().is_err_and(RequestError::has_expired)
     }
 
     fn has_alarm(&self, kind: &str) -> bool {
-        self.said.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
+        self.response.as_ref().is_ok_and(|seen| seen.has_alarm(kind))
     }
 }
 
 /// The member answers, but only `etcdctl` on its node can get its status.
-fn needs_login(error: &NoAnswer) -> bool {
-    matches!(error, NoAnswer::Node(HostError::NoRoot(_)))
+fn needs_login(error: &RequestError) -> bool {
+    matches!(error, RequestError::Node(HostError::NoRoot(_)))
 }
 
 /// The headline for a healthy cluster with this many voters.
 #[must_use]
-pub fn all_up(voters: usize) -> String {
+pub fn healthy_headline(voters: usize) -> String {
     let is = if voters == 1 { "is" } else { "are" };
     let tolerance = match fault_tolerance(voters) {
         0 => "None may fail.".to_owned(),
         spare => format!("You can lose {}.", number(spare)),
     };
-    format!("{} {is} up. {tolerance}", capital(&all(voters, "member")))
+    format!("{} {is} up. {tolerance}", capitalize(&all(voters, "member")))
 }
 
 impl Status {
     /// The member list: from a consistent read, or the longest that any member knows.
-    fn list(&self) -> &[KnownMember] {
-        let seen = self.members.iter().filter_map(|member| member.said.as_ref().ok());
+    fn member_list(&self) -> &[KnownMember] {
+        let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
         let newest = seen.max_by_key(|seen| (seen.reads, seen.knows.len()));
         newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
     }
 
     /// The number of voting members. Falls back to the cluster file if no member responded.
     fn voters(&self) -> usize {
-        match self.list().iter().filter(|known| !known.learner).count() {
+        match self.member_list().iter().filter(|known| !known.learner).count() {
             0 => self.members.len(),
             voters => voters,
         }
     }
 
     /// Counts the responding voters that match a predicate.
-    fn count(&self, predicate: impl Fn(&Asked) -> bool) -> usize {
-        let learners = self.list().iter().filter(|known| known.learner);
+    fn count_voters(&self, predicate: impl Fn(&MemberStatus) -> bool) -> usize {
+        let learners = self.member_list().iter().filter(|known| known.learner);
         let learners: BTreeSet<MemberId> = learners.map(|known| known.id).collect();
         let is_voter = |seen: &MemberSeen| !learners.contains(&seen.id);
-        let voters = self.members.iter().filter(|member| member.said.as_ref().is_ok_and(is_voter));
+        let voters =
+            self.members.iter().filter(|member| member.response.as_ref().is_ok_and(is_voter));
         voters.filter(|member| predicate(member)).count()
     }
 
@@ -139,56 +140,57 @@ impl Status {
     /// All certificates have expired: no client can connect, even if the members are up.
     #[must_use]
     pub fn has_expired(&self) -> bool {
-        self.members.iter().all(Asked::has_expired)
+        self.members.iter().all(MemberStatus::has_expired)
     }
 
     /// etcd refused a read because the certificate's user lacks the permission.
     #[must_use]
     pub fn has_authentication(&self) -> bool {
-        let seen = self.members.iter().filter_map(|member| member.said.as_ref().ok());
-        seen.flat_map(|seen| &seen.errors).any(|error| error == verify::USERS)
+        let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
+        seen.flat_map(|seen| &seen.errors).any(|error| error == verify::AUTH_ENABLED)
     }
 
     /// How many more members may fail before writes stop.
     #[must_use]
-    pub fn spare(&self) -> usize {
-        self.count(Asked::is_up).saturating_sub(quorum(self.voters()))
+    pub fn spare_voters(&self) -> usize {
+        self.count_voters(MemberStatus::is_up).saturating_sub(quorum(self.voters()))
     }
 
     #[must_use]
     pub fn health(&self) -> Health {
-        if self.members.iter().all(|member| member.said.is_err()) {
-            let down = |member: &Asked| {
-                matches!(member.said, Err(NoAnswer::NotListening(_))) || member.has_expired()
+        if self.members.iter().all(|member| member.response.is_err()) {
+            let down = |member: &MemberStatus| {
+                matches!(member.response, Err(RequestError::NotListening(_)))
+                    || member.has_expired()
             };
             let needed = quorum(self.members.len());
             let too_many = self.members.iter().filter(|member| down(member)).count() >= needed;
             return if too_many { Health::NoWrites } else { Health::Unknown };
         }
-        let up = self.count(Asked::is_up);
+        let up = self.count_voters(MemberStatus::is_up);
         if up == 0 || self.has_alarm() {
             return Health::NoWrites;
         }
-        let all = up == self.voters() && self.members.iter().all(Asked::is_up);
+        let all = up == self.voters() && self.members.iter().all(MemberStatus::is_up);
         if all { Health::Healthy } else { Health::Degraded }
     }
 
     /// Summarizes the cluster's health in a sentence or two.
     #[must_use]
-    pub fn says(&self) -> String {
+    pub fn headline(&self) -> String {
         let voters = self.voters();
         match self.health() {
-            Health::Healthy => all_up(voters),
+            Health::Healthy => healthy_headline(voters),
             Health::Degraded => {
-                let tolerance = match self.spare() {
+                let tolerance = match self.spare_voters() {
                     0 => ", but no other member may fail".to_owned(),
                     1 => "; you can lose one more member".to_owned(),
                     spare => format!("; you can lose {} more members", number(spare)),
                 };
-                format!("{} Writes still work{tolerance}.", self.silent())
+                format!("{} Writes still work{tolerance}.", self.describe_unavailable())
             }
             Health::NoWrites => self.why_no_writes(),
-            Health::Unknown if self.members.iter().any(Asked::needs_login) => {
+            Health::Unknown if self.members.iter().any(MemberStatus::needs_login) => {
                 "etcd answers, but its status needs an SSH login. Run `quorate check`.".to_owned()
             }
             Health::Unknown => "No member answers.".to_owned(),
@@ -196,11 +198,12 @@ impl Status {
     }
 
     /// A sentence that names the members that are not up.
-    fn silent(&self) -> String {
+    fn describe_unavailable(&self) -> String {
         let unavailable: Vec<_> = self.members.iter().filter(|member| !member.is_up()).collect();
         let names: Vec<_> = unavailable.iter().map(|member| member.name.as_str()).collect();
-        let down = |member: &&Asked| matches!(member.said, Err(NoAnswer::NotListening(_)));
-        let isolated = |member: &&Asked| member.said.is_ok();
+        let down =
+            |member: &&MemberStatus| matches!(member.response, Err(RequestError::NotListening(_)));
+        let isolated = |member: &&MemberStatus| member.response.is_ok();
         let predicate =
             match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
                 (true, _, 1) => "is down",
@@ -235,7 +238,7 @@ impl Status {
         if self.has_expired() {
             return "No client can connect: the members' certificates have expired.".to_owned();
         }
-        let (voters, responding) = (self.voters(), self.count(|_| true));
+        let (voters, responding) = (self.voters(), self.count_voters(|_| true));
         let needed = quorum(voters);
         if responding >= needed {
             return "No writes: the members have no leader. They may not reach each other."
@@ -263,11 +266,11 @@ mod tests {
         ssh::https::TlsFault,
     };
 
-    const DOWN: NoAnswer = NoAnswer::NotListening(2379);
+    const DOWN: RequestError = RequestError::NotListening(2379);
 
     /// Builds a status with one member per entry: `Ok(true)` is up, `Ok(false)` has no quorum, and
     /// `Err` does not respond.
-    fn status(said: &[Result<bool, NoAnswer>]) -> Status {
+    fn status(said: &[Result<bool, RequestError>]) -> Status {
         let known = |n: usize| KnownMember {
             id: MemberId(n as u64),
             name: format!("n{n}"),
@@ -276,7 +279,7 @@ mod tests {
             learner: false,
         };
         let list: Vec<_> = (1..=said.len()).map(known).collect();
-        let member_status = |(index, said): (usize, &Result<bool, NoAnswer>)| {
+        let member_status = |(index, said): (usize, &Result<bool, RequestError>)| {
             let name = format!("n{}", index + 1);
             let seen = |reads| MemberSeen {
                 node: name.parse().unwrap(),
@@ -292,7 +295,13 @@ mod tests {
                 errors: Vec::new(),
             };
             let address = format!("10.0.0.{}", index + 1).parse().unwrap();
-            Asked { address, said: said.clone().map(seen), name, quota_bytes: None, why: None }
+            MemberStatus {
+                address,
+                response: said.clone().map(seen),
+                name,
+                quota_bytes: None,
+                cause: None,
+            }
         };
         Status { members: said.iter().enumerate().map(member_status).collect() }
     }
@@ -301,11 +310,11 @@ mod tests {
     fn the_headline_describes_cluster_health() {
         let up = || Ok(true);
         let down = || Err(DOWN);
-        let unavailable = || Err(NoAnswer::TimedOut);
-        let no_login = || Err(NoAnswer::Node(HostError::NoRoot(String::new())));
+        let unavailable = || Err(RequestError::TimedOut);
+        let no_login = || Err(RequestError::Node(HostError::NoRoot(String::new())));
         let expired = || {
             let (fault, reason) = (TlsFault::Expired, String::new());
-            Err(NoAnswer::Certificate { by_member: false, fault, reason })
+            Err(RequestError::Certificate { by_member: false, fault, reason })
         };
         let cases = [
             (vec![up(); 5], Health::Healthy, "All five members are up. You can lose two."),
@@ -365,16 +374,16 @@ mod tests {
         ];
         for (responses, health, headline) in cases {
             let status = status(&responses);
-            assert_eq!((status.health(), status.says().as_str()), (health, headline));
+            assert_eq!((status.health(), status.headline().as_str()), (health, headline));
         }
     }
 
     #[test]
     fn a_full_database_blocks_writes_with_all_members_up() {
         let mut full = status(&[Ok(true), Ok(true), Ok(true)]);
-        let seen = full.members[0].said.as_mut().unwrap();
+        let seen = full.members[0].response.as_mut().unwrap();
         seen.errors.push("memberID:1 alarm:NOSPACE ".to_owned());
         assert_eq!(full.health(), Health::NoWrites);
-        assert_eq!(full.says(), "No writes: the database is full.");
+        assert_eq!(full.headline(), "No writes: the database is full.");
     }
 }

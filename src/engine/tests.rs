@@ -27,11 +27,11 @@ fn promise_1_the_text_is_the_command() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let member = config.cluster.members[0].name.clone();
-    let key = config.vault.material(&member).unwrap().key.clone();
+    let key = config.vault.files_for(&member).unwrap().key.clone();
     let secret = String::from_utf8(config.vault.tls(&member).unwrap().1.reveal().to_vec()).unwrap();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let mut shown = BTreeSet::new();
-    run(config, &world, well(), |event, _| {
+    run(config, &world, no_faults(), |event, _| {
         if let RunEvent::Planned { tasks, .. } = event {
             shown.extend(tasks.iter().flat_map(|t| [t.holds.clone(), t.change.clone()]));
         }
@@ -39,10 +39,10 @@ fn promise_1_the_text_is_the_command() {
     let placeholder = format!("{}\n", key.placeholder());
     let sent: BTreeSet<_> = shown.iter().map(|t| t.replace(&placeholder, &secret)).collect();
     assert!(sent != shown, "a key was copied");
-    for (node, script) in world.ran.lock().unwrap().iter() {
+    for (node, script) in world.executed.lock().unwrap().iter() {
         let internal_markers = ["survey ends", "running for", "flock"];
-        let is_internal =
-            internal_markers.iter().any(|w| script.contains(w)) || script == super::verify::JOURNAL;
+        let is_internal = internal_markers.iter().any(|w| script.contains(w))
+            || script == super::verify::JOURNAL_SCRIPT;
         assert!(is_internal || sent.contains(script), "{node} ran what nobody was shown: {script}");
     }
 }
@@ -50,23 +50,23 @@ fn promise_1_the_text_is_the_command() {
 #[test]
 fn promise_3_nothing_is_changed_before_go() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
-    let world = Arc::new(World::of(&config));
-    let (state, ended) = run(config, &world, well(), |event, commands| {
+    let config = RunConfig { approved: false, ..config(dir.path()) };
+    let world = Arc::new(FakeCluster::new(&config));
+    let (state, ended) = run(config, &world, no_faults(), |event, commands| {
         if *event == RunEvent::Ready {
-            commands.send(Order::Stop { at_once: false }).unwrap();
+            commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
     });
     assert!(state.ready && !state.went);
-    assert_eq!((world.changed(), ended), (vec![], Ended::Stopped));
+    assert_eq!((world.applied_changes(), ended), (vec![], Ended::Stopped));
 }
 
 #[test]
 fn each_task_is_applied_once_and_then_probed() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
-    let (state, ended) = run(config, &world, well(), |_, _| {});
+    let world = Arc::new(FakeCluster::new(&config));
+    let (state, ended) = run(config, &world, no_faults(), |_, _| {});
     // Fake hosts run no etcd, so verification fails.
     assert_eq!(ended, Ended::Incomplete);
     for node in &state.nodes {
@@ -84,7 +84,7 @@ fn each_task_is_applied_once_and_then_probed() {
 fn a_failed_node_stops_the_others_at_the_barrier_only() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let behavior: Behavior = Arc::new(|node, script| {
         (node.as_str() == "icc-etcd-4" && script.contains("apt-get install")).then_some(Ok(100))
     });
@@ -96,8 +96,10 @@ fn a_failed_node_stops_the_others_at_the_barrier_only() {
         let outcome = if failed { StepOutcome::Failed } else { StepOutcome::Done };
         assert_eq!(outcomes(node).last(), Some(&(last, outcome)), "{}", node.plan.name);
     }
-    let started =
-        world.changed().into_iter().any(|(_, script)| script.contains("restart --no-block"));
+    let started = world
+        .applied_changes()
+        .into_iter()
+        .any(|(_, script)| script.contains("restart --no-block"));
     assert!(!started, "no member starts before all are ready to");
 }
 
@@ -105,8 +107,8 @@ fn a_failed_node_stops_the_others_at_the_barrier_only() {
 fn a_node_reconnects_and_repeats_its_step() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
-    let (state, _) = run(config, &world, cut_off_once(), |_, _| {});
+    let world = Arc::new(FakeCluster::new(&config));
+    let (state, _) = run(config, &world, disconnect_once(), |_, _| {});
     let node = state.node(&"icc-etcd-2".parse().unwrap()).unwrap();
     assert_eq!(node.outcome(Step::Install), Some(StepOutcome::Done));
     assert_eq!(world.logins.lock().unwrap().get(&node.plan.name), Some(&2));
@@ -116,7 +118,7 @@ fn a_node_reconnects_and_repeats_its_step() {
 fn a_node_stopped_in_mid_job_ends_as_stopped() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let behavior: Behavior = Arc::new(|node, script| {
         (node.as_str() == "icc-etcd-5" && script.contains("/etc/etcd"))
             .then_some(Err(HostError::Cancelled))
@@ -131,7 +133,7 @@ fn a_node_stopped_in_mid_job_ends_as_stopped() {
 fn a_panic_fails_only_its_node() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let behavior: Behavior = Arc::new(|node, script| {
         assert!(
             node.as_str() != "icc-etcd-3" || !script.contains("chmod 0640"),
@@ -146,7 +148,7 @@ fn a_panic_fails_only_its_node() {
             assert!(reason.contains("internal error"), "{reason}");
             lost += 1;
             // Stop early, because exhausting the retries takes a minute.
-            commands.send(Order::Stop { at_once: true }).unwrap();
+            commands.send(RunCommand::Stop { at_once: true }).unwrap();
         }
     });
     assert!(lost > 0);
@@ -158,7 +160,7 @@ fn a_panic_fails_only_its_node() {
 fn a_stop_begins_no_new_change() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     // Block apt until the stop command has arrived, however slow this thread is.
     let stop_signal = Arc::new((Mutex::new(false), Condvar::new()));
     let gate = Arc::clone(&stop_signal);
@@ -172,7 +174,7 @@ fn a_stop_begins_no_new_change() {
     });
     let (state, ended) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::TaskStarted { task, .. } if task.name == "packages" => {
-            let _ = commands.send(Order::Stop { at_once: false });
+            let _ = commands.send(RunCommand::Stop { at_once: false });
         }
         RunEvent::StopAsked { .. } => {
             *gate.0.lock().unwrap() = true;
@@ -187,18 +189,18 @@ fn a_stop_begins_no_new_change() {
 #[test]
 fn run_until_stops_at_the_given_step() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
+    let config = RunConfig { approved: false, ..config(dir.path()) };
     let names: Vec<_> = config.cluster.members.iter().map(|m| m.name.clone()).collect();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let mut ended_certificates = 0;
-    let (state, _) = run(config, &world, well(), |event, commands| match event {
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let one = names.iter().take(1).cloned().collect();
-            commands.send(Order::RunUntil { nodes: one, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::RunUntil { nodes: one, step: Step::Certificates }).unwrap();
         }
         RunEvent::StepEnded { step: Step::Certificates, .. } => {
             ended_certificates += 1;
-            commands.send(Order::Stop { at_once: false }).unwrap();
+            commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
         _ => {}
     });
@@ -211,18 +213,18 @@ fn run_until_stops_at_the_given_step() {
 fn a_run_has_the_same_plan_number_as_its_review() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let facts = observe::survey_all(
         &config.cluster,
-        config.vault.materials(),
+        config.vault.node_files(),
         None,
-        &Pretend(well(), Arc::clone(&world)),
+        &FakeConnector(no_faults(), Arc::clone(&world)),
         None,
     )
     .unwrap();
-    let (cluster, node_files) = (Arc::clone(&config.cluster), config.vault.materials().clone());
-    let reviewed = PlanText::new(&cluster, &node_files, &facts, Basis::Asked).number();
-    let (state, _) = run(config, &world, well(), |_, _| ());
+    let (cluster, node_files) = (Arc::clone(&config.cluster), config.vault.node_files().clone());
+    let reviewed = PlanText::new(&cluster, &node_files, &facts, Basis::Surveyed).number();
+    let (state, _) = run(config, &world, no_faults(), |_, _| ());
     assert_eq!(state.plan, Some(reviewed));
 }
 
@@ -230,9 +232,9 @@ fn a_run_has_the_same_plan_number_as_its_review() {
 fn promise_8_a_log_replays_to_the_state_it_recorded() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let mut log = String::new();
-    let run = start(config, Arc::new(Pretend(well(), world))).unwrap();
+    let run = start(config, Arc::new(FakeConnector(no_faults(), world))).unwrap();
     let mut live = RunState::default();
     for stamped in &run.events {
         live.apply(stamped.ms, &stamped.event);
@@ -254,8 +256,8 @@ fn promise_8_a_log_replays_to_the_state_it_recorded() {
 #[test]
 fn an_open_run_accepts_a_retry_after_its_verdict() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { stays: true, ..config(dir.path()) };
-    let world = Arc::new(World::of(&config));
+    let config = RunConfig { keep_open: true, ..config(dir.path()) };
+    let world = Arc::new(FakeCluster::new(&config));
     let broken = Arc::new(Mutex::new(true));
     let behavior = apt_fails_while(&broken);
     let node: MemberName = "icc-etcd-4".parse().unwrap();
@@ -264,7 +266,7 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
         RunEvent::Judged { ended } => {
             verdicts.push(*ended);
             let mut broken = broken.lock().unwrap();
-            let command = if *broken { Order::Retry(node.clone()) } else { Order::Leave };
+            let command = if *broken { RunCommand::Retry(node.clone()) } else { RunCommand::Leave };
             *broken = false;
             commands.send(command).unwrap();
         }
@@ -279,23 +281,23 @@ fn an_open_run_accepts_a_retry_after_its_verdict() {
 #[test]
 fn a_drill_is_refused_on_an_unhealthy_cluster() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { stays: true, ..config(dir.path()) };
-    let world = Arc::new(World::of(&config));
+    let config = RunConfig { keep_open: true, ..config(dir.path()) };
+    let world = Arc::new(FakeCluster::new(&config));
     let node: MemberName = "icc-etcd-1".parse().unwrap();
     let mut refused = 0;
-    let (state, _) = run(config, &world, well(), |event, commands| match event {
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         // Fake hosts run no etcd, so the cluster is unhealthy.
         RunEvent::Judged { .. } => {
             let step = DrillStep::Stop { node: node.clone(), typed: None };
-            commands.send(Order::Drill(step)).unwrap();
+            commands.send(RunCommand::Drill(step)).unwrap();
         }
         RunEvent::Drill { what: crate::event::drill::Drilled::Refused { .. } } => {
             refused += 1;
-            commands.send(Order::Leave).unwrap();
+            commands.send(RunCommand::Leave).unwrap();
         }
         _ => {}
     });
     assert_eq!((refused, state.drill), (1, None));
     let is_drill = |script: &String| script.contains("quorate-drill");
-    assert!(!world.ran.lock().unwrap().iter().any(|(_, script)| is_drill(script)));
+    assert!(!world.executed.lock().unwrap().iter().any(|(_, script)| is_drill(script)));
 }

@@ -14,16 +14,16 @@ use self::{archives::ArchiveError, old_ca::OldCa};
 use crate::{
     cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
     pki::{client::Client, files, pem::normalize},
-    steps::{ClientMaterial, LocalFile, Material, Script},
+    steps::{ClientFiles, LocalFile, NodeFiles, Script},
 };
 
 /// A cluster's TLS files, read once.
 pub struct Vault {
     etcd: Arc<Etcd>,
-    node_files: BTreeMap<MemberName, Material>,
+    node_files: BTreeMap<MemberName, NodeFiles>,
     keys: BTreeMap<PathBuf, Secret>,
     /// Files copied from peers, base64-encoded and keyed by SHA-256.
-    donated: Mutex<BTreeMap<String, Secret>>,
+    peer_files: Mutex<BTreeMap<String, Secret>>,
     pub(super) old_ca: OldCa,
 }
 
@@ -54,12 +54,12 @@ impl Vault {
     /// # Errors
     /// If a file is unreadable or invalid.
     pub fn open(cluster: &Cluster, etcd: &Arc<Etcd>) -> Result<Self, VaultError> {
-        let ca = text("tls.ca", &cluster.tls.ca)?;
+        let ca = read_pem_string("tls.ca", &cluster.tls.ca)?;
         let mut vault = Self {
             etcd: Arc::clone(etcd),
             node_files: BTreeMap::new(),
             keys: BTreeMap::new(),
-            donated: Mutex::default(),
+            peer_files: Mutex::default(),
             old_ca: OldCa::default(),
         };
         let archives = match (&etcd.source, etcd.version) {
@@ -67,12 +67,12 @@ impl Vault {
             _ => BTreeMap::new(),
         };
         let archives = Arc::new(archives);
-        let client = vault.clients(cluster, etcd)?;
+        let client = vault.read_client_files(cluster, etcd)?;
         for member in &cluster.members {
-            let cert = text("tls.cert", &cluster.tls.cert_of(&member.name))?;
+            let cert = read_pem_string("tls.cert", &cluster.tls.cert_of(&member.name))?;
             let path = cluster.tls.key_of(&member.name);
-            let key_file = vault.key("tls.key", path, "kubernetes-key.pem")?;
-            let node_files = Material {
+            let key_file = vault.read_key("tls.key", path, "kubernetes-key.pem")?;
+            let node_files = NodeFiles {
                 ca: ca.clone(),
                 cert,
                 key: key_file,
@@ -92,28 +92,28 @@ impl Vault {
     }
 
     /// Reads the client files, if clients have a separate CA. Nodes use the operator's certificate.
-    fn clients(
+    fn read_client_files(
         &mut self,
         cluster: &Cluster,
         etcd: &Etcd,
-    ) -> Result<Option<ClientMaterial>, VaultError> {
+    ) -> Result<Option<ClientFiles>, VaultError> {
         let Some(ca) = &etcd.client_ca else { return Ok(None) };
         let [cert, key] = Client::Operator.pair(cluster);
-        Ok(Some(ClientMaterial {
-            ca: text("tls.client_ca", ca)?,
-            cert: text("the operator's certificate", &cert)?,
-            key: self.key("the operator's key", key, "client-key.pem")?,
+        Ok(Some(ClientFiles {
+            ca: read_pem_string("tls.client_ca", ca)?,
+            cert: read_pem_string("the operator's certificate", &cert)?,
+            key: self.read_key("the operator's key", key, "client-key.pem")?,
         }))
     }
 
     /// Reads and stores a private key. `name` is its file name on the nodes.
-    fn key(
+    fn read_key(
         &mut self,
         label: &'static str,
         path: PathBuf,
         name: &str,
     ) -> Result<LocalFile, VaultError> {
-        let key = Secret::new(normalize(&pem(label, &path)?));
+        let key = Secret::new(normalize(&read_pem(label, &path)?));
         let file = LocalFile {
             path: path.clone(),
             name: name.to_owned(),
@@ -126,45 +126,45 @@ impl Vault {
 
     /// The files to install on each node.
     #[must_use]
-    pub fn materials(&self) -> &BTreeMap<MemberName, Material> {
+    pub fn node_files(&self) -> &BTreeMap<MemberName, NodeFiles> {
         &self.node_files
     }
 
     /// The files to install on a member's node.
     #[must_use]
-    pub fn material(&self, member: &MemberName) -> Option<&Material> {
+    pub fn files_for(&self, member: &MemberName) -> Option<&NodeFiles> {
         self.node_files.get(member)
     }
 
     /// A member's certificates and private key.
     #[must_use]
-    pub fn tls(&self, member: &MemberName) -> Option<(&Material, &Secret)> {
+    pub fn tls(&self, member: &MemberName) -> Option<(&NodeFiles, &Secret)> {
         let files = self.node_files.get(member)?;
         Some((files, self.keys.get(&files.key.path)?))
     }
 
     /// The client certificate and key for a member's node, if clients have a separate CA.
     #[must_use]
-    pub fn client(&self, member: &MemberName) -> Option<(&ClientMaterial, &Secret)> {
+    pub fn client(&self, member: &MemberName) -> Option<(&ClientFiles, &Secret)> {
         let client = self.node_files.get(member)?.client.as_ref()?;
         Some((client, self.keys.get(&client.key.path)?))
     }
 
     /// Stores a peer's file as line-wrapped base64. It is a secret because it may contain a proxy
     /// password.
-    pub fn donate(&self, file: &LocalFile, content: Secret) {
-        let mut peer_files = self.donated.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn store_peer_file(&self, file: &LocalFile, content: Secret) {
+        let mut peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
         peer_files.insert(file.digest.to_string(), content);
     }
 
     /// Returns the script to send, with its placeholder replaced by the file's content.
     #[must_use]
-    pub fn fill(&self, script: &Script) -> Secret {
-        let peer_files = self.donated.lock().unwrap_or_else(PoisonError::into_inner);
-        let content = script.needs.as_ref().and_then(|file| {
+    pub fn fill_placeholder(&self, script: &Script) -> Secret {
+        let peer_files = self.peer_files.lock().unwrap_or_else(PoisonError::into_inner);
+        let content = script.inline_file.as_ref().and_then(|file| {
             self.keys.get(&file.path).or_else(|| peer_files.get(file.digest.as_str()))
         });
-        match (script.around_file(), content) {
+        match (script.split_at_placeholder(), content) {
             (Some((before, after)), Some(content)) => {
                 let parts = [before.as_bytes(), content.reveal(), after.as_bytes()];
                 let mut bytes = Vec::with_capacity(parts.iter().map(|p| p.len()).sum());
@@ -178,12 +178,12 @@ impl Vault {
     }
 }
 
-fn text(label: &'static str, path: &Path) -> Result<String, VaultError> {
-    let bytes = normalize(&pem(label, path)?);
+fn read_pem_string(label: &'static str, path: &Path) -> Result<String, VaultError> {
+    let bytes = normalize(&read_pem(label, path)?);
     String::from_utf8(bytes).map_err(|_| VaultError::NoPem { what: label, path: path.to_owned() })
 }
 
-fn pem(label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
+fn read_pem(label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
     let bytes = files::read(path).map_err(|error| {
         let path = path.to_owned();
         VaultError::Unreadable { what: label, path, error }

@@ -9,17 +9,17 @@ use std::{
 
 use serde::de::IgnoredAny;
 
-pub use super::etcd::NoAnswer;
+pub use super::etcd::RequestError;
 use super::{
     config::RunConfig,
     diagnose::failures,
     etcd::{
         client::{EtcdClient, MemberDetails},
-        identity::Identity,
+        identity::TlsIdentity,
         response::RangeResponse,
     },
-    exec::{micros, run_all},
-    job::{Done, Proof},
+    exec::{elapsed_micros, run_all},
+    job::{JobResult, VerifyCheck},
     vault::Vault,
 };
 use crate::{
@@ -28,62 +28,63 @@ use crate::{
     findings,
     pki::Bundle,
     ssh::{Cancel, Host, HostError},
-    steps::verify::{self, Question},
+    steps::verify::{self, Query},
 };
 
 /// How long a ready member may take to learn about all the others.
-const SETTLE: Duration = Duration::from_secs(5);
-const AGAIN: Duration = Duration::from_millis(50);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
 /// etcd and of a new process, both in clock ticks.
-const UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n\
+const UPTIME_SCRIPT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n\
      echo \"ActiveState=$ActiveState\"\n\
      awk '{ sub(/.*\\) /, \"\"); start[NR] = $20 }\n\
      \x20 END { if (NR == 2) print \"running for\", (start[2] - start[1]) / 100, \"s\" }' \\\n\
      \x20 \"/proc/$MainPID/stat\" /proc/self/stat 2>/dev/null\n";
 /// The resolution of process start times in `/proc`.
-const TICK: Duration = Duration::from_millis(10);
+const CLOCK_TICK: Duration = Duration::from_millis(10);
 /// Prints the journal of etcd's last start only. systemd's own messages carry the invocation ID in
 /// a different field (`systemd.journal-fields(7)`).
-pub(super) const JOURNAL: &str = "id=$(systemctl show etcd -p InvocationID --value)\n\
+pub(super) const JOURNAL_SCRIPT: &str = "id=$(systemctl show etcd -p InvocationID --value)\n\
      [ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" + INVOCATION_ID=\"$id\" \
      -n 60 --no-pager -o cat 2>/dev/null\n";
 
-pub struct Prover {
+pub struct Verifier {
     member: Member,
     others: Vec<Member>,
-    identity: Identity,
+    identity: TlsIdentity,
     /// The certificates on this computer.
     vault: Arc<Vault>,
     /// When the run began, in Unix seconds.
-    at_unix: i64,
+    started_unix: i64,
 }
 
-enum Came {
-    Answer,
+enum QueryOutcome {
+    Responded,
     /// The cluster does not accept this certificate yet.
-    Refusal,
-    Nothing,
+    CertificateRejected,
+    NoResponse,
 }
 
-type Tell<'a> = dyn FnMut(RunEvent) + 'a;
+type EventSink<'a> = dyn FnMut(RunEvent) + 'a;
 
 /// A replaceable SSH connection to the member's node.
-pub struct Node<'a> {
+pub struct NodeConnection<'a> {
     pub host: &'a mut Box<dyn Host>,
     /// Opens a replacement connection. A tunnel that hangs blocks the connection it was opened on.
-    pub connect: &'a dyn Fn() -> Option<Box<dyn Host>>,
+    pub reconnect: &'a dyn Fn() -> Option<Box<dyn Host>>,
 }
 
-impl Prover {
+impl Verifier {
     /// Creates a verifier that authenticates with the member's certificate and key.
     ///
     /// # Errors
     /// If the certificate or key is missing or invalid.
     pub fn new(config: &RunConfig, member: &Member) -> Result<Self, Box<Finding>> {
-        let unusable = |reason: &str| Box::new(failures::unusable(&member.name, reason));
-        let Some(identity) = Identity::of(&config.vault, &member.name) else {
+        let unusable =
+            |reason: &str| Box::new(failures::unusable_certificate(&member.name, reason));
+        let Some(identity) = TlsIdentity::for_member(&config.vault, &member.name) else {
             return Err(unusable("it is missing"));
         };
         let identity = identity.map_err(|error| unusable(&error.to_string()))?;
@@ -93,14 +94,20 @@ impl Prover {
         let after = members.iter().skip(own_index + 1);
         let others = after.chain(members.iter().take(own_index)).cloned().collect();
         let vault = Arc::clone(&config.vault);
-        Ok(Self { member: member.clone(), others, identity, vault, at_unix: config.at_unix })
+        Ok(Self {
+            member: member.clone(),
+            others,
+            identity,
+            vault,
+            started_unix: config.started_unix,
+        })
     }
 
     /// Whether the local copy of the member's certificate has expired.
-    fn expired_here(&self) -> bool {
+    fn local_certificate_expired(&self) -> bool {
         self.vault.tls(&self.member.name).is_some_and(|(files, key)| {
             let bundle = Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key);
-            bundle.is_ok_and(|bundle| bundle.ends().is_some_and(|end| end <= self.at_unix))
+            bundle.is_ok_and(|bundle| bundle.ends().is_some_and(|end| end <= self.started_unix))
         })
     }
 
@@ -108,54 +115,54 @@ impl Prover {
     ///
     /// # Errors
     /// If the SSH connection is lost. An unresponsive member is a finding, not an error.
-    pub fn prove(
+    pub fn run_check(
         &self,
-        check: &Proof,
+        check: &VerifyCheck,
         version: EtcdVersion,
-        mut node: Node<'_>,
+        mut node: NodeConnection<'_>,
         cancel: &Cancel,
-        emit: &mut Tell<'_>,
-    ) -> Result<Done, HostError> {
+        emit: &mut EventSink<'_>,
+    ) -> Result<JobResult, HostError> {
         match check {
-            Proof::Member => {
+            VerifyCheck::Member => {
                 let started_at = Instant::now();
                 let outcome =
                     self.query_until_settled(version, node.host.as_mut(), cancel, emit)?;
-                if !matches!(outcome, Came::Refusal) {
-                    self.reach_others(&mut node, cancel, emit)?;
+                if !matches!(outcome, QueryOutcome::CertificateRejected) {
+                    self.check_paths(&mut node, cancel, emit)?;
                 }
-                if !matches!(outcome, Came::Nothing) {
+                if !matches!(outcome, QueryOutcome::NoResponse) {
                     let elapsed = started_at.elapsed();
-                    let output = run_all(node.host.as_mut(), &[UNIT])?.pop();
+                    let output = run_all(node.host.as_mut(), &[UPTIME_SCRIPT])?.pop();
                     let unit = output.map(|answer| answer.stdout).unwrap_or_default();
                     if !ran_for(&unit, elapsed) {
                         let finding = failures::restarted(&self.member.name, &unit);
                         emit(RunEvent::Found { finding });
                     }
                 }
-                Ok(Done::Proved)
+                Ok(JobResult::Verified)
             }
-            Proof::Write(value) => {
+            VerifyCheck::Write(value) => {
                 let started_at = Instant::now();
-                let value = verify::larger_than_a_packet(value);
+                let value = verify::pad_beyond_mtu(value);
                 let answer = self
-                    .asked(version, node.host.as_mut())
-                    .call::<IgnoredAny>(&Question::Write(&value));
-                self.outcome(answer.map(|_| Done::Written), &mut node, emit, |by| {
-                    Observation::Written { by, took_us: micros(started_at) }
+                    .client(version, node.host.as_mut())
+                    .call::<IgnoredAny>(&Query::Write(&value));
+                self.report_outcome(answer.map(|_| JobResult::Written), &mut node, emit, |by| {
+                    Observation::Written { by, took_us: elapsed_micros(started_at) }
                 })
             }
-            Proof::Read(value) => {
+            VerifyCheck::Read(value) => {
                 let started_at = Instant::now();
-                let value = verify::larger_than_a_packet(value);
+                let value = verify::pad_beyond_mtu(value);
                 let answer =
-                    self.asked(version, node.host.as_mut()).call::<RangeResponse>(&Question::Read);
+                    self.client(version, node.host.as_mut()).call::<RangeResponse>(&Query::Read);
                 let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
-                let done = if same { Done::ReadBack } else { Done::Failed };
-                self.outcome(answer.map(|_| done), &mut node, emit, |by| Observation::Read {
+                let done = if same { JobResult::ReadBack } else { JobResult::Failed };
+                self.report_outcome(answer.map(|_| done), &mut node, emit, |by| Observation::Read {
                     by,
                     same,
-                    took_us: micros(started_at),
+                    took_us: elapsed_micros(started_at),
                 })
             }
         }
@@ -168,17 +175,17 @@ impl Prover {
         version: EtcdVersion,
         host: &mut dyn Host,
         cancel: &Cancel,
-        emit: &mut Tell<'_>,
-    ) -> Result<Came, HostError> {
+        emit: &mut EventSink<'_>,
+    ) -> Result<QueryOutcome, HostError> {
         let started_at = Instant::now();
         for attempt in 1.. {
-            match self.asked(version, host).query(true) {
-                Ok(MemberDetails { seen, metrics, .. }) => {
+            match self.client(version, host).query(true) {
+                Ok(MemberDetails { observation: seen, metrics, .. }) => {
                     // The cluster may have more members than the cluster file.
                     let started = seen.knows.iter().filter(|known| !known.client_urls.is_empty());
                     let knows_all = started.count() > self.others.len();
                     let settled = seen.leader.is_some() && seen.reads && knows_all;
-                    if settled || attempt > 1 && started_at.elapsed() > SETTLE {
+                    if settled || attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT {
                         let accepted = seen.errors.iter().all(|error| error != verify::OLD_CA);
                         emit(RunEvent::Seen { what: Observation::Member(seen) });
                         if let Some((p99_us, samples)) = metrics.fsync {
@@ -186,54 +193,62 @@ impl Prover {
                             let observation = Observation::Fsync { node, p99_us, of: samples };
                             emit(RunEvent::Seen { what: observation });
                         }
-                        return Ok(if accepted { Came::Answer } else { Came::Refusal });
+                        return Ok(if accepted {
+                            QueryOutcome::Responded
+                        } else {
+                            QueryOutcome::CertificateRejected
+                        });
                     }
                 }
-                Err(NoAnswer::Node(error)) if fatal(&error) => return Err(error),
+                Err(RequestError::Node(error)) if is_fatal(&error) => return Err(error),
                 // Retrying does not help if the member is down.
-                Err(fault) => return self.silent(&fault, host, emit).map(|()| Came::Nothing),
+                Err(fault) => {
+                    return self
+                        .report_unresponsive(&fault, host, emit)
+                        .map(|()| QueryOutcome::NoResponse);
+                }
             }
-            if cancel.sleep(AGAIN) {
+            if cancel.sleep(RETRY_INTERVAL) {
                 return Err(HostError::Cancelled);
             }
         }
-        Ok(Came::Nothing)
+        Ok(QueryOutcome::NoResponse)
     }
 
-    fn asked<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> EtcdClient<'a> {
+    fn client<'a>(&'a self, version: EtcdVersion, host: &'a mut dyn Host) -> EtcdClient<'a> {
         EtcdClient { host, member: &self.member, version, identity: &self.identity }
     }
 
-    fn outcome(
+    fn report_outcome(
         &self,
-        result: Result<Done, NoAnswer>,
-        node: &mut Node<'_>,
-        emit: &mut Tell<'_>,
+        result: Result<JobResult, RequestError>,
+        node: &mut NodeConnection<'_>,
+        emit: &mut EventSink<'_>,
         seen: impl FnOnce(MemberName) -> Observation,
-    ) -> Result<Done, HostError> {
+    ) -> Result<JobResult, HostError> {
         match result {
             Ok(result) => {
                 emit(RunEvent::Seen { what: seen(self.member.name.clone()) });
                 Ok(result)
             }
-            Err(NoAnswer::Node(error)) if fatal(&error) => Err(error),
+            Err(RequestError::Node(error)) if is_fatal(&error) => Err(error),
             // etcd's authentication denies access to the key. The final evaluation reports this.
-            Err(fault) if fault.is_authorization() => Ok(Done::ReadBack),
+            Err(fault) if fault.is_permission_denied() => Ok(JobResult::ReadBack),
             Err(fault) => {
-                self.silent(&fault, node.host.as_mut(), emit)?;
-                Ok(Done::Failed)
+                self.report_unresponsive(&fault, node.host.as_mut(), emit)?;
+                Ok(JobResult::Failed)
             }
         }
     }
 
     /// Reports an unresponsive member, with its unit state and journal as evidence.
-    fn silent(
+    fn report_unresponsive(
         &self,
-        error: &NoAnswer,
+        error: &RequestError,
         host: &mut dyn Host,
-        emit: &mut Tell<'_>,
+        emit: &mut EventSink<'_>,
     ) -> Result<(), HostError> {
-        let output = run_all(host, &[UNIT, JOURNAL])?;
+        let output = run_all(host, &[UPTIME_SCRIPT, JOURNAL_SCRIPT])?;
         let mut output = output.iter().map(|answer| answer.stdout.as_str());
         let mut unit = output.next().unwrap_or_default().lines();
         let state = unit.find_map(|line| line.strip_prefix("ActiveState=")).unwrap_or_default();
@@ -245,7 +260,7 @@ impl Prover {
         }
         let tail = log.get(log.len().saturating_sub(3)..).unwrap_or_default();
         let finding = if error.has_expired() {
-            failures::expired(&self.member.name, self.expired_here())
+            failures::expired_certificate(&self.member.name, self.local_certificate_expired())
         } else {
             failures::no_answer(&self.member.name, &error.to_string(), state, tail)
         };
@@ -255,15 +270,15 @@ impl Prover {
 }
 
 /// Whether the SSH connection can no longer be used.
-fn fatal(error: &HostError) -> bool {
+fn is_fatal(error: &HostError) -> bool {
     matches!(error, HostError::Lost { .. } | HostError::Cancelled)
 }
 
-/// Whether the output of [`UNIT`] shows an uptime of at least `time`.
+/// Whether the output of [`UPTIME_SCRIPT`] shows an uptime of at least `time`.
 fn ran_for(unit: &str, time: Duration) -> bool {
     let age = unit.lines().find_map(|line| line.strip_prefix("running for ")?.strip_suffix(" s"));
     let age = age.and_then(|age| Duration::try_from_secs_f64(age.parse().ok()?).ok());
-    age.is_some_and(|age| age + TICK >= time)
+    age.is_some_and(|age| age + CLOCK_TICK >= time)
 }
 
 #[cfg(test)]

@@ -22,29 +22,29 @@ use super::{
     config::RunConfig,
     connector::{Connection, Connector},
     diagnose::failures,
-    exec::lines,
-    job::{Done, Job, Proof},
+    exec::output_lines,
+    job::{Job, JobResult, VerifyCheck},
     message::Message,
     observe,
-    observe::examine::{Examination, Probes},
+    observe::examine::{Examination, ProbeCache},
     scheduler::manual_step,
     verify,
-    verify::Prover,
+    verify::Verifier,
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     event::{Intent, Observation, RunEvent, Step, TaskOutcome},
     findings,
-    ssh::{Answer, Call, Cancel, Host, HostError, Stream},
+    ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
     steps,
-    steps::{NodeContext, Script, Task, reconcile, start, survey::inspect, task::works},
+    steps::{NodeContext, Script, Task, reconcile, start, survey::inspect, task::probe_passed},
 };
 
-const KEEP_ALIVE: Duration = Duration::from_secs(5);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
 /// A node fails after this many consecutive lost connections.
-const LOSSES: u32 = 8;
+const MAX_DISCONNECTS: u32 = 8;
 /// An average over fewer disk flushes is not meaningful.
-const ENOUGH: u64 = 100;
+const MIN_FLUSH_SAMPLES: u64 = 100;
 
 pub struct Worker {
     config: RunConfig,
@@ -55,17 +55,17 @@ pub struct Worker {
     stopping: Cancel,
     reports: SyncSender<Message>,
     host: Option<Box<dyn Host>>,
-    prover: Option<Prover>,
+    verifier: Option<Verifier>,
     version: Option<EtcdVersion>,
     ever_connected: bool,
     /// Connections lost since the last job that ended.
-    losses: u32,
+    disconnects: u32,
     /// When the current job started, excluding the time spent connecting.
-    began: Instant,
+    job_started_at: Instant,
     tried_release: bool,
-    seen: manual_step::LastProbe,
-    probes: Option<Probes>,
-    lock: node_lock::State,
+    last_probe: manual_step::LastProbe,
+    probes: Option<ProbeCache>,
+    lock: node_lock::LockState,
 }
 
 impl Worker {
@@ -82,7 +82,7 @@ impl Worker {
         jobs: Receiver<Job>,
         reports: SyncSender<Message>,
     ) -> io::Result<JoinHandle<()>> {
-        let lock = node_lock::State::new(&config);
+        let lock = node_lock::LockState::new(&config);
         let mut worker = Self {
             config,
             member,
@@ -91,25 +91,29 @@ impl Worker {
             stopping,
             reports,
             host: None,
-            prover: None,
+            verifier: None,
             version: None,
             ever_connected: false,
-            losses: 0,
-            began: Instant::now(),
+            disconnects: 0,
+            job_started_at: Instant::now(),
             tried_release: false,
-            seen: manual_step::LastProbe::default(),
+            last_probe: manual_step::LastProbe::default(),
             probes: None,
             lock,
         };
         thread::Builder::new().name(format!("node-{}", worker.member.name)).spawn(move || {
-            while let Some(job) = worker.next(&jobs) {
-                worker.began = Instant::now();
-                let result = catch_unwind(AssertUnwindSafe(|| worker.doing(job)));
-                let result = worker.count(result.unwrap_or_else(|panic| lost(bug(panic.as_ref()))));
+            while let Some(job) = worker.next_job(&jobs) {
+                worker.job_started_at = Instant::now();
+                let result = catch_unwind(AssertUnwindSafe(|| worker.run_job(job)));
+                let result =
+                    worker
+                        .track_disconnects(result.unwrap_or_else(|panic| {
+                            connection_lost(panic_message(panic.as_ref()))
+                        }));
                 let node = worker.member.name.clone();
                 // A closed channel means that the program is ending.
-                let took_ms = ms(worker.began.elapsed());
-                if worker.reports.send(Message::Done(node, result, took_ms)).is_err() {
+                let took_ms = millis(worker.job_started_at.elapsed());
+                if worker.reports.send(Message::JobFinished(node, result, took_ms)).is_err() {
                     return;
                 }
             }
@@ -118,9 +122,9 @@ impl Worker {
 
     /// Waits for the next job, sending keepalives meanwhile: hardened servers close idle
     /// connections (`ClientAliveInterval`, `sshd_config(5)`).
-    fn next(&mut self, jobs: &Receiver<Job>) -> Option<Job> {
+    fn next_job(&mut self, jobs: &Receiver<Job>) -> Option<Job> {
         loop {
-            match jobs.recv_timeout(KEEP_ALIVE) {
+            match jobs.recv_timeout(KEEP_ALIVE_INTERVAL) {
                 Ok(job) => return Some(job),
                 Err(RecvTimeoutError::Disconnected) => return None,
                 // The next job notices a lost connection, and connects again.
@@ -130,32 +134,32 @@ impl Worker {
     }
 
     /// Counts consecutive lost connections, and stops retrying at the limit.
-    fn count(&mut self, result: Done) -> Done {
-        if matches!(result, Done::Lost { .. } | Done::Refused) {
+    fn track_disconnects(&mut self, result: JobResult) -> JobResult {
+        if matches!(result, JobResult::Disconnected { .. } | JobResult::Refused) {
             self.host = None;
         }
-        let Done::Lost { reason, .. } = result else {
-            self.losses = 0;
+        let JobResult::Disconnected { reason, .. } = result else {
+            self.disconnects = 0;
             return result;
         };
-        self.losses += 1;
-        let will_retry = self.losses < LOSSES;
+        self.disconnects += 1;
+        let will_retry = self.disconnects < MAX_DISCONNECTS;
         if !will_retry {
-            self.losses = 0;
+            self.disconnects = 0;
         }
-        Done::Lost { reason, again: will_retry }
+        JobResult::Disconnected { reason, will_retry }
     }
 
-    fn doing(&mut self, job: Job) -> Done {
+    fn run_job(&mut self, job: Job) -> JobResult {
         let failed = match job {
-            Job::Survey { after: delay, .. } => self.connect(delay),
+            Job::Survey { delay, .. } => self.connect(delay),
             Job::Lock => self.connect(Duration::ZERO),
             _ => None,
         };
         if let Some(failed) = failed {
             return failed;
         }
-        if job.changes() || matches!(job, Job::CheckByHand(..)) {
+        if job.is_mutating() || matches!(job, Job::CheckManualStep(..)) {
             self.probes = None;
         }
         let result = match job {
@@ -164,77 +168,79 @@ impl Worker {
             Job::Unlock => self.unlock_node(),
             Job::Probe(tasks) => self.probe(&tasks),
             Job::Apply(task) => self.apply(&task),
-            Job::CheckByHand(step, tasks) => self.check_by_hand(step, &tasks),
-            Job::Undo(task) => self.take_back(&task),
-            Job::Ask { to, missing } => self.ask(to, missing),
+            Job::CheckManualStep(step, tasks) => self.check_manual_step(step, &tasks),
+            Job::Undo(task) => self.undo(&task),
+            Job::FindCopy { to, missing } => self.find_copy(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),
-            Job::Prove(check) => self.prove(&check),
+            Job::Verify(check) => self.verify(&check),
         };
         result.unwrap_or_else(|error| match error {
-            HostError::Cancelled => Done::Cancelled,
+            HostError::Cancelled => JobResult::Cancelled,
             HostError::Flooded => {
                 let reason = HostError::Flooded.to_string();
-                let finding = failures::no_survey(&self.member.name, &reason);
-                self.tell(RunEvent::Found { finding });
-                Done::Refused
+                let finding = failures::survey_failed(&self.member.name, &reason);
+                self.emit(RunEvent::Found { finding });
+                JobResult::Refused
             }
-            other => lost(other.to_string()),
+            other => connection_lost(other.to_string()),
         })
     }
 
-    fn tell(&self, event: RunEvent) {
+    fn emit(&self, event: RunEvent) {
         // The channel closes only during shutdown.
         let _ = self.reports.send(Message::Event(event));
     }
 
     /// Connects to the node, if necessary. Returns the reason if that failed.
-    fn connect(&mut self, delay: Duration) -> Option<Done> {
+    fn connect(&mut self, delay: Duration) -> Option<JobResult> {
         let connected = self.host.is_some();
-        let wait = if connected { Duration::ZERO } else { wait_before(self.losses) };
+        let wait = if connected { Duration::ZERO } else { reconnect_delay(self.disconnects) };
         if self.cancel.sleep(wait.max(delay)) {
-            return Some(Done::Cancelled);
+            return Some(JobResult::Cancelled);
         }
         if connected {
             return None;
         }
         let node = self.member.name.clone();
         let started_at = Instant::now();
-        self.tell(RunEvent::Connecting { node: node.clone() });
+        self.emit(RunEvent::Connecting { node: node.clone() });
         match self.connector.connect(&self.member, &self.cancel) {
-            Ok(Connection { host, user, root, .. }) => {
+            Ok(Connection { host, user, root_method: root, .. }) => {
                 self.host = Some(host);
                 self.lock.held = false;
                 self.ever_connected = true;
-                let (host, took_ms) = (self.member.host(), ms(started_at.elapsed()));
-                self.tell(RunEvent::Connected { node, user, root, host, took_ms });
-                self.began = Instant::now();
+                let (host, took_ms) = (self.member.host(), millis(started_at.elapsed()));
+                self.emit(RunEvent::Connected { node, user, root, host, took_ms });
+                self.job_started_at = Instant::now();
                 None
             }
-            Err(_) if self.cancel.is_cancelled() => Some(Done::Cancelled),
+            Err(_) if self.cancel.is_cancelled() => Some(JobResult::Cancelled),
             // A machine that was reachable earlier may be rebooting.
-            Err(failure) if failure.again && self.ever_connected => Some(lost(failure.reason)),
+            Err(failure) if failure.retryable && self.ever_connected => {
+                Some(connection_lost(failure.reason))
+            }
             Err(failure) => {
-                self.tell(RunEvent::Found { finding: failure.finding });
-                Some(Done::Refused)
+                self.emit(RunEvent::Found { finding: failure.finding });
+                Some(JobResult::Refused)
             }
         }
     }
 
-    fn survey(&mut self, unreachable: &[MemberName]) -> Result<Done, HostError> {
-        let host = self.host.as_mut().ok_or_else(gone)?;
-        let lock = self.lock.taken_with_survey();
+    fn survey(&mut self, unreachable: &[MemberName]) -> Result<JobResult, HostError> {
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
+        let lock = self.lock.script_for_survey();
         let (cluster, member) = (&self.config.cluster, &self.member);
         let etcd = self.config.vault.etcd();
         let (locked, facts) =
             observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
         if let Some(locked) = &locked
-            && let Some(conflict) = self.waits_for_node(locked)?
+            && let Some(conflict) = self.wait_for_lock(locked)?
         {
             return Ok(conflict);
         }
         // A survey taken while another run held the lock is stale.
         let facts = if locked.is_some_and(|locked| locked.status != 0) {
-            let host = self.host.as_mut().ok_or_else(gone)?;
+            let host = self.host.as_mut().ok_or_else(not_connected)?;
             let etcd = self.config.vault.etcd();
             observe::survey_after(None, host.as_mut(), &self.config.cluster, &self.member, etcd)?.1
         } else {
@@ -242,13 +248,13 @@ impl Worker {
         };
         let mut facts = match facts {
             Ok(facts) => facts,
-            Err(error) => return Ok(lost(format!("the survey {error}"))),
+            Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
         };
         facts.request = Arc::clone(&self.config.request);
         if let Some((host, files)) =
-            self.host.as_mut().zip(self.config.vault.material(&self.member.name))
+            self.host.as_mut().zip(self.config.vault.files_for(&self.member.name))
         {
-            let known = self.config.known();
+            let known = self.config.known_cluster();
             let examination = Examination {
                 cluster: &self.config.cluster,
                 member: &self.member,
@@ -262,32 +268,37 @@ impl Worker {
         }
         // Test the download only before the first change. Later, the install step reports failures.
         if self.config.intent == Intent::Up && !self.tried_release {
-            let host = self.host.as_mut().ok_or_else(gone)?;
-            observe::try_release(host.as_mut(), &self.config.cluster, &self.member, &mut facts)?;
+            let host = self.host.as_mut().ok_or_else(not_connected)?;
+            observe::check_release_download(
+                host.as_mut(),
+                &self.config.cluster,
+                &self.member,
+                &mut facts,
+            )?;
             self.tried_release = true;
         }
         self.version = facts.installed;
         // The tasks will be new, and have not been checked.
-        self.seen = manual_step::LastProbe::default();
-        if let Some(files) = self.config.vault.material(&self.member.name) {
+        self.last_probe = manual_step::LastProbe::default();
+        if let Some(files) = self.config.vault.files_for(&self.member.name) {
             let (cluster, member) = (&self.config.cluster, &self.member);
             let node = NodeContext { cluster, member, files, facts: &facts };
-            let observation = Observation::Node(steps::preflight::seen(&node));
-            self.tell(RunEvent::Seen { what: observation });
+            let observation = Observation::Node(steps::preflight::summarize(&node));
+            self.emit(RunEvent::Seen { what: observation });
         }
-        if let Some((count, ms)) = facts.flushes.filter(|(count, _)| *count >= ENOUGH) {
+        if let Some((count, ms)) = facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES) {
             let (node, average_us) = (self.member.name.clone(), ms * 1000 / count);
-            self.tell(RunEvent::Seen { what: Observation::Flush { node, average_us } });
+            self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
         }
-        Ok(Done::Surveyed(Box::new(facts)))
+        Ok(JobResult::Surveyed(Box::new(facts)))
     }
 
-    fn probe(&mut self, tasks: &[Task]) -> Result<Done, HostError> {
+    fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {
         // The survey may have just run the same probes.
-        let recent = |task: &Task| self.probes.as_ref()?.recent_answer(&task.holds);
+        let recent = |task: &Task| self.probes.as_ref()?.recent_output(&task.probe);
         let recent: Vec<_> = tasks.iter().map(recent).collect();
         let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
-        let scripts: Vec<_> = uncached.map(|(task, _)| &task.holds).collect();
+        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
         let fresh =
             if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
         let mut fresh = fresh.into_iter();
@@ -295,9 +306,10 @@ impl Worker {
         let mut completed = Vec::new();
         let node = &self.member.name;
         for (task, answer) in tasks.iter().zip(answers) {
-            let passed = answer.status == 0 || !self.config.changes() && works(answer.status);
-            let (task, probe_output) = (task.id.clone(), lines(&answer));
-            self.tell(RunEvent::Probed {
+            let passed =
+                answer.status == 0 || !self.config.is_mutating() && probe_passed(answer.status);
+            let (task, probe_output) = (task.id.clone(), output_lines(&answer));
+            self.emit(RunEvent::Probed {
                 node: node.clone(),
                 task: task.clone(),
                 holds: passed,
@@ -306,33 +318,33 @@ impl Worker {
             let outcome = if passed {
                 completed.push(task.clone());
                 TaskOutcome::Unchanged
-            } else if self.config.changes() {
+            } else if self.config.is_mutating() {
                 continue;
             } else {
                 TaskOutcome::Differs { says: probe_output }
             };
-            let took_ms = ms(answer.took);
-            self.tell(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
+            let took_ms = millis(answer.duration);
+            self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
-        Ok(Done::Probed(completed))
+        Ok(JobResult::Probed(completed))
     }
 
-    fn apply(&mut self, task: &Task) -> Result<Done, HostError> {
-        if let Some(conflict) = self.has_node()? {
+    fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
+        if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }
         let (node, id) = (self.member.name.clone(), task.id.clone());
-        self.tell(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let reports = self.reports.clone();
         let started_at = Instant::now();
         let mut filter = ProgressFilter::default();
         // Run the change and its probe in one round trip.
         let answers = self.upload(task).and_then(|()| {
-            self.run(&[&task.change, &task.holds], &mut |index, _, line| {
-                let report = match steps::install::progress(line) {
+            self.run(&[&task.change, &task.probe], &mut |index, _, line| {
+                let report = match steps::install::parse_progress(line) {
                     _ if index > 0 => return,
                     Some((percent, activity)) => {
-                        if !filter.is_news(percent, &activity) {
+                        if !filter.should_emit(percent, &activity) {
                             return;
                         }
                         let (node, task) = (node.clone(), id.clone());
@@ -347,37 +359,42 @@ impl Worker {
             if let [change, probe] = answers.as_mut_slice()
                 && change.status == 0
                 && probe.status != 0
-                && task.id.name == start::STARTED
+                && task.id.name == start::START_TASK
             {
-                let scripts = [&start::await_environment(), &task.holds];
-                *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
+                let scripts = [&start::await_environment(), &task.probe];
+                *probe = self.run(&scripts, &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;
             }
             Ok(answers)
         });
         let outcome = match answers.as_deref() {
             Ok([change, probe]) if change.status == 0 && probe.status == 0 => TaskOutcome::Changed,
-            Ok([change, probe]) => self.failure(task, change, probe),
-            Ok(_) => return Ok(lost("an answer is missing".to_owned())),
+            Ok([change, probe]) => self.explain_failure(task, change, probe),
+            Ok(_) => return Ok(connection_lost("an answer is missing".to_owned())),
             Err(HostError::TimedOut { after }) => TaskOutcome::Failed {
                 error: format!("not finished after {} s", after.as_secs()),
                 tail: Vec::new(),
             },
-            Err(HostError::NotUploaded(reason)) => {
+            Err(HostError::UploadFailed(reason)) => {
                 TaskOutcome::Failed { error: reason.clone(), tail: Vec::new() }
             }
             Err(HostError::Cancelled) => TaskOutcome::Stopped,
             Err(error) => return Err(error.clone()),
         };
-        let took_ms = ms(started_at.elapsed());
-        self.tell(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
-        Ok(Done::Applied(outcome))
+        let took_ms = millis(started_at.elapsed());
+        self.emit(RunEvent::TaskEnded { node, task: id, outcome: outcome.clone(), took_ms });
+        Ok(JobResult::Applied(outcome))
     }
 
     /// Builds a failed task's outcome, and emits findings for any known errors in its output.
-    fn failure(&mut self, task: &Task, change: &Answer, probe: &Answer) -> TaskOutcome {
-        let mut output = lines(change);
+    fn explain_failure(
+        &mut self,
+        task: &Task,
+        change: &ScriptOutput,
+        probe: &ScriptOutput,
+    ) -> TaskOutcome {
+        let mut output = output_lines(change);
         let error = if change.status == 0 {
-            output.extend(lines(probe));
+            output.extend(output_lines(probe));
             "the command succeeded, but the check still fails".to_owned()
         } else {
             format!("the command failed with status {}", change.status)
@@ -385,7 +402,7 @@ impl Worker {
         if let Some(finding) =
             reconcile::explain_failure(&self.config.cluster.name, &self.member.name, &output)
         {
-            self.tell(RunEvent::Found { finding });
+            self.emit(RunEvent::Found { finding });
             return TaskOutcome::Failed { error, tail: Vec::new() };
         }
         if task.id.step == Step::Start {
@@ -393,91 +410,91 @@ impl Worker {
             let journal = Script::new(format!(
                 "{}{}[ -z \"$id\" ] || why_ended \"$id\"\n",
                 inspect::FATAL,
-                verify::JOURNAL,
+                verify::JOURNAL_SCRIPT,
             ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
-                output.extend(answers.iter().flat_map(lines));
+                output.extend(answers.iter().flat_map(output_lines));
             }
         }
         let texts: Vec<_> = output.iter().map(String::as_str).collect();
         for finding in findings::journal(&self.member.name, &texts) {
-            self.tell(RunEvent::Found { finding });
+            self.emit(RunEvent::Found { finding });
         }
         if task.id.step == Step::Install {
-            self.look_anew();
+            self.resurvey();
         }
         let tail = output.split_off(output.len().saturating_sub(20));
         TaskOutcome::Failed { error, tail }
     }
 
     /// Checks what the user has done, and reports what has changed since the last check.
-    fn check_by_hand(&mut self, step: Step, tasks: &[Task]) -> Result<Done, HostError> {
+    fn check_manual_step(&mut self, step: Step, tasks: &[Task]) -> Result<JobResult, HostError> {
         let mistake_probe = steps::diagnose::common_mistakes::probe(step);
-        let scripts: Vec<_> = tasks.iter().map(|task| &task.holds).chain(&mistake_probe).collect();
+        let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
         let node = self.member.name.clone();
         let (mut all_done, mut output) = (true, Vec::new());
         for (task, answer) in tasks.iter().zip(&answers) {
-            let (passed, probe_output) = (works(answer.status), lines(answer));
+            let (passed, probe_output) = (probe_passed(answer.status), output_lines(answer));
             all_done &= passed;
-            if self.seen.task(&task.id, passed, &probe_output) {
+            if self.last_probe.update_task(&task.id, passed, &probe_output) {
                 let (node, task, probe_output) =
                     (node.clone(), task.id.clone(), probe_output.clone());
-                self.tell(RunEvent::Probed { node, task, holds: passed, says: probe_output });
+                self.emit(RunEvent::Probed { node, task, holds: passed, says: probe_output });
             }
             output.extend(probe_output);
         }
-        let mistake_probe = answers.get(tasks.len()).map(lines).unwrap_or_default();
+        let mistake_probe = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
         let mistakes = steps::diagnose::common_mistakes::find(
             &self.config.cluster,
             &self.member,
             &output,
             &mistake_probe,
         );
-        let mistakes = self.seen.update_findings(step, mistakes);
-        self.tell(RunEvent::Watched { node, step, wrong: mistakes });
-        Ok(Done::CheckedByHand(all_done))
+        let mistakes = self.last_probe.update_findings(step, mistakes);
+        self.emit(RunEvent::Watched { node, step, wrong: mistakes });
+        Ok(JobResult::ManualStepChecked(all_done))
     }
 
-    fn take_back(&mut self, task: &Task) -> Result<Done, HostError> {
+    fn undo(&mut self, task: &Task) -> Result<JobResult, HostError> {
         let (node, id, started_at) = (self.member.name.clone(), task.id.clone(), Instant::now());
-        let Some(undo) = &task.undo else { return Ok(Done::Undone(TaskOutcome::Unchanged)) };
-        if let Some(conflict) = self.has_node()? {
+        let Some(undo) = &task.undo else { return Ok(JobResult::Undone(TaskOutcome::Unchanged)) };
+        if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }
         let reports = self.reports.clone();
         let answers = self.run(&[undo], &mut |_, _, line| {
             let _ = reports.send(Message::Line(node.clone(), id.clone(), line.to_owned()));
         })?;
-        let answer = answers.first().ok_or_else(gone)?;
+        let answer = answers.first().ok_or_else(not_connected)?;
         let outcome = if answer.status == 0 {
             TaskOutcome::Changed
         } else {
             let error = format!("undoing it failed with status {}", answer.status);
-            TaskOutcome::Failed { error, tail: lines(answer) }
+            TaskOutcome::Failed { error, tail: output_lines(answer) }
         };
-        let (reported, took_ms) = (outcome.clone(), ms(started_at.elapsed()));
-        self.tell(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
-        Ok(Done::Undone(outcome))
+        let (reported, took_ms) = (outcome.clone(), millis(started_at.elapsed()));
+        self.emit(RunEvent::TaskUndone { node, task: id, outcome: reported, took_ms });
+        Ok(JobResult::Undone(outcome))
     }
 
-    fn prove(&mut self, check: &Proof) -> Result<Done, HostError> {
-        if self.prover.is_none() {
-            match Prover::new(&self.config, &self.member) {
-                Ok(verifier) => self.prover = Some(verifier),
+    fn verify(&mut self, check: &VerifyCheck) -> Result<JobResult, HostError> {
+        if self.verifier.is_none() {
+            match Verifier::new(&self.config, &self.member) {
+                Ok(verifier) => self.verifier = Some(verifier),
                 Err(finding) => {
-                    self.tell(RunEvent::Found { finding: *finding });
-                    return Ok(Done::Failed);
+                    self.emit(RunEvent::Found { finding: *finding });
+                    return Ok(JobResult::Failed);
                 }
             }
         }
-        let (Some(verifier), Some(host)) = (&self.prover, &mut self.host) else {
-            return Err(gone());
+        let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
+            return Err(not_connected());
         };
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
-        let node = verify::Node { host, connect: &connect };
-        verifier.prove(check, version, node, &self.cancel, &mut |event| {
+        let node = verify::NodeConnection { host, reconnect: &connect };
+        verifier.run_check(check, version, node, &self.cancel, &mut |event| {
             let _ = self.reports.send(Message::Event(event));
         })
     }
@@ -486,14 +503,18 @@ impl Worker {
         &mut self,
         scripts: &[&Script],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
-        let texts: Vec<_> = scripts.iter().map(|s| self.config.vault.fill(s)).collect();
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        let texts: Vec<_> = scripts.iter().map(|s| self.config.vault.fill_placeholder(s)).collect();
         let calls: Vec<_> = scripts
             .iter()
             .zip(&texts)
-            .map(|(script, text)| Call { text: text.reveal(), root: true, limit: script.limit() })
+            .map(|(script, text)| Call {
+                script: text.reveal(),
+                as_root: true,
+                timeout: script.timeout(),
+            })
             .collect();
-        let answers = self.host.as_mut().ok_or_else(gone)?.run(&calls, sink);
+        let answers = self.host.as_mut().ok_or_else(not_connected)?.run(&calls, sink);
         // After an error the shell is discarded, which releases the lock.
         self.lock.held &= answers.is_ok();
         answers
@@ -501,26 +522,26 @@ impl Worker {
 }
 
 /// Exponential backoff. The delays add up to about a minute, enough for a reboot.
-fn wait_before(losses: u32) -> Duration {
+fn reconnect_delay(losses: u32) -> Duration {
     match losses {
         0 | 1 => Duration::ZERO,
         n => Duration::from_secs(1 << (n - 2).min(5)),
     }
 }
 
-fn lost(reason: String) -> Done {
-    Done::Lost { reason, again: true }
+fn connection_lost(reason: String) -> JobResult {
+    JobResult::Disconnected { reason, will_retry: true }
 }
 
-fn gone() -> HostError {
+fn not_connected() -> HostError {
     HostError::Lost { reason: "not connected".to_owned() }
 }
 
-fn ms(time: Duration) -> u64 {
+fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn bug(panic: &(dyn std::any::Any + Send)) -> String {
+fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().copied();
     let text = text.or_else(|| panic.downcast_ref::<String>().map(String::as_str));
     format!("internal error: {}; please report it", text.unwrap_or("no message"))

@@ -30,13 +30,15 @@ pub struct RunStarted {
     /// In cluster file order.
     pub members: Vec<MemberPlan>,
     /// The planned steps. Unknown steps from a newer version are skipped.
-    #[serde(deserialize_with = "known")]
+    #[serde(deserialize_with = "deserialize_known_steps")]
     pub steps: Vec<Step>,
     /// The wrapper around every script that runs on a node.
     pub frame: String,
 }
 
-fn known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Step>, D::Error> {
+fn deserialize_known_steps<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<Step>, D::Error> {
     let names = Vec::<String>::deserialize(deserializer)?;
     let step = |name: String| {
         let step: Result<Step, value::Error> = Step::deserialize(name.into_deserializer());

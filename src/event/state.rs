@@ -13,7 +13,7 @@ use super::{
 use crate::cluster::{MemberId, MemberName, quorum};
 
 /// IDs of the findings that a successful `up` resolves.
-const RESOLVED: [&str; 10] = [
+const RESOLVED_BY_UP: [&str; 10] = [
     "changed-elsewhere",
     "no-way-back",
     "writes-pause",
@@ -125,26 +125,26 @@ impl RunState {
             }
             RunEvent::Overheard { finding } => {
                 if let Some(node) = &finding.node {
-                    self.with(node, |n| n.overhears(finding));
+                    self.update_node(node, |n| n.add_shell_finding(finding));
                 }
             }
-            RunEvent::Watched { node, step, wrong } => self.with(node, |n| {
+            RunEvent::Watched { node, step, wrong } => self.update_node(node, |n| {
                 if let Some(watch) = n.watch.as_mut().filter(|w| w.step == *step) {
                     watch.looked_ms = Some(ms);
                     watch.wrong = wrong.clone().unwrap_or(std::mem::take(&mut watch.wrong));
                 }
             }),
             RunEvent::Waiting { node, doing } => {
-                self.with(node, |n| n.progress = Some((0, doing.clone())));
+                self.update_node(node, |n| n.progress = Some((0, doing.clone())));
             }
-            RunEvent::Seen { what } => self.see(what),
-            RunEvent::Judged { ended } => self.judge(ms, *ended),
+            RunEvent::Seen { what } => self.apply_observation(what),
+            RunEvent::Judged { ended } => self.set_verdict(ms, *ended),
             RunEvent::RunEnded { ended } => {
-                self.judge(ms, *ended);
+                self.set_verdict(ms, *ended);
                 self.over = true;
             }
-            RunEvent::Drill { what } => self.drilled(ms, what),
-            RunEvent::Retried { node, .. } => self.tried_again(node),
+            RunEvent::Drill { what } => self.apply_drill_event(ms, what),
+            RunEvent::Retried { node, .. } => self.apply_retry(node),
             RunEvent::Looked(looked) => self.looked = Some(looked.clone()),
             RunEvent::Marked { .. } | RunEvent::Unknown => {}
             _ => self.apply_to_node(event),
@@ -152,22 +152,22 @@ impl RunState {
     }
 
     /// An unchanged verdict keeps its original time.
-    fn judge(&mut self, ms: u64, ended: Ended) {
+    fn set_verdict(&mut self, ms: u64, ended: Ended) {
         if self.ended.replace(ended) != Some(ended) {
             self.judged_ms = Some(ms);
         }
         let is_up = self.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
         if is_up && ended == Ended::Well {
-            self.findings.retain(|finding| !RESOLVED.contains(&finding.id.as_str()));
+            self.findings.retain(|finding| !RESOLVED_BY_UP.contains(&finding.id.as_str()));
         }
     }
 
-    fn drilled(&mut self, ms: u64, what: &Drilled) {
+    fn apply_drill_event(&mut self, ms: u64, what: &Drilled) {
         if matches!(what, Drilled::Began { .. }) {
             self.drill = Some(DrillState::default());
         }
         if let Drilled::Member { node, up: true, leader, term } = what {
-            self.with(node, |n| {
+            self.update_node(node, |n| {
                 if let Some(member) = &mut n.member {
                     (member.leader, member.term) = (*leader, *term);
                 }
@@ -182,12 +182,12 @@ impl RunState {
     }
 
     /// Clears the failures that stopped this node or the whole run.
-    fn tried_again(&mut self, node: &MemberName) {
+    fn apply_retry(&mut self, node: &MemberName) {
         (self.ended, self.judged_ms) = (None, None);
         let past =
             |f: &Finding| f.severity == Severity::Stop && f.node.as_ref().is_none_or(|n| n == node);
         self.findings.retain(|f| !past(f));
-        self.with(node, |n| {
+        self.update_node(node, |n| {
             n.ended.retain(|(_, outcome, _)| *outcome != StepOutcome::Failed);
             n.unlike.clear();
             n.ruled_out.clear();
@@ -203,19 +203,19 @@ impl RunState {
 
     fn apply_to_node(&mut self, event: &RunEvent) {
         match event {
-            RunEvent::Connecting { node } => self.with(node, |n| n.link = Link::Connecting),
-            RunEvent::Connected { node, user, took_ms, .. } => self.with(node, |n| {
+            RunEvent::Connecting { node } => self.update_node(node, |n| n.link = Link::Connecting),
+            RunEvent::Connected { node, user, took_ms, .. } => self.update_node(node, |n| {
                 n.link = Link::Up { user: user.clone(), took_ms: *took_ms };
             }),
             RunEvent::Lost { node, reason, .. } => {
-                self.with(node, |n| n.link = Link::Lost(reason.clone()));
+                self.update_node(node, |n| n.link = Link::Lost(reason.clone()));
             }
-            RunEvent::StepStarted { node, step } => self.with(node, |n| {
+            RunEvent::StepStarted { node, step } => self.update_node(node, |n| {
                 // A step is entered again when quorate finishes what the user started by hand.
                 n.watch = n.watch.take().filter(|_| n.step != Some(*step));
                 n.step = Some(*step);
             }),
-            RunEvent::Planned { node, step, tasks } => self.with(node, |n| {
+            RunEvent::Planned { node, step, tasks } => self.update_node(node, |n| {
                 // A step is replanned after a new survey; finished tasks keep their state.
                 let (before, others) =
                     n.tasks.drain(..).partition(|t: &TaskState| t.plan.id.step == *step);
@@ -230,7 +230,7 @@ impl RunState {
                     TaskState { plan, running: false, holds: false, says, outcome }
                 }));
             }),
-            RunEvent::Probed { node, task, holds, says } => self.with(node, |n| {
+            RunEvent::Probed { node, task, holds, says } => self.update_node(node, |n| {
                 if let Some(t) = n.task(task) {
                     let anew = *holds && !t.holds;
                     t.holds = *holds;
@@ -240,31 +240,33 @@ impl RunState {
                     }
                 }
             }),
-            RunEvent::Compared { node, unlike, ruled_out } => self.with(node, |n| {
+            RunEvent::Compared { node, unlike, ruled_out } => self.update_node(node, |n| {
                 n.unlike.clone_from(unlike);
                 n.ruled_out.clone_from(ruled_out);
             }),
-            RunEvent::Offered { node, remedy } => self.with(node, |n| {
+            RunEvent::Offered { node, remedy } => self.update_node(node, |n| {
                 if !n.remedies.contains(remedy) {
                     n.remedies.push(remedy.clone());
                 }
             }),
             RunEvent::Hinted { node, task, hint } => {
-                self.with(node, |n| n.hints.push((task.clone(), *hint)));
+                self.update_node(node, |n| n.hints.push((task.clone(), *hint)));
             }
-            RunEvent::UndoStarted { node, step } => self.with(node, |n| n.undoing = Some(*step)),
+            RunEvent::UndoStarted { node, step } => {
+                self.update_node(node, |n| n.undoing = Some(*step))
+            }
             RunEvent::TaskStarted { node, task } => {
-                self.with_task(node, task, |t| t.running = true);
+                self.update_task(node, task, |t| t.running = true);
             }
             RunEvent::Output { node, lines, left_out, .. } => {
-                self.with(node, |n| n.say(lines, *left_out));
+                self.update_node(node, |n| n.append_output(lines, *left_out));
             }
             RunEvent::Progress { node, percent, doing, .. } => {
-                self.with(node, |n| n.progress = Some((*percent, doing.clone())));
+                self.update_node(node, |n| n.progress = Some((*percent, doing.clone())));
             }
             RunEvent::TaskEnded { node, task, outcome, took_ms } => {
-                self.with(node, |n| n.progress = None);
-                self.with_task(node, task, |t| {
+                self.update_node(node, |n| n.progress = None);
+                self.update_task(node, task, |t| {
                     t.running = false;
                     t.holds = matches!(outcome, TaskOutcome::Unchanged | TaskOutcome::Changed);
                     // Probing a changed task again must not overwrite its outcome.
@@ -274,18 +276,20 @@ impl RunState {
                     }
                 });
             }
-            RunEvent::StepEnded { node, step, outcome, took_ms, by } => self.with(node, |n| {
-                (n.watch, n.progress) = (None, None);
-                n.by_hand.retain(|s| s != step);
-                n.by_hand.extend((*by == By::Person).then_some(*step));
-                n.ended.retain(|(s, ..)| s != step);
-                n.ended.push((*step, *outcome, *took_ms));
-            }),
-            RunEvent::Watching { node, step, look } => self.with(node, |n| {
+            RunEvent::StepEnded { node, step, outcome, took_ms, by } => {
+                self.update_node(node, |n| {
+                    (n.watch, n.progress) = (None, None);
+                    n.by_hand.retain(|s| s != step);
+                    n.by_hand.extend((*by == By::Person).then_some(*step));
+                    n.ended.retain(|(s, ..)| s != step);
+                    n.ended.push((*step, *outcome, *took_ms));
+                })
+            }
+            RunEvent::Watching { node, step, look } => self.update_node(node, |n| {
                 let (step, look) = (*step, look.clone());
                 n.watch = Some(WatchState { step, look, looked_ms: None, wrong: Vec::new() });
             }),
-            RunEvent::StepUndone { node, step } => self.with(node, |n| {
+            RunEvent::StepUndone { node, step } => self.update_node(node, |n| {
                 n.ended.retain(|(s, ..)| s < step);
                 n.by_hand.retain(|s| s < step);
                 n.tasks.retain(|t| t.plan.id.step < *step);
@@ -294,32 +298,34 @@ impl RunState {
                 n.overheard.clear();
             }),
             RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { error, tail }, .. } => {
-                self.with(node, |n| {
+                self.update_node(node, |n| {
                     n.undoing = None;
-                    n.say(&[tail.as_slice(), std::slice::from_ref(error)].concat(), 0);
+                    n.append_output(&[tail.as_slice(), std::slice::from_ref(error)].concat(), 0);
                 });
             }
-            RunEvent::TaskUndone { node, task, .. } => self.with_task(node, task, |t| {
+            RunEvent::TaskUndone { node, task, .. } => self.update_task(node, task, |t| {
                 (t.holds, t.outcome) = (false, None);
             }),
             _ => {}
         }
     }
 
-    fn see(&mut self, what: &Observation) {
+    fn apply_observation(&mut self, what: &Observation) {
         match what {
-            Observation::Node(seen) => self.with(&seen.node, |n| n.seen = Some(seen.clone())),
-            Observation::Member(seen) => {
-                self.with(&seen.node, |n| n.member = Some(seen.clone()));
+            Observation::Node(seen) => {
+                self.update_node(&seen.node, |n| n.seen = Some(seen.clone()))
             }
-            Observation::Path(path) => self.with(&path.from, |n| {
+            Observation::Member(seen) => {
+                self.update_node(&seen.node, |n| n.member = Some(seen.clone()));
+            }
+            Observation::Path(path) => self.update_node(&path.from, |n| {
                 n.paths.retain(|p| p.to != path.to);
                 n.paths.push(path.clone());
             }),
             Observation::Written { by, .. } => self.written_by = Some(by.clone()),
             Observation::Read { by, same, .. } => self.read_by = Some((by.clone(), *same)),
             Observation::Quorum { node, answers, decided } => {
-                self.with(node, |n| n.quorum = Some((*answers, *decided)));
+                self.update_node(node, |n| n.quorum = Some((*answers, *decided)));
             }
             Observation::Existing { cluster, members } => {
                 if let Some(started) = &mut self.started {
@@ -334,19 +340,19 @@ impl RunState {
             Observation::Changes { .. } | Observation::Flush { .. } => {}
             Observation::CertificatesEnd { at_unix } => self.certificates_end = Some(*at_unix),
             Observation::Fsync { node, p99_us, of } => {
-                self.with(node, |n| n.fsync = Some((*p99_us, *of)));
+                self.update_node(node, |n| n.fsync = Some((*p99_us, *of)));
             }
         }
     }
 
-    fn with(&mut self, node: &MemberName, change: impl FnOnce(&mut NodeState)) {
+    fn update_node(&mut self, node: &MemberName, change: impl FnOnce(&mut NodeState)) {
         if let Some(state) = self.nodes.iter_mut().find(|n| &n.plan.name == node) {
             change(state);
         }
     }
 
-    fn with_task(&mut self, node: &MemberName, id: &TaskId, change: impl FnOnce(&mut TaskState)) {
-        self.with(node, |n| {
+    fn update_task(&mut self, node: &MemberName, id: &TaskId, change: impl FnOnce(&mut TaskState)) {
+        self.update_node(node, |n| {
             if let Some(task) = n.task(id) {
                 change(task);
             }

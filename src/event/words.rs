@@ -19,7 +19,7 @@ pub fn all(n: usize, noun: &str) -> String {
 }
 
 /// Capitalizes the first letter.
-pub(crate) fn capital(text: &str) -> String {
+pub(crate) fn capitalize(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }

@@ -33,7 +33,7 @@ const PLACEHOLDER_TOKEN: &str = "token";
 
 /// A log cannot be anonymized. Messages follow "failed to leave out the names: ".
 #[derive(Debug, thiserror::Error)]
-pub enum AnonymousError {
+pub enum AnonymizeError {
     /// The log has no start event.
     #[error("the log does not say which run it is about")]
     NoRun,
@@ -46,8 +46,8 @@ pub enum AnonymousError {
 ///
 /// # Errors
 /// If the start event is missing, or a replacement makes an event invalid.
-pub fn anonymous(events: &[Stamped]) -> Result<Vec<Stamped>, AnonymousError> {
-    let started = super::started(events).ok_or(AnonymousError::NoRun)?;
+pub fn anonymize(events: &[Stamped]) -> Result<Vec<Stamped>, AnonymizeError> {
+    let started = super::start_event(events).ok_or(AnonymizeError::NoRun)?;
     let mut replacer = Replacer::default();
     collect_names(&mut replacer, started, events);
     // Domains are recognized by the host names before them, so names must be collected first.

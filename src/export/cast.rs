@@ -13,7 +13,7 @@ use ratatui::{
 };
 
 use super::{
-    film::{RenderOptions, film},
+    film::{RenderOptions, render_frames},
     palette,
 };
 use crate::{event::Stamped, history::run_log_reader::Chapter};
@@ -32,8 +32,8 @@ pub fn write(
     // With NO_COLOR set, crossterm would emit broken color codes. The theme controls color.
     crossterm::style::force_color_output(true);
     let mut previous: Option<Buffer> = None;
-    film(events, chapters, options, |frame| {
-        let text = encode_diff(previous.as_ref(), frame.picture)?;
+    render_frames(events, chapters, options, |frame| {
+        let text = encode_diff(previous.as_ref(), frame.buffer)?;
         let seconds = Seconds(frame.at_ms);
         if !text.is_empty() {
             writeln!(out, "[{seconds},\"o\",{}]", serde_json::Value::from(text))?;
@@ -43,7 +43,7 @@ pub fn write(
             let title = serde_json::Value::from(chapter.title.as_str());
             writeln!(out, "[{seconds},\"m\",{title}]")?;
         }
-        previous = Some(frame.picture.clone());
+        previous = Some(frame.buffer.clone());
         Ok(())
     })
 }
@@ -58,7 +58,7 @@ impl std::fmt::Display for Seconds {
 }
 
 fn header(events: &[Stamped], options: &RenderOptions) -> serde_json::Value {
-    let started = super::started(events);
+    let started = super::start_event(events);
     let started_at = started.and_then(|s| s.at.parse::<jiff::Timestamp>().ok());
     let mut header = serde_json::json!({
         "version": 2,

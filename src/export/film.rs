@@ -27,14 +27,20 @@ pub struct RenderOptions {
     /// Longer pauses are cut to this length.
     pub idle_ms: u64,
     /// The minimum time between frames. Values below the live screen's interval have no effect.
-    pub every_ms: u64,
+    pub frame_interval_ms: u64,
     /// The UTC offset for displaying times of day.
     pub offset: Option<Offset>,
 }
 
 impl Default for RenderOptions {
     fn default() -> Self {
-        Self { columns: 80, rows: 24, idle_ms: 2000, every_ms: MIN_FRAME_INTERVAL_MS, offset: None }
+        Self {
+            columns: 80,
+            rows: 24,
+            idle_ms: 2000,
+            frame_interval_ms: MIN_FRAME_INTERVAL_MS,
+            offset: None,
+        }
     }
 }
 
@@ -46,14 +52,14 @@ pub struct Frame<'a> {
     pub run_ms: u64,
     /// The chapters that start at this frame.
     pub chapters: Vec<Chapter>,
-    pub picture: &'a Buffer,
+    pub buffer: &'a Buffer,
 }
 
 /// Renders a run, and calls `on_frame` for each frame in order.
 ///
 /// # Errors
 /// Returns the first error from `on_frame`.
-pub fn film<E>(
+pub fn render_frames<E>(
     events: &[Stamped],
     chapters: &[Chapter],
     options: &RenderOptions,
@@ -61,7 +67,7 @@ pub fn film<E>(
 ) -> Result<(), E> {
     let mut recorder = Recorder::new(options, chapters, on_frame);
     let mut remaining = events;
-    let interval = options.every_ms.max(MIN_FRAME_INTERVAL_MS);
+    let interval = options.frame_interval_ms.max(MIN_FRAME_INTERVAL_MS);
     while let Some(first) = remaining.first() {
         // Events within one interval share a frame, as on the live screen.
         let until = first.ms.max(recorder.run_ms).saturating_add(interval);
@@ -80,7 +86,7 @@ pub fn film<E>(
 
 /// Renders the screen as it was `ms` milliseconds into the run.
 #[must_use]
-pub fn still(events: &[Stamped], ms: u64, options: &RenderOptions) -> Buffer {
+pub fn render_still(events: &[Stamped], ms: u64, options: &RenderOptions) -> Buffer {
     let mut model = new_model(options);
     for stamped in events.iter().take_while(|s| s.ms <= ms) {
         apply_event(&mut model, stamped);
@@ -93,8 +99,11 @@ fn new_model(options: &RenderOptions) -> Model {
     let (columns, rows) = (options.columns, options.rows);
     // A recording's clock starts with the run.
     let run_began = Some(Duration::ZERO);
-    let mut model =
-        Model::from(Context { offset: options.offset, run_began, ..Context::default() });
+    let mut model = Model::from(Context {
+        offset: options.offset,
+        run_started_at: run_began,
+        ..Context::default()
+    });
     update(&mut model, Msg::Resized(columns, rows));
     model
 }
@@ -102,8 +111,8 @@ fn new_model(options: &RenderOptions) -> Model {
 /// Applies an event as replay does. Pages catch up in [`render_at`].
 fn apply_event(model: &mut Model, stamped: &Stamped) {
     if let RunEvent::RunStarted(started) = &stamped.event {
-        model.can = Capabilities::of(started.intent);
-        model.setting = if started.practice { RunMode::Practice } else { RunMode::Live };
+        model.capabilities = Capabilities::for_intent(started.intent);
+        model.mode = if started.practice { RunMode::Practice } else { RunMode::Live };
     }
     model.run.apply(stamped.ms, &stamped.event);
 }
@@ -198,7 +207,7 @@ impl<'a, S> Recorder<'a, S> {
             self.last_activity = (ms, at_ms);
         }
         let chapters = mem::take(&mut self.pending_chapters);
-        let frame = Frame { at_ms, run_ms: ms, chapters, picture: &picture };
+        let frame = Frame { at_ms, run_ms: ms, chapters, buffer: &picture };
         (self.on_frame)(&frame)?;
         self.last = Some(picture);
         Ok(())
@@ -219,7 +228,7 @@ mod tests {
 
     fn times(events: &[Stamped], options: &RenderOptions) -> Vec<(u64, u64)> {
         let mut times = Vec::new();
-        let Ok(()) = film(events, &[], options, |frame| {
+        let Ok(()) = render_frames(events, &[], options, |frame| {
             times.push((frame.at_ms, frame.run_ms));
             Ok::<(), Infallible>(())
         });
@@ -254,10 +263,10 @@ mod tests {
         let events = events(HEALTHY);
         let options = RenderOptions::default();
         let mut last = None;
-        let Ok(()) = film(&events, &[], &options, |frame| {
-            last = Some(frame.picture.clone());
+        let Ok(()) = render_frames(&events, &[], &options, |frame| {
+            last = Some(frame.buffer.clone());
             Ok::<(), Infallible>(())
         });
-        assert_eq!(last, Some(still(&events, u64::MAX, &options)));
+        assert_eq!(last, Some(render_still(&events, u64::MAX, &options)));
     }
 }

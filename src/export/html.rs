@@ -7,7 +7,7 @@ use std::{fmt::Write, io};
 
 use super::{
     cast,
-    film::{RenderOptions, film, still},
+    film::{RenderOptions, render_frames, render_still},
     palette, svg, transcript,
 };
 use crate::{event::Stamped, history::run_log_reader::Chapter, screen::widgets::text::elapsed};
@@ -26,8 +26,8 @@ pub fn page(
     let mut cast_bytes = Vec::new();
     cast::write(events, chapters, options, &mut cast_bytes)?;
     let cast_text = String::from_utf8(cast_bytes).map_err(io::Error::other)?;
-    let title = svg::escape(&super::started(events).map(super::title).unwrap_or_default());
-    let poster = svg::still(&still(events, u64::MAX, options), &title);
+    let title = svg::escape(&super::start_event(events).map(super::title).unwrap_or_default());
+    let poster = svg::still(&render_still(events, u64::MAX, options), &title);
     let values = [
         ("TITLE", title),
         ("COLOURS", color_variables()),
@@ -36,7 +36,7 @@ pub fn page(
         ("PLAYER_JS", beecast_player::PLAYER_JS.to_owned()),
         ("POSTER", poster),
         ("CHAPTERS", chapter_list(events, chapters, options)?),
-        ("TRANSCRIPT", transcript::page(events)),
+        ("TRANSCRIPT", transcript::html_fragment(events)),
         // Escape `<` so that the cast cannot close its enclosing element.
         ("CAST", cast_text.replace('<', "\\u003c")),
     ];
@@ -69,7 +69,7 @@ fn chapter_list(
     options: &RenderOptions,
 ) -> io::Result<String> {
     let mut list = String::new();
-    film(events, chapters, options, |frame| {
+    render_frames(events, chapters, options, |frame| {
         for chapter in &frame.chapters {
             let _ = writeln!(
                 list,

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use pulldown_cmark::{Event, Options, Parser};
 
 /// Escapes Markdown and HTML syntax.
-pub(crate) fn text(text: &str) -> String {
+pub(crate) fn escape_markdown(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for ch in text.chars() {
         match ch {
@@ -59,7 +59,7 @@ mod tests {
     #[test]
     fn escaped_text_round_trips() {
         for hostile in ["*a* _b_ `c` <d> [e](f) | # g & \\ ~~h~~", "<script>alert(1)</script>"] {
-            let html = html(&text(hostile));
+            let html = html(&escape_markdown(hostile));
             assert!(!html.contains("<s") && !html.contains("<em"), "{html}");
             let plain = html.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
             assert_eq!(plain, format!("<p>{hostile}</p>\n"));

@@ -7,7 +7,7 @@ pub mod verify;
 use std::fmt::Write;
 
 use super::{
-    markdown::{fenced, row, table_header, text},
+    markdown::{escape_markdown, fenced, row, table_header},
     run_record::{RunRecord, format_duration, outcome_lines},
     transcript::{render_findings, render_machines, render_result, step_outcome_label},
 };
@@ -24,8 +24,11 @@ const QUESTIONS: &str = include_str!("../../assets/report/questions.md");
 pub fn markdown(events: &[Stamped]) -> String {
     let run = RunRecord::from_events(events);
     let Some(started) = &run.state.started else { return String::new() };
-    let mut out =
-        format!("# Report: {}\n\n{}", text(started.cluster.as_str()), table_header(&["", ""]));
+    let mut out = format!(
+        "# Report: {}\n\n{}",
+        escape_markdown(started.cluster.as_str()),
+        table_header(&["", ""])
+    );
     let day = started.at.replace('T', " ").replace('Z', " UTC");
     let whose = if started.practice { "practice machines" } else { "live machines" };
     let intent = format!("{:?}", started.intent).to_lowercase();
@@ -34,8 +37,8 @@ pub fn markdown(events: &[Stamped]) -> String {
         ("started", day),
         ("duration", format_duration(run.state.ms)),
         ("command", format!("quorate {intent}, on {whose}")),
-        ("plan", run.state.plan.as_deref().map(text).unwrap_or_default()),
-        ("written by", format!("quorate {}", text(&started.quorate))),
+        ("plan", run.state.plan.as_deref().map(escape_markdown).unwrap_or_default()),
+        ("written by", format!("quorate {}", escape_markdown(&started.quorate))),
     ] {
         out.push_str(&row([name, &value]));
     }
@@ -47,7 +50,7 @@ pub fn markdown(events: &[Stamped]) -> String {
         let _ = writeln!(out, "## Machines before the first change\n\n{machines}");
     }
     out.push_str(&render_steps(&run));
-    out.push_str(&drill::drills(events));
+    out.push_str(&drill::render_drills(events));
     out.push_str(&render_commands(&run));
     out.push_str("## Problems\n\n");
     if run.findings.is_empty() {
@@ -118,7 +121,10 @@ fn render_steps(run: &RunRecord) -> String {
 }
 
 fn title_of(run: &RunRecord, id: &TaskId) -> String {
-    run.tasks.iter().find(|task| task.id == *id).map_or_else(String::new, |t| text(&t.title))
+    run.tasks
+        .iter()
+        .find(|task| task.id == *id)
+        .map_or_else(String::new, |t| escape_markdown(&t.title))
 }
 
 fn step_cell(node: &NodeState, step: Step) -> String {
@@ -142,13 +148,13 @@ fn render_commands(run: &RunRecord) -> String {
         let at = run.step_started_ms(step).map(elapsed).unwrap_or_default();
         let _ = writeln!(out, "### {} ({at})\n", step.title());
         for task in tasks {
-            let _ = writeln!(out, "**{}** (`{}`)\n", text(&task.title), task.id);
+            let _ = writeln!(out, "**{}** (`{}`)\n", escape_markdown(&task.title), task.id);
             for line in outcome_lines(task) {
                 let _ = writeln!(out, "- {line}");
             }
             for (node, record) in &task.records {
                 if let Some((TaskOutcome::Failed { error, .. }, _)) = &record.outcome {
-                    let _ = writeln!(out, "- {node}: {}", text(error));
+                    let _ = writeln!(out, "- {node}: {}", escape_markdown(error));
                 }
             }
             for (plan, nodes) in &task.scripts {

@@ -13,7 +13,7 @@ use std::fmt::Write;
 
 use ratatui::buffer::{Buffer, Cell};
 
-pub use self::moving::Moving;
+pub use self::moving::Animation;
 use self::row::{Row, format_tenths};
 use super::palette;
 

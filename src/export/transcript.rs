@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use super::{
-    markdown::{fenced, html, row, table_header, text},
+    markdown::{escape_markdown, fenced, html, row, table_header},
     run_record::{RunRecord, Task, TaskRecord, format_duration, outcome_lines},
 };
 use crate::{
     event::{Finding, Stamped, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
-    plain::summary::{proofs_made, sentence},
+    plain::summary::{outcome_line, proof_lines},
     screen::widgets::text::elapsed,
 };
 
@@ -17,11 +17,11 @@ use crate::{
 pub fn markdown(events: &[Stamped]) -> String {
     let run = RunRecord::from_events(events);
     let Some(started) = &run.state.started else { return String::new() };
-    format!("# {}\n\n{}", text(&super::title(started)), render_body(&run))
+    format!("# {}\n\n{}", escape_markdown(&super::title(started)), render_body(&run))
 }
 
 /// Renders the transcript as an HTML fragment without a title.
-pub(super) fn page(events: &[Stamped]) -> String {
+pub(super) fn html_fragment(events: &[Stamped]) -> String {
     html(&render_body(&RunRecord::from_events(events)))
 }
 
@@ -36,12 +36,12 @@ fn render_body(run: &RunRecord) -> String {
 /// Renders the outcome, the member table and the verification results.
 pub(super) fn render_result(run: &RunRecord) -> String {
     let (state, mut out) = (&run.state, String::new());
-    let _ = writeln!(out, "{}\n", text(&sentence(state)));
+    let _ = writeln!(out, "{}\n", escape_markdown(&outcome_line(state)));
     if let Some(table) = observed(state) {
         out.push_str(&fenced("text", &table));
         out.push('\n');
-        for proof in proofs_made(state) {
-            let _ = writeln!(out, "- {}", text(&proof));
+        for proof in proof_lines(state) {
+            let _ = writeln!(out, "- {}", escape_markdown(&proof));
         }
         out.push('\n');
     }
@@ -57,9 +57,9 @@ pub(super) fn render_findings(found: &[(u64, Finding)]) -> String {
             out,
             "- **{}{place}:** {}\n  - Cause: {}\n  - To fix: {}",
             elapsed(*ms),
-            text(&finding.says),
-            text(&finding.cause),
-            text(&finding.remedy)
+            escape_markdown(&finding.says),
+            escape_markdown(&finding.cause),
+            escape_markdown(&finding.remedy)
         );
         if !finding.evidence.is_empty() {
             let block = fenced("text", &finding.evidence.join("\n"));
@@ -133,10 +133,10 @@ pub(super) fn render_machines(run: &RunRecord) -> String {
         let free = room(seen.free_bytes);
         out.push_str(&row([
             seen.node.as_str(),
-            &text(&seen.system),
+            &escape_markdown(&seen.system),
             &etcd,
             &free,
-            &text(&existing),
+            &escape_markdown(&existing),
         ]));
     }
     out + "\n"
@@ -154,7 +154,7 @@ pub(super) fn step_outcome_label(step: Step, outcome: StepOutcome) -> &'static s
 }
 
 fn render_task(task: &Task) -> String {
-    let mut out = format!("### {} (`{}`)\n\n", text(&task.title), task.id);
+    let mut out = format!("### {} (`{}`)\n\n", escape_markdown(&task.title), task.id);
     for line in outcome_lines(task) {
         let _ = writeln!(out, "- {line}");
     }
@@ -191,7 +191,7 @@ fn render_output(record: &TaskRecord) -> String {
     }
     match record.outcome.as_ref().map(|(outcome, _)| outcome) {
         Some(TaskOutcome::Failed { error, tail }) => {
-            let _ = writeln!(out, "Failed: {}\n", text(error));
+            let _ = writeln!(out, "Failed: {}\n", escape_markdown(error));
             if record.output.is_empty() && !tail.is_empty() {
                 let _ = writeln!(out, "{}", fenced("text", &tail.join("\n")));
             }

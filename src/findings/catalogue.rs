@@ -40,7 +40,7 @@ struct Overrides {
 }
 
 #[derive(Default, Deserialize)]
-struct File {
+struct CatalogFile {
     finding: Vec<Explanation>,
 }
 
@@ -55,21 +55,24 @@ const FILES: [&str; 7] = [
     include_str!("../../assets/findings/change.toml"),
 ];
 
-static ALL: LazyLock<Vec<Explanation>> = LazyLock::new(|| {
+static ENTRIES: LazyLock<Vec<Explanation>> = LazyLock::new(|| {
     // The files are embedded, and a test checks that each one parses.
-    FILES.iter().flat_map(|text| toml::from_str::<File>(text).unwrap_or_default().finding).collect()
+    FILES
+        .iter()
+        .flat_map(|text| toml::from_str::<CatalogFile>(text).unwrap_or_default().finding)
+        .collect()
 });
 
 /// Returns all entries, the most specific first.
 #[must_use]
-pub fn all() -> &'static [Explanation] {
-    &ALL
+pub fn entries() -> &'static [Explanation] {
+    &ENTRIES
 }
 
 /// Returns all finding IDs, sorted.
 #[must_use]
 pub fn ids() -> Vec<&'static str> {
-    let mut ids: Vec<_> = all().iter().map(|entry| entry.id.as_str()).collect();
+    let mut ids: Vec<_> = entries().iter().map(|entry| entry.id.as_str()).collect();
     ids.sort_unstable();
     ids
 }
@@ -77,7 +80,7 @@ pub fn ids() -> Vec<&'static str> {
 /// Returns the entry for `quorate explain`, with "…" in place of its `{captures}`.
 #[must_use]
 pub fn explain(id: &str) -> Option<Explanation> {
-    let mut entry = all().iter().find(|entry| entry.id == id)?.clone();
+    let mut entry = entries().iter().find(|entry| entry.id == id)?.clone();
     for text in [&mut entry.says, &mut entry.cause, &mut entry.means, &mut entry.remedy] {
         *text = pattern::fill(text, &[("node".to_owned(), "a node".to_owned())]);
     }
@@ -88,7 +91,7 @@ pub fn explain(id: &str) -> Option<Explanation> {
 fn lookup(key: &str) -> Option<(Severity, [&'static str; 3])> {
     let mut parts = key.split('/');
     let id = parts.next()?;
-    let entry = all().iter().find(|entry| entry.id == id)?;
+    let entry = entries().iter().find(|entry| entry.id == id)?;
     let (mut says, mut cause, mut remedy) = (&entry.says, &entry.cause, &entry.remedy);
     let variants = parts.map(|name| entry.variants.get(name));
     for overrides in std::iter::once(Some(&entry.report)).chain(variants) {
@@ -210,7 +213,7 @@ mod tests {
     #[test]
     fn catalog_files_parse_and_ids_are_unique() {
         for text in FILES {
-            toml::from_str::<File>(text).unwrap();
+            toml::from_str::<CatalogFile>(text).unwrap();
         }
         let mut unique = ids();
         unique.dedup();

@@ -3,13 +3,13 @@
 use serde_json::Value;
 
 use super::{
-    catalogue::{Explanation, all},
+    catalogue::{Explanation, entries},
     pattern,
 };
 use crate::{cluster::MemberName, event::Finding};
 
-const EVIDENCE: usize = 3;
-const LONGEST: usize = 300;
+const MAX_EVIDENCE_LINES: usize = 3;
+const MAX_EVIDENCE_CHARS: usize = 300;
 
 /// Returns the distinct findings in `lines`, the most specific first. Accepts plain text and JSON
 /// (the default since etcd 3.5), with or without journald's prefix.
@@ -18,13 +18,13 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
     let mut found: Vec<(usize, Finding)> = Vec::new();
     for line in lines {
         let text = message(line);
-        let first = all().iter().enumerate().find_map(|(rank, entry)| {
+        let first = entries().iter().enumerate().find_map(|(rank, entry)| {
             let captures = entry.patterns.iter().find_map(|p| pattern::find(p, &text))?;
             Some((rank, finding(node, entry, captures, &text)))
         });
         let Some((rank, new)) = first else { continue };
         match found.iter_mut().find(|(_, old)| old.id == new.id && old.says == new.says) {
-            Some((_, old)) if old.evidence.len() < EVIDENCE => {
+            Some((_, old)) if old.evidence.len() < MAX_EVIDENCE_LINES => {
                 let fresh = new.evidence.into_iter().filter(|line| !old.evidence.contains(line));
                 let fresh: Vec<_> = fresh.collect();
                 old.evidence.extend(fresh);
@@ -38,7 +38,7 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
 }
 
 /// Captured values that are safe to quote from the user's terminal. Anything else may be a secret.
-const OURS: [&str; 12] = [
+const SAFE_CAPTURES: [&str; 12] = [
     "etcd",
     "etcd-server",
     "etcd-client",
@@ -55,12 +55,12 @@ const OURS: [&str; 12] = [
 
 /// Like [`journal`], but for the user's terminal: drops the evidence and redacts the captures.
 #[must_use]
-pub fn overheard(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
+pub fn scan_terminal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
     let redact = |found: &Finding| {
-        let entry = all().iter().find(|entry| entry.id == found.id)?;
+        let entry = entries().iter().find(|entry| entry.id == found.id)?;
         let line = found.evidence.first()?;
         let mut captures = entry.patterns.iter().find_map(|p| pattern::find(p, line))?;
-        captures.retain(|(_, value)| OURS.contains(&value.as_str()));
+        captures.retain(|(_, value)| SAFE_CAPTURES.contains(&value.as_str()));
         Some(Finding { evidence: Vec::new(), ..finding(node, entry, captures, "") })
     };
     journal(node, lines).iter().filter_map(redact).collect()
@@ -79,7 +79,7 @@ fn finding(
         node: Some(node.clone()),
         says: format!("{}.", fill(&entry.says)),
         cause: fill(&format!("{} {}", entry.cause, entry.means)),
-        evidence: vec![text.chars().take(LONGEST).collect()],
+        evidence: vec![text.chars().take(MAX_EVIDENCE_CHARS).collect()],
         remedy: fill(&entry.remedy),
         severity: entry.severity,
     }

@@ -19,8 +19,8 @@ use crate::{
 
 const VERSION: u32 = 1;
 /// Each member takes about 150 bytes.
-const LONGEST: u64 = 1 << 20;
-const HEAD: &str = "# quorate writes this file. Keep it beside the cluster file, also in version control:\n\
+const MAX_FILE_BYTES: u64 = 1 << 20;
+const HEADER: &str = "# quorate writes this file. Keep it beside the cluster file, also in version control:\n\
                     # it prevents a second cluster with the same name.\n";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,12 +32,12 @@ pub struct ClusterLock {
     /// The newest serial on the nodes at the last run from this folder, and this file's digest then.
     pub serial: Option<u64>,
     pub digest: Option<String>,
-    pub members: Vec<Locked>,
+    pub members: Vec<LockedMember>,
 }
 
 impl ClusterLock {
     #[must_use]
-    pub fn new(cluster: ClusterId, mut members: Vec<Locked>) -> Self {
+    pub fn new(cluster: ClusterId, mut members: Vec<LockedMember>) -> Self {
         members.sort();
         Self { version: VERSION, cluster, index: None, serial: None, digest: None, members }
     }
@@ -45,7 +45,7 @@ impl ClusterLock {
 
 /// An entry of etcd's member list.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Locked {
+pub struct LockedMember {
     pub name: String,
     pub id: MemberId,
     pub peer_urls: Vec<String>,
@@ -55,7 +55,7 @@ pub struct Locked {
 
 /// Returns the lock file's path: `prod.lock` for `prod.toml`.
 #[must_use]
-pub fn place(cluster_file: &Path) -> PathBuf {
+pub fn lock_path(cluster_file: &Path) -> PathBuf {
     cluster_file.with_extension("lock")
 }
 
@@ -64,12 +64,12 @@ pub fn place(cluster_file: &Path) -> PathBuf {
 /// # Errors
 /// If the lock file is unreadable, malformed or from a newer version.
 pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
-    let file = match fs::File::open(place(cluster_file)) {
+    let file = match fs::File::open(lock_path(cluster_file)) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         file => file?,
     };
     let mut text = String::new();
-    file.take(LONGEST).read_to_string(&mut text)?;
+    file.take(MAX_FILE_BYTES).read_to_string(&mut text)?;
     let lock: ClusterLock = toml::from_str(&sanitize::text(&text))
         .map_err(|error| io::Error::other(error.message().to_owned()))?;
     if lock.version > VERSION {
@@ -83,10 +83,10 @@ pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
 /// # Errors
 /// If the folder cannot be written.
 pub fn write(cluster_file: &Path, lock: Option<&ClusterLock>) -> io::Result<()> {
-    let path = place(cluster_file);
+    let path = lock_path(cluster_file);
     let Some(lock) = lock else { return fs::remove_file(path) };
     let text = toml::to_string(lock).map_err(io::Error::other)?;
-    atomic_file::write(&path, format!("{HEAD}{text}").as_bytes())
+    atomic_file::write(&path, format!("{HEADER}{text}").as_bytes())
 }
 
 #[cfg(test)]
@@ -98,7 +98,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("cluster.toml");
         assert_eq!(read(&file).unwrap(), None);
-        let member = Locked {
+        let member = LockedMember {
             id: MemberId(0x8e9e_05c5_2164_694d),
             name: "n1".to_owned(),
             peer_urls: vec!["https://10.0.0.1:2380".to_owned()],
@@ -106,15 +106,15 @@ mod tests {
         };
         let lock = ClusterLock::new(ClusterId(0xcdf8_1819_4e3a_8c32), vec![member]);
         write(&file, Some(&lock)).unwrap();
-        let text = fs::read_to_string(place(&file)).unwrap();
+        let text = fs::read_to_string(lock_path(&file)).unwrap();
         let version_1 = "version = 1\ncluster = \"cdf818194e3a8c32\"\n\n[[members]]\nname = \"n1\"\n\
                          id = \"8e9e05c52164694d\"\npeer_urls = [\"https://10.0.0.1:2380\"]\n";
-        assert_eq!(text, format!("{HEAD}{version_1}"));
+        assert_eq!(text, format!("{HEADER}{version_1}"));
         assert_eq!(read(&file).unwrap(), Some(lock));
 
         write(&file, None).unwrap();
         assert_eq!(read(&file).unwrap(), None);
-        fs::write(place(&file), version_1.replace("version = 1", "version = 2")).unwrap();
+        fs::write(lock_path(&file), version_1.replace("version = 1", "version = 2")).unwrap();
         assert_eq!(read(&file).unwrap_err().to_string(), "a newer quorate wrote it");
     }
 }

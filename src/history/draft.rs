@@ -21,7 +21,7 @@ fn draft_path() -> io::Result<PathBuf> {
 ///
 /// # Errors
 /// If the state directory cannot be written.
-pub fn keep(text: &str) -> io::Result<()> {
+pub fn save(text: &str) -> io::Result<()> {
     let path = draft_path()?;
     if let Some(dir) = path.parent() {
         fs::create_dir_all(dir)?;
@@ -31,7 +31,7 @@ pub fn keep(text: &str) -> io::Result<()> {
 
 /// Loads and sanitizes the saved draft, if any.
 #[must_use]
-pub fn kept() -> Option<String> {
+pub fn load() -> Option<String> {
     let mut text = String::new();
     fs::File::open(draft_path().ok()?)
         .ok()?
@@ -46,7 +46,7 @@ pub fn kept() -> Option<String> {
 ///
 /// # Errors
 /// If the draft exists and cannot be removed.
-pub fn forget() -> io::Result<()> {
+pub fn delete() -> io::Result<()> {
     match fs::remove_file(draft_path()?) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

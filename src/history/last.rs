@@ -24,7 +24,9 @@ pub fn last_run(cluster: &ClusterName) -> Option<RunState> {
 fn replay(log: &Path) -> Option<RunState> {
     let mut state = RunState::default();
     for line in BufReader::new(File::open(log).ok()?).lines() {
-        let Some(stamped) = line.ok().and_then(|line| run_log_reader::event(&line)) else { break };
+        let Some(stamped) = line.ok().and_then(|line| run_log_reader::parse_event(&line)) else {
+            break;
+        };
         state.apply(stamped.ms, &stamped.event);
     }
     state.started.is_some().then_some(state)

@@ -26,13 +26,13 @@ pub enum LockError {
 
 /// A guard for the duration of a run. The kernel releases the lock however the process exits.
 #[derive(Debug)]
-pub struct Alone(#[expect(dead_code, reason = "it locks by being open")] File);
+pub struct RunLock(#[expect(dead_code, reason = "it locks by being open")] File);
 
 /// Locks the cluster without blocking.
 ///
 /// # Errors
 /// If another process has the lock, or the lock file cannot be used.
-pub fn alone(cluster: &ClusterName) -> Result<Alone, LockError> {
+pub fn acquire(cluster: &ClusterName) -> Result<RunLock, LockError> {
     let path = state_dir().map(|dir| dir.join("runs").join(cluster.as_str()));
     let io = |path: &PathBuf, error| LockError::Io { path: path.clone(), error };
     let dir = path.map_err(|error| io(&PathBuf::from("the state directory"), error))?;
@@ -41,7 +41,7 @@ pub fn alone(cluster: &ClusterName) -> Result<Alone, LockError> {
     let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path);
     let file = file.map_err(|error| io(&path, error))?;
     match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        Ok(()) => Ok(Alone(file)),
+        Ok(()) => Ok(RunLock(file)),
         Err(rustix::io::Errno::WOULDBLOCK) => Err(LockError::Busy(cluster.clone())),
         Err(error) => Err(io(&path, error.into())),
     }

@@ -11,13 +11,13 @@ use crate::sanitize;
 pub struct Narration {
     /// In any order; each names the chapter it belongs to.
     #[serde(default)]
-    pub chapter: Vec<Words>,
+    pub chapter: Vec<ChapterCaption>,
 }
 
 /// The narration for one chapter.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Words {
+pub struct ChapterCaption {
     /// The chapter's key: a step ID, `ready`, a finding ID, a mark's text or `end`.
     pub at: String,
     /// Overrides the chapter's title.
@@ -32,7 +32,7 @@ impl Narration {
     ///
     /// # Errors
     /// If the file is invalid. The error includes the line.
-    pub fn read(text: &str) -> Result<Self, toml::de::Error> {
+    pub fn parse(text: &str) -> Result<Self, toml::de::Error> {
         // Sanitize first, because a parse error quotes the offending line.
         let mut narration: Self = toml::from_str(&sanitize::text(text))?;
         for entry in &mut narration.chapter {
@@ -44,7 +44,7 @@ impl Narration {
 
     /// Pairs each chapter with its narration, and applies title overrides.
     #[must_use]
-    pub fn told(&self, chapters: &[Chapter]) -> Vec<(Chapter, Option<String>)> {
+    pub fn annotate(&self, chapters: &[Chapter]) -> Vec<(Chapter, Option<String>)> {
         let narrated = chapters.iter().map(|chapter| {
             let entry = self.chapter.iter().find(|entry| entry.at == chapter.key);
             let title = entry.and_then(|entry| entry.title.clone());
@@ -63,13 +63,13 @@ mod tests {
     fn a_chapter_gets_its_title_and_text_from_the_file() {
         let text =
             "[[chapter]]\nat = \"start\"\ntitle = \"Watch the quorum\"\nsays = \"Three stand.\"\n";
-        let narration = Narration::read(text).unwrap();
+        let narration = Narration::parse(text).unwrap();
         let chapter = |key: &str| Chapter { ms: 7, title: key.to_owned(), key: key.to_owned() };
-        let narrated = narration.told(&[chapter("install"), chapter("start")]);
+        let narrated = narration.annotate(&[chapter("install"), chapter("start")]);
         assert_eq!(narrated.first(), Some(&(chapter("install"), None)));
         let (start, says) = narrated.last().unwrap();
         assert_eq!((start.ms, start.title.as_str()), (7, "Watch the quorum"));
         assert_eq!(says.as_deref(), Some("Three stand."));
-        assert!(Narration::read("[[chapter]]\nat = \"start\"\nsay = \"x\"\n").is_err());
+        assert!(Narration::parse("[[chapter]]\nat = \"start\"\nsay = \"x\"\n").is_err());
     }
 }

@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{lock::Alone, place::state_dir};
+use super::{lock::RunLock, place::state_dir};
 use crate::{
     cluster::ClusterName,
     event::{RunEvent, Stamped},
@@ -31,7 +31,7 @@ pub struct RunLog {
     /// Bytes written so far.
     bytes: u64,
     /// Held until the log is closed.
-    _alone: Option<Alone>,
+    _alone: Option<RunLock>,
 }
 
 impl RunLog {
@@ -39,7 +39,7 @@ impl RunLog {
     ///
     /// # Errors
     /// If the state directory cannot be written.
-    pub fn begin(cluster: &ClusterName, at: &str, alone: Option<Alone>) -> io::Result<Self> {
+    pub fn create(cluster: &ClusterName, at: &str, alone: Option<RunLock>) -> io::Result<Self> {
         let dir = state_dir()?.join("runs").join(cluster.as_str());
         fs::create_dir_all(&dir)?;
         let stem: String = at.chars().filter(|c| !matches!(c, '-' | ':')).collect();

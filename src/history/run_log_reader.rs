@@ -39,7 +39,7 @@ pub fn chapters(events: &[Stamped]) -> Vec<Chapter> {
 
 /// Parses one line of an untrusted log.
 #[must_use]
-pub fn event(line: &str) -> Option<Stamped> {
+pub fn parse_event(line: &str) -> Option<Stamped> {
     read::event(line.as_bytes())
 }
 
@@ -79,14 +79,14 @@ impl RunLogReader {
     /// # Errors
     /// If the file cannot be read or is not a run log.
     pub fn open(path: &Path) -> Result<Self, RunLogError> {
-        Self::begin(path, usize::MAX)
+        Self::open_partial(path, usize::MAX)
     }
 
     /// Opens a log and indexes at most `max_events`. Continue with [`RunLogReader::read_more`].
     ///
     /// # Errors
     /// Same as [`RunLogReader::open`].
-    pub fn begin(path: &Path, max_events: usize) -> Result<Self, RunLogError> {
+    pub fn open_partial(path: &Path, max_events: usize) -> Result<Self, RunLogError> {
         let file = File::open(path)?;
         if file.metadata()?.is_dir() {
             return Err(io::Error::from(io::ErrorKind::IsADirectory).into());
@@ -98,7 +98,7 @@ impl RunLogReader {
     ///
     /// # Errors
     /// If `bytes` is not a run log.
-    pub fn of(bytes: &'static [u8]) -> Result<Self, RunLogError> {
+    pub fn from_bytes(bytes: &'static [u8]) -> Result<Self, RunLogError> {
         Self::new(Source::Bytes(bytes), Path::new("the recording"), usize::MAX)
     }
 
@@ -193,13 +193,13 @@ impl RunLogReader {
     ///
     /// # Errors
     /// If reading the log fails.
-    pub fn grow(&mut self) -> io::Result<bool> {
+    pub fn refresh(&mut self) -> io::Result<bool> {
         self.scan.advance(usize::MAX)
     }
 
     /// Whether indexing has reached the end of the log.
     #[must_use]
-    pub fn whole(&self) -> bool {
+    pub fn is_fully_indexed(&self) -> bool {
         self.scan.at_end
     }
 

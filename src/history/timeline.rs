@@ -38,7 +38,7 @@ impl Timeline {
 
     /// Converts run time to playback time.
     #[must_use]
-    pub fn shown(&self, run_ms: u64) -> u64 {
+    pub fn to_playback_ms(&self, run_ms: u64) -> u64 {
         let after = self.cuts.partition_point(|cut| cut.ms <= run_ms);
         match after.checked_sub(1).and_then(|index| self.cuts.get(index)) {
             Some(cut) => run_ms - cut.skipped_before - cut.duration_ms.min(run_ms - cut.ms),
@@ -48,7 +48,7 @@ impl Timeline {
 
     /// Converts playback time to run time. At a cut, returns the end of the cut.
     #[must_use]
-    pub fn run(&self, shown_ms: u64) -> u64 {
+    pub fn to_run_ms(&self, shown_ms: u64) -> u64 {
         let after = self.cuts.partition_point(|cut| cut.ms - cut.skipped_before <= shown_ms);
         match after.checked_sub(1).and_then(|index| self.cuts.get(index)) {
             Some(cut) => shown_ms + cut.skipped_before + cut.duration_ms,
@@ -58,8 +58,8 @@ impl Timeline {
 
     /// The total playback time.
     #[must_use]
-    pub fn length(&self) -> u64 {
-        self.shown(self.end_ms)
+    pub fn duration_ms(&self) -> u64 {
+        self.to_playback_ms(self.end_ms)
     }
 }
 
@@ -75,7 +75,7 @@ mod tests {
             Gap { ms: 20_000, duration_ms: 2500 },
         ];
         let timeline = Timeline::new(&gaps, 30_000, Some(2000));
-        assert_eq!(timeline.length(), 30_000 - 8000 - 500);
+        assert_eq!(timeline.duration_ms(), 30_000 - 8000 - 500);
         for (run, shown) in [
             (0, 0),
             (1000, 1000),
@@ -87,17 +87,20 @@ mod tests {
             (22_500, 14_000),
             (30_000, 21_500),
         ] {
-            assert_eq!(timeline.shown(run), shown, "{run}");
+            assert_eq!(timeline.to_playback_ms(run), shown, "{run}");
         }
         // The event after a pause appears as soon as the shortened pause ends.
         assert_eq!(
-            (timeline.run(2999), timeline.run(3000), timeline.run(3001)),
+            (timeline.to_run_ms(2999), timeline.to_run_ms(3000), timeline.to_run_ms(3001)),
             (2999, 11_000, 11_001)
         );
         for shown in (0..=21_500).step_by(7) {
-            assert_eq!(timeline.shown(timeline.run(shown)), shown);
+            assert_eq!(timeline.to_playback_ms(timeline.to_run_ms(shown)), shown);
         }
         let uncut = Timeline::new(&gaps, 30_000, None);
-        assert_eq!((uncut.length(), uncut.run(7000), uncut.shown(7000)), (30_000, 7000, 7000));
+        assert_eq!(
+            (uncut.duration_ms(), uncut.to_run_ms(7000), uncut.to_playback_ms(7000)),
+            (30_000, 7000, 7000)
+        );
     }
 }

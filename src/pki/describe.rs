@@ -59,7 +59,7 @@ fn in_words(name: &X509NameRef) -> String {
 
 /// Names in certificates are anybody's text.
 fn printable(bytes: &[u8]) -> String {
-    sanitize::words(&String::from_utf8_lossy(bytes), LONGEST)
+    sanitize::truncated_line(&String::from_utf8_lossy(bytes), LONGEST)
 }
 
 /// Whether it names itself as its issuer, as a root does.

@@ -15,13 +15,13 @@ use crate::{
 
 /// Prompts on `/dev/tty`.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct OnTerminal;
+pub struct TerminalPrompter;
 
-impl Prompter for OnTerminal {
+impl Prompter for TerminalPrompter {
     fn ask(&self, request: &Prompt) -> Option<Reply> {
         /// Serializes prompts from different threads.
-        static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-        let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+        static PROMPT_LOCK: Mutex<()> = Mutex::new(());
+        let _guard = PROMPT_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
         match request {
             Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
                 let mut text = match replaces {
@@ -39,40 +39,40 @@ impl Prompter for OnTerminal {
                 let yes = line(&text)?.trim() == "yes";
                 Some(if yes { Reply::Yes } else { Reply::No })
             }
-            Prompt::Passphrase { file, again: retry } => {
-                hidden(*retry, &format!("Passphrase for {}: ", file.display()))
+            Prompt::Passphrase { file, is_retry: retry } => {
+                read_secret(*retry, &format!("Passphrase for {}: ", file.display()))
             }
-            Prompt::Password { user, host, again: retry, .. } => {
-                hidden(*retry, &format!("Password for {user} on {host}: "))
+            Prompt::Password { user, host, is_retry: retry, .. } => {
+                read_secret(*retry, &format!("Password for {user} on {host}: "))
             }
-            Prompt::SudoPassword { user, host, again: retry } => {
-                hidden(*retry, &format!("sudo password for {user} (tried on {host} first): "))
+            Prompt::SudoPassword { user, host, is_retry: retry } => {
+                read_secret(*retry, &format!("sudo password for {user} (tried on {host} first): "))
             }
-            Prompt::Interactive { host, prompt, echo: true, again: retry, .. } => {
-                let text = format!("{}{host} asks: {prompt} ", try_again(*retry));
+            Prompt::Interactive { host, prompt, echo: true, is_retry: retry, .. } => {
+                let text = format!("{}{host} asks: {prompt} ", retry_prefix(*retry));
                 line(&text).map(|text| Reply::Secret(text.into()))
             }
-            Prompt::Interactive { host, prompt, echo: false, again: retry, .. } => {
-                hidden(*retry, &format!("{host} asks: {prompt} "))
+            Prompt::Interactive { host, prompt, echo: false, is_retry: retry, .. } => {
+                read_secret(*retry, &format!("{host} asks: {prompt} "))
             }
         }
     }
 }
 
-fn hidden(retry: bool, text: &str) -> Option<Reply> {
+fn read_secret(retry: bool, text: &str) -> Option<Reply> {
     let saved = terminal().and_then(|terminal| tcgetattr(terminal).ok());
-    *ECHO.lock().unwrap_or_else(PoisonError::into_inner) = saved;
-    let secret = rpassword::prompt_password(format!("{}{text}", try_again(retry)));
-    *ECHO.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = saved;
+    let secret = rpassword::prompt_password(format!("{}{text}", retry_prefix(retry)));
+    *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = None;
     secret.ok().map(|secret| Reply::Secret(Secret::from(secret)))
 }
 
 /// The terminal settings to restore, while a password prompt has echo turned off.
-static ECHO: Mutex<Option<Termios>> = Mutex::new(None);
+static SAVED_TERMIOS: Mutex<Option<Termios>> = Mutex::new(None);
 
 /// Turns echo back on if the program exits during a password prompt.
-pub fn show_typing_again() {
-    let saved = ECHO.lock().unwrap_or_else(PoisonError::into_inner).take();
+pub fn restore_echo() {
+    let saved = SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner).take();
     if let (Some(saved), Some(terminal)) = (saved, terminal()) {
         // This fails if the terminal has hung up, which leaves nothing to restore.
         let _ = tcsetattr(terminal, OptionalActions::Now, &saved);
@@ -83,7 +83,7 @@ fn terminal() -> Option<File> {
     OpenOptions::new().read(true).write(true).open("/dev/tty").ok()
 }
 
-fn try_again(retry: bool) -> &'static str {
+fn retry_prefix(retry: bool) -> &'static str {
     if retry { "That was wrong. Try again. " } else { "" }
 }
 

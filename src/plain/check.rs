@@ -23,8 +23,8 @@ pub fn report(state: &RunState, paint: Paint) -> String {
         let _ = write!(out, "{:width$}", node.plan.name);
         for step in STEPS {
             let word = match node.outcome(step) {
-                Some(StepOutcome::Unchanged) => paint.good("ok          "),
-                Some(StepOutcome::Differs) => paint.look("differs     "),
+                Some(StepOutcome::Unchanged) => paint.green("ok          "),
+                Some(StepOutcome::Differs) => paint.yellow("differs     "),
                 _ => "not checked ".to_owned(),
             };
             let _ = write!(out, "  {word}");
@@ -47,7 +47,7 @@ pub fn report(state: &RunState, paint: Paint) -> String {
 fn differences(state: &RunState, step: Step) -> Vec<(&str, Vec<&str>)> {
     let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for node in &state.nodes {
-        for message in said(node, step) {
+        for message in node_differences(node, step) {
             let name = node.plan.name.as_str();
             match groups.iter_mut().find(|(known, _)| *known == message) {
                 Some((_, nodes)) if nodes.last() == Some(&name) => {}
@@ -59,7 +59,7 @@ fn differences(state: &RunState, step: Step) -> Vec<(&str, Vec<&str>)> {
     groups
 }
 
-fn said(node: &NodeState, step: Step) -> impl Iterator<Item = &str> {
+fn node_differences(node: &NodeState, step: Step) -> impl Iterator<Item = &str> {
     let tasks = node.tasks.iter().filter(move |t| t.plan.id.step == step);
     tasks
         .flat_map(|task| match &task.outcome {

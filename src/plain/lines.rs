@@ -13,22 +13,22 @@ pub struct Paint(pub bool);
 
 impl Paint {
     #[must_use]
-    pub fn good(self, text: &str) -> String {
+    pub fn green(self, text: &str) -> String {
         self.paint("32", text)
     }
 
     #[must_use]
-    pub fn bad(self, text: &str) -> String {
+    pub fn red(self, text: &str) -> String {
         self.paint("31", text)
     }
 
     #[must_use]
-    pub fn look(self, text: &str) -> String {
+    pub fn yellow(self, text: &str) -> String {
         self.paint("33", text)
     }
 
     #[must_use]
-    pub fn strong(self, text: &str) -> String {
+    pub fn bold(self, text: &str) -> String {
         self.paint("1", text)
     }
 
@@ -39,29 +39,29 @@ impl Paint {
 
 /// Formats an event, which must already be applied to `state`.
 #[must_use]
-pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> Vec<String> {
+pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> Vec<String> {
     let row = |node: &str, step: &str, text: &str| {
         let width = state.nodes.iter().map(|n| n.plan.name.as_str().len()).max().unwrap_or(0);
-        format!("{:>6}  {node:width$}  {step:12}  {text}", clock(event.ms))
+        format!("{:>6}  {node:width$}  {step:12}  {text}", format_elapsed(event.ms))
     };
     let output_row = |line: &str| row("", "", &format!("| {line}"));
     match &event.event {
-        RunEvent::RunStarted(_) => opening(state, paint),
+        RunEvent::RunStarted(_) => format_header(state, paint),
         RunEvent::Connected { node, user, root, .. } => {
             let root = if root == "root" { String::new() } else { format!(", using {root}") };
             vec![row(node.as_str(), "connect", &format!("logged in as {user}{root}"))]
         }
         RunEvent::Lost { node, reason, again } => {
             let suffix = if *again { "; retrying" } else { "; giving up" };
-            vec![row(node.as_str(), "connect", &paint.look(&format!("{reason}{suffix}")))]
+            vec![row(node.as_str(), "connect", &paint.yellow(&format!("{reason}{suffix}")))]
         }
-        RunEvent::Waiting { node, doing } => vec![row(node.as_str(), "", &paint.look(doing))],
+        RunEvent::Waiting { node, doing } => vec![row(node.as_str(), "", &paint.yellow(doing))],
         // Print only the preflight survey, not those that follow each change.
         RunEvent::Seen { what: Observation::Node(seen) }
             if !state.went
                 && state.node(&seen.node).and_then(|n| n.step) == Some(Step::Preflight) =>
         {
-            vec![row(seen.node.as_str(), Step::Preflight.id(), &survey(seen))]
+            vec![row(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
         }
         RunEvent::Seen { what: Observation::Changes { changes } } => {
             let numbered = changes.iter().zip(1..);
@@ -72,14 +72,14 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }
         | RunEvent::StepEnded { step: Step::Members, outcome: StepOutcome::Done, .. } => Vec::new(),
         RunEvent::StepEnded { outcome: StepOutcome::Differs | StepOutcome::Unchanged, .. }
-            if looks_only(state) && !verbose =>
+            if is_check(state) && !verbose =>
         {
             Vec::new()
         }
         RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
             let node_state = state.node(node);
-            let text = step_end(node_state, *step, *outcome, paint);
-            vec![row(node.as_str(), step.id(), &format!("{text}  {}", seconds(*took_ms)))]
+            let text = format_step_outcome(node_state, *step, *outcome, paint);
+            vec![row(node.as_str(), step.id(), &format!("{text}  {}", format_duration(*took_ms)))]
         }
         RunEvent::TaskEnded { node, task, outcome, took_ms } => {
             let row = |text: &str| row(node.as_str(), task.step.id(), text);
@@ -90,18 +90,18 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
             match outcome {
                 TaskOutcome::Failed { error, tail } => {
                     let last = tail.iter().skip(tail.len().saturating_sub(8));
-                    let failed = row(&paint.bad(&format!("{title}: {error}")));
+                    let failed = row(&paint.red(&format!("{title}: {error}")));
                     std::iter::once(failed).chain(last.map(|line| output_row(line))).collect()
                 }
                 TaskOutcome::Stopped => {
-                    vec![row(&paint.look(&format!("{title}: stopped")))]
+                    vec![row(&paint.yellow(&format!("{title}: stopped")))]
                 }
                 // Without `-v`, the summary lists each difference once for all nodes.
                 TaskOutcome::Differs { says: message } if verbose => {
                     message.iter().map(|s| row(s)).collect()
                 }
                 TaskOutcome::Changed if verbose || task.step == Step::Members => {
-                    vec![row(&format!("{title}  {}", seconds(*took_ms)))]
+                    vec![row(&format!("{title}  {}", format_duration(*took_ms)))]
                 }
                 TaskOutcome::Unchanged if verbose => {
                     vec![row(&format!("{title}: no change needed"))]
@@ -113,14 +113,16 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
             lines.iter().map(|l| row(node.as_str(), task.step.id(), &format!("| {l}"))).collect()
         }
         // On a node where nothing is set up, etcd is not expected to answer.
-        RunEvent::Found { finding } if finding.id == "no-answer" && bare(state, finding) => {
+        RunEvent::Found { finding }
+            if finding.id == "no-answer" && is_on_fresh_node(state, finding) =>
+        {
             Vec::new()
         }
         // The summary prints this finding.
         RunEvent::Found { finding } if finding.id == "unfinished" => Vec::new(),
         RunEvent::Found { finding } => {
             let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
-            told_after(finding, earlier.next(), paint)
+            format_finding_after(finding, earlier.next(), paint)
         }
         // Without a difference, the comparison explains nothing.
         RunEvent::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
@@ -142,17 +144,17 @@ pub fn lines(state: &RunState, event: &Stamped, paint: Paint, verbose: bool) -> 
     }
 }
 
-fn bare(state: &RunState, finding: &Finding) -> bool {
+fn is_on_fresh_node(state: &RunState, finding: &Finding) -> bool {
     let node = finding.node.as_ref().and_then(|name| state.node(name));
     node.and_then(|n| n.seen.as_ref()).is_some_and(|seen| seen.there.is_empty())
 }
 
 /// A check prints its results at the end.
-fn looks_only(state: &RunState) -> bool {
+fn is_check(state: &RunState) -> bool {
     state.started.as_ref().is_some_and(|started| started.intent == Intent::Check)
 }
 
-fn opening(state: &RunState, paint: Paint) -> Vec<String> {
+fn format_header(state: &RunState, paint: Paint) -> Vec<String> {
     let Some(started) = &state.started else { return Vec::new() };
     let (count, quorum) = (state.nodes.len(), state.quorum());
     let kind = if started.practice { "PRACTICE" } else { "LIVE" };
@@ -165,12 +167,12 @@ fn opening(state: &RunState, paint: Paint) -> Vec<String> {
     let members = if count == 1 { "member" } else { "members" };
     vec![format!(
         "{}  {kind}  {text} {count} {members} (quorum {quorum}, {} can fail)",
-        paint.strong(started.cluster.as_str()),
+        paint.bold(started.cluster.as_str()),
         count - quorum
     )]
 }
 
-fn survey(seen: &NodeSeen) -> String {
+fn format_survey(seen: &NodeSeen) -> String {
     let free = format!("{} free", room(seen.free_bytes));
     let etcd = match (seen.installed, seen.offered) {
         (Some(_), _) | (None, None) => None,
@@ -184,37 +186,44 @@ fn survey(seen: &NodeSeen) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-fn step_end(node: Option<&NodeState>, step: Step, outcome: StepOutcome, paint: Paint) -> String {
+fn format_step_outcome(
+    node: Option<&NodeState>,
+    step: Step,
+    outcome: StepOutcome,
+    paint: Paint,
+) -> String {
     let tasks = node.into_iter().flat_map(|n| &n.tasks).filter(|t| t.plan.id.step == step);
     let changed = tasks.filter(|t| matches!(t.outcome, Some((TaskOutcome::Changed, _)))).count();
     match outcome {
-        StepOutcome::Unchanged | StepOutcome::Done if step == Step::Verify => paint.good("checked"),
-        StepOutcome::Unchanged => paint.good("no changes needed"),
-        StepOutcome::Done if node.is_some_and(|n| n.by_hand.contains(&step)) => {
-            paint.good("done by hand")
+        StepOutcome::Unchanged | StepOutcome::Done if step == Step::Verify => {
+            paint.green("checked")
         }
-        StepOutcome::Done if changed == 0 => paint.good("done"),
+        StepOutcome::Unchanged => paint.green("no changes needed"),
+        StepOutcome::Done if node.is_some_and(|n| n.by_hand.contains(&step)) => {
+            paint.green("done by hand")
+        }
+        StepOutcome::Done if changed == 0 => paint.green("done"),
         StepOutcome::Done => {
             let plural = if changed == 1 { "" } else { "s" };
-            format!("{}, {changed} change{plural}", paint.good("done"))
+            format!("{}, {changed} change{plural}", paint.green("done"))
         }
-        StepOutcome::Differs => paint.look("differs"),
-        StepOutcome::Failed => paint.bad("failed"),
-        StepOutcome::Stopped => paint.look("stopped"),
+        StepOutcome::Differs => paint.yellow("differs"),
+        StepOutcome::Failed => paint.red("failed"),
+        StepOutcome::Stopped => paint.yellow("stopped"),
     }
 }
 
 /// Formats a finding with its cause, evidence and remedy.
 #[must_use]
-pub fn told(finding: &Finding, paint: Paint) -> Vec<String> {
-    told_after(finding, None, paint)
+pub fn format_finding(finding: &Finding, paint: Paint) -> Vec<String> {
+    format_finding_after(finding, None, paint)
 }
 
 /// Formats a finding, omitting the lines that it shares with an earlier one of the same kind.
-fn told_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec<String> {
+fn format_finding_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec<String> {
     let sign = match finding.severity {
-        Severity::Stop => paint.bad("✗"),
-        Severity::Look => paint.look("!"),
+        Severity::Stop => paint.red("✗"),
+        Severity::Look => paint.yellow("!"),
     };
     let mut lines = vec![format!("{sign} {}", finding.says)];
     if !finding.cause.is_empty() && earlier.is_none_or(|f| f.cause != finding.cause) {
@@ -232,7 +241,7 @@ fn told_after(finding: &Finding, earlier: Option<&Finding>, paint: Paint) -> Vec
 
 /// Formats a duration as `12.3 s` or `4 min 5 s`.
 #[must_use]
-pub fn seconds(ms: u64) -> String {
+pub fn format_duration(ms: u64) -> String {
     match ms {
         0..100_000 => format!("{}.{} s", ms / 1000, ms % 1000 / 100),
         _ => format!("{} min {} s", ms / 60_000, ms / 1000 % 60),
@@ -240,9 +249,9 @@ pub fn seconds(ms: u64) -> String {
 }
 
 /// Formats a time for the narrow first column, as `12.3 s` or `4:05`.
-fn clock(ms: u64) -> String {
+fn format_elapsed(ms: u64) -> String {
     match ms {
-        0..100_000 => seconds(ms),
+        0..100_000 => format_duration(ms),
         _ => format!("{}:{:02}", ms / 60_000, ms / 1000 % 60),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::lines::{Paint, seconds};
+use super::lines::{Paint, format_duration};
 use crate::{
     cluster::{ClusterName, kubeadm},
     event::{
@@ -16,10 +16,10 @@ use crate::{
 
 /// Summarizes a run's outcome and duration in one line.
 #[must_use]
-pub fn sentence(state: &RunState) -> String {
+pub fn outcome_line(state: &RunState) -> String {
     let Some(started) = &state.started else { return "The log is empty.".to_owned() };
     let name = &started.cluster;
-    let duration = seconds(state.ms);
+    let duration = format_duration(state.ms);
     let Some(ended) = state.ended else {
         return format!("The log ends before the run on {name} does.");
     };
@@ -54,12 +54,12 @@ fn verdict(state: &RunState, started: &RunStarted, ended: Ended) -> String {
             all(count, "member")
         ),
         (_, Ended::WithFindings) => format!("{name} is up, but needs attention."),
-        _ => trouble(state, name),
+        _ => describe_failure(state, name),
     }
 }
 
 /// Describes a cluster that failed its check.
-fn trouble(state: &RunState, name: &ClusterName) -> String {
+fn describe_failure(state: &RunState, name: &ClusterName) -> String {
     let count = state.nodes.len();
     let members: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let answered = members.len();
@@ -73,7 +73,7 @@ fn trouble(state: &RunState, name: &ClusterName) -> String {
     if answered == count {
         return format!("{name} is up, but something is wrong: see above.");
     }
-    let quorum = serves(state);
+    let quorum = has_quorum(state);
     let full = members.iter().any(|member| !member.errors.is_empty());
     let headline = match (answered, quorum) {
         // Clients that connect by host name may still work.
@@ -103,13 +103,13 @@ fn trouble(state: &RunState, name: &ClusterName) -> String {
 }
 
 /// Whether a member answered a linearizable read: only one that reaches a quorum can.
-fn serves(state: &RunState) -> bool {
+fn has_quorum(state: &RunState) -> bool {
     state.nodes.iter().filter_map(|n| n.member.as_ref()).any(|member| member.reads)
 }
 
 /// Summarizes the result of a check in one line.
 #[must_use]
-pub fn checked(state: &RunState, ended: Ended) -> String {
+pub fn check_verdict(state: &RunState, ended: Ended) -> String {
     state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
 }
 
@@ -122,7 +122,7 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
         out.push_str(&super::check::report(state, paint));
     }
     if state.nodes.iter().any(|n| n.member.is_some()) {
-        proofs(state, &mut out);
+        write_proofs(state, &mut out);
     }
     let changes = matches!(started.intent, Intent::Up | Intent::Reset);
     let last = match ended {
@@ -134,25 +134,25 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
             } else {
                 ""
             };
-            paint.good(&format!("✓ {prefix}{verdict} Done in {}.", seconds(state.ms)))
+            paint.green(&format!("✓ {prefix}{verdict} Done in {}.", format_duration(state.ms)))
         }
-        Ended::Well => paint.good(&format!("✓ {}", verdict(state, started, ended))),
+        Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
         Ended::Stopped | Ended::Incomplete | Ended::WithFindings if changes => {
-            unfinished(state, started, ended, paint)
+            describe_unfinished(state, started, ended, paint)
         }
         // Degraded: writes still work.
-        Ended::Incomplete if serves(state) => {
-            paint.look(&format!("! {}", verdict(state, started, ended)))
+        Ended::Incomplete if has_quorum(state) => {
+            paint.yellow(&format!("! {}", verdict(state, started, ended)))
         }
-        Ended::WithFindings => paint.look(&format!("! {}", verdict(state, started, ended))),
-        _ => paint.bad(&format!("✗ {}", verdict(state, started, ended))),
+        Ended::WithFindings => paint.yellow(&format!("! {}", verdict(state, started, ended))),
+        _ => paint.red(&format!("✗ {}", verdict(state, started, ended))),
     };
     out.push_str(&last);
     out.push('\n');
     out
 }
 
-fn proofs(state: &RunState, out: &mut String) {
+fn write_proofs(state: &RunState, out: &mut String) {
     if let Some(table) = observed(state) {
         // Writing to a String cannot fail.
         let _ = writeln!(out, "\n{table}");
@@ -181,7 +181,7 @@ fn proofs(state: &RunState, out: &mut String) {
         facts.push(format!("99% of disk writes within {} ms", us.div_ceil(1000)));
     }
     let _ = writeln!(out, "{}", facts.join(" · "));
-    for (n, proof) in proofs_made(state).iter().enumerate() {
+    for (n, proof) in proof_lines(state).iter().enumerate() {
         let _ = writeln!(out, "{:9}{proof}", if n == 0 { "checked" } else { "" });
     }
     if let Some(version) = answered.iter().map(|m| m.version).min() {
@@ -198,7 +198,7 @@ fn proofs(state: &RunState, out: &mut String) {
 
 /// Each proof, with the number of members that passed it.
 #[must_use]
-pub fn proofs_made(state: &RunState) -> Vec<String> {
+pub fn proof_lines(state: &RunState) -> Vec<String> {
     let count = state.nodes.len();
     let members = || state.nodes.iter().filter_map(|n| Some((n, n.member.as_ref()?)));
     let matching_ids = members().filter(|(n, m)| m.id == n.plan.id).count();
@@ -235,7 +235,12 @@ pub fn proofs_made(state: &RunState) -> Vec<String> {
 }
 
 /// Describes what failed, what has changed, and how to continue.
-fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint) -> String {
+fn describe_unfinished(
+    state: &RunState,
+    started: &RunStarted,
+    ended: Ended,
+    paint: Paint,
+) -> String {
     let mut out = String::new();
     let failed: Vec<_> = state
         .nodes
@@ -248,12 +253,12 @@ fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint
     let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
     let (observed, problems): (Vec<_>, Vec<_>) = blockers.partition(|f| f.id == "unfinished");
     let headline = match (ended, problems.len()) {
-        (Ended::Stopped, _) => paint.look("! Stopped, as you asked."),
-        _ if !failed.is_empty() => paint.bad(&format!("✗ Not finished: {}.", failed.join(", "))),
-        (_, 0) => paint.bad("✗ Not finished."),
-        (_, 1) => paint.bad("✗ Not finished: fix the problem above first."),
+        (Ended::Stopped, _) => paint.yellow("! Stopped, as you asked."),
+        _ if !failed.is_empty() => paint.red(&format!("✗ Not finished: {}.", failed.join(", "))),
+        (_, 0) => paint.red("✗ Not finished."),
+        (_, 1) => paint.red("✗ Not finished: fix the problem above first."),
         (_, n) => {
-            paint.bad(&format!("✗ Not finished: fix the {} problems above first.", number(n)))
+            paint.red(&format!("✗ Not finished: fix the {} problems above first.", number(n)))
         }
     };
     let _ = writeln!(out, "{headline}");
@@ -266,14 +271,14 @@ fn unfinished(state: &RunState, started: &RunStarted, ended: Ended, paint: Paint
             let _ = writeln!(out, "            {line}");
         }
     } else {
-        let _ = writeln!(out, "  changed   {}", changed(state));
+        let _ = writeln!(out, "  changed   {}", describe_changes(state));
     }
     let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
     let _ = write!(out, "  continue  quorate {verb} {}", started.cluster);
     out
 }
 
-fn changed(state: &RunState) -> String {
+fn describe_changes(state: &RunState) -> String {
     let count = state.nodes.len();
     let steps = state.started.iter().flat_map(|s| &s.steps);
     let parts: Vec<_> = steps

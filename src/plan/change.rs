@@ -1,15 +1,15 @@
 //! The changes a plan can consist of, and the actions of each.
 
 use super::{
-    authority::Authority,
-    observed::{Listed, NodeIndex},
+    authority::CaStage,
+    observed::{MemberEntry, NodeIndex},
 };
 use crate::cluster::{EtcdVersion, MemberId};
 
 /// One change to the cluster: a phase of the plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    pub kind: Kind,
+    pub kind: ChangeKind,
     /// The affected nodes, changed in parallel. Membership requests run on a healthy member
     /// instead.
     pub nodes: Vec<NodeIndex>,
@@ -17,13 +17,13 @@ pub struct Change {
     pub about: Option<MemberId>,
     /// The release to install. `None`: the nodes keep their etcd, or get the package.
     pub version: Option<EtcdVersion>,
-    pub authority: Authority,
+    pub ca_stage: CaStage,
     /// Writes pause meanwhile, because the cluster has only one or two voters.
     pub pauses_writes: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ChangeKind {
     SetUp,
     /// Start exactly a quorum of a stopped cluster, or let its members reach each other again.
     StartQuorum,
@@ -66,21 +66,21 @@ pub enum Action {
     /// Put back the files of a switch that was interrupted, if etcd has failed since.
     RollBack,
     /// Write the CA files. A member that serves gets them only in [`Self::Switch`].
-    Authorities,
-    Certificates,
+    WriteCaFiles,
+    WriteCertificates,
     /// Unpack a release beside the one in use.
     Download,
     Install,
     /// Stop etcd, and rename a data directory that no member needs.
     MoveAside,
     /// Let etcd use its key and its data directory.
-    Permissions,
-    Etcdctl,
+    SetPermissions,
+    ConfigureEtcdctl,
     /// Stage the new files, and start the target etcd with the target settings on scratch data.
     Rehearse,
-    SettingsOfNewCluster,
-    SettingsToJoin,
-    SettingsOfMember,
+    WriteBootstrapSettings,
+    WriteJoinSettings,
+    WriteMemberSettings,
     /// Change only the settings that etcd reads if it has no data.
     MarkJoined,
     /// Start etcd, or restart one that does not serve, then [`Self::MarkJoined`].
@@ -119,7 +119,7 @@ impl Action {
     }
 }
 
-impl Kind {
+impl ChangeKind {
     /// Whether the change turns its node into a running member.
     #[must_use]
     pub fn joins(self) -> bool {
@@ -146,37 +146,51 @@ impl Kind {
     #[must_use]
     pub fn rounds(self) -> &'static [&'static [Action]] {
         use Action::{
-            AddLearner, AddSecondAddress, AddVoter, Authorities, Certificates, Disarm, Download,
-            Enable, Etcdctl, Install, MarkJoined, MoveAside, Permissions, Promote, Rehearse,
-            Remove, RollBack, SettingsOfMember, SettingsOfNewCluster, SettingsToJoin, Start,
-            StartAlone, Switch, UpdateAddress, UpdateToPlaceholder,
+            AddLearner, AddSecondAddress, AddVoter, ConfigureEtcdctl, Disarm, Download, Enable,
+            Install, MarkJoined, MoveAside, Promote, Rehearse, Remove, RollBack, SetPermissions,
+            Start, StartAlone, Switch, UpdateAddress, UpdateToPlaceholder, WriteBootstrapSettings,
+            WriteCaFiles, WriteCertificates, WriteJoinSettings, WriteMemberSettings,
         };
-        const PREPARE_JOIN: &[Action] =
-            &[Authorities, Certificates, Install, MoveAside, Permissions, Etcdctl, Rehearse];
-        const JOIN: &[Action] = &[SettingsToJoin, Start];
-        const RESTART: &[Action] =
-            &[Certificates, Install, Permissions, Etcdctl, Rehearse, Switch, Enable];
+        const PREPARE_JOIN: &[Action] = &[
+            WriteCaFiles,
+            WriteCertificates,
+            Install,
+            MoveAside,
+            SetPermissions,
+            ConfigureEtcdctl,
+            Rehearse,
+        ];
+        const JOIN: &[Action] = &[WriteJoinSettings, Start];
+        const RESTART: &[Action] = &[
+            WriteCertificates,
+            Install,
+            SetPermissions,
+            ConfigureEtcdctl,
+            Rehearse,
+            Switch,
+            Enable,
+        ];
         #[rustfmt::skip]
         let rounds: &[&[Action]] = match self {
             Self::SetUp => &[&[
-                Authorities, Certificates, Install, Permissions, SettingsOfNewCluster, Etcdctl, Start,
+                WriteCaFiles, WriteCertificates, Install, SetPermissions, WriteBootstrapSettings, ConfigureEtcdctl, Start,
             ]],
             Self::StartQuorum | Self::Start => &[&[
-                RollBack, Authorities, Certificates, Install, Permissions, Etcdctl, Rehearse,
-                SettingsOfMember, Start,
+                RollBack, WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, Rehearse,
+                WriteMemberSettings, Start,
             ]],
             Self::ContinueAlone => &[&[
-                Authorities, Certificates, Install, Permissions, Etcdctl, Rehearse,
-                SettingsOfMember, StartAlone, Start,
+                WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, Rehearse,
+                WriteMemberSettings, StartAlone, Start,
             ]],
             Self::BringBackAddress => &[&[
-                AddSecondAddress, Authorities, Certificates, Install, Permissions, Etcdctl,
-                Rehearse, SettingsOfMember, Start,
+                AddSecondAddress, WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl,
+                Rehearse, WriteMemberSettings, Start,
             ]],
             Self::Repair => &[&[
-                Authorities, Certificates, Install, Permissions, Etcdctl, SettingsOfMember, Enable,
+                WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings, Enable,
             ]],
-            Self::RenewCertificates => &[&[Certificates]],
+            Self::RenewCertificates => &[&[WriteCertificates]],
             Self::ProtectVotes => &[&[MarkJoined]],
             Self::FinishJoin => &[PREPARE_JOIN, JOIN],
             Self::JoinAsLearner => &[PREPARE_JOIN, &[AddLearner], JOIN],
@@ -188,8 +202,8 @@ impl Kind {
             Self::MoveAddress => &[&[UpdateAddress], RESTART],
             Self::FreeAddress => &[&[UpdateToPlaceholder]],
             Self::Restart => &[RESTART],
-            Self::Upgrade => &[&[Download], &[Permissions, Rehearse, Switch]],
-            Self::TakeOver => &[&[Download], &[Authorities, Certificates, Rehearse, Switch]],
+            Self::Upgrade => &[&[Download], &[SetPermissions, Rehearse, Switch]],
+            Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Rehearse, Switch]],
             Self::Disarm => &[&[Disarm]],
         };
         rounds
@@ -198,13 +212,13 @@ impl Kind {
 
 impl Change {
     #[must_use]
-    pub fn on(kind: Kind, nodes: Vec<NodeIndex>) -> Self {
+    pub fn for_nodes(kind: ChangeKind, nodes: Vec<NodeIndex>) -> Self {
         Self {
             kind,
             nodes,
             about: None,
             version: None,
-            authority: Authority::OnlyNew,
+            ca_stage: CaStage::OnlyNew,
             pauses_writes: false,
         }
     }
@@ -213,20 +227,20 @@ impl Change {
     /// files, which are valid for that address.
     #[must_use]
     pub fn applies(&self, action: Action, node: NodeIndex) -> bool {
-        let stays = self.kind == Kind::BringBackAddress && self.nodes.first() == Some(&node);
+        let stays = self.kind == ChangeKind::BringBackAddress && self.nodes.first() == Some(&node);
         action == Action::Start || stays == (action == Action::AddSecondAddress)
     }
 
-    pub(super) fn of(kind: Kind, member: &Listed) -> Self {
+    pub(super) fn for_member(kind: ChangeKind, member: &MemberEntry) -> Self {
         let nodes = member.node.into_iter().collect();
-        Self::on(kind, nodes).about(member.id)
+        Self::for_nodes(kind, nodes).with_member(member.id)
     }
 
-    pub(super) fn about(self, id: MemberId) -> Self {
+    pub(super) fn with_member(self, id: MemberId) -> Self {
         Self { about: Some(id), ..self }
     }
 
-    pub(super) fn in_version(self, version: Option<EtcdVersion>) -> Self {
+    pub(super) fn with_version(self, version: Option<EtcdVersion>) -> Self {
         Self { version, ..self }
     }
 }

@@ -2,10 +2,13 @@
 //! resolved.
 
 use super::{
-    authority::{accepts_newcomers, is_refused, new_authority},
-    change::{Change, Kind},
+    authority::{accepts_newcomers, is_refused, rotate_ca},
+    change::{Change, ChangeKind},
     guard,
-    observed::{Certificate, Initial, Listed, Node, NodeIndex, Place, Program, Space, Trust},
+    observed::{
+        Certificate, InitialState, InstallSource, MemberEntry, MemberLocation, Node, NodeIndex,
+        Space, Trust,
+    },
     reason::Reason,
     rules::Rule,
     situation::Situation,
@@ -14,33 +17,33 @@ use super::{
 use crate::cluster::EtcdVersion;
 
 /// Each function proposes the changes that would resolve one kind of difference.
-type Difference = fn(Situation<'_>, &[Listed], &mut Next);
+type Difference = fn(Situation<'_>, &[MemberEntry], &mut NextChange);
 
 const DIFFERENCES: [Difference; 13] = [
     stopped_members,
     foreign_members,
     unprotected_votes,
     // A new member contacts the others at their listed addresses.
-    other_addresses,
-    new_authority,
+    changed_addresses,
+    rotate_ca,
     unfinished_joins,
     dead_and_missing_members,
     extra_members,
-    other_certificates,
-    other_settings,
-    other_versions,
-    no_space,
-    other_files,
+    changed_certificates,
+    changed_settings,
+    changed_versions,
+    nospace_alarm,
+    changed_files,
 ];
 
 /// The first safe change, and the reasons that block the other candidates.
 #[derive(Default)]
-pub(super) struct Next {
+pub(super) struct NextChange {
     change: Option<Change>,
     obstacle: Option<Reason>,
 }
 
-impl Next {
+impl NextChange {
     pub(super) fn offer(&mut self, situation: Situation<'_>, change: Change) {
         if self.change.is_some() {
             return;
@@ -66,8 +69,11 @@ impl Next {
     }
 }
 
-pub(super) fn next(situation: Situation<'_>, members: &[Listed]) -> Result<Option<Change>, Reason> {
-    let mut next = Next::default();
+pub(super) fn next(
+    situation: Situation<'_>,
+    members: &[MemberEntry],
+) -> Result<Option<Change>, Reason> {
+    let mut next = NextChange::default();
     for difference in DIFFERENCES {
         difference(situation, members, &mut next);
         if next.change.is_some() {
@@ -79,7 +85,7 @@ pub(super) fn next(situation: Situation<'_>, members: &[Listed]) -> Result<Optio
 }
 
 /// Starts members that are down, including those that peers reject for an expired certificate.
-fn stopped_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn stopped_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members {
         // If no node can report its new address, a stranded member restarts there, and does that itself.
         let must_move = |index| {
@@ -90,43 +96,43 @@ fn stopped_members(situation: Situation<'_>, members: &[Listed], next: &mut Next
         };
         if let Some((index, _)) = situation
             .data_of(member)
-            .filter(|(index, _)| !situation.runs(*index) || must_move(*index))
+            .filter(|(index, _)| !situation.is_running(*index) || must_move(*index))
         {
-            next.offer_with_release(situation, Change::on(Kind::Start, vec![index]));
+            next.offer_with_release(situation, Change::for_nodes(ChangeKind::Start, vec![index]));
         }
     }
 }
 
-fn foreign_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
-    for (index, _) in
-        leader_last(situation, members).filter(|(_, node)| node.program == Program::Foreign)
+fn foreign_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
+    for (index, _) in leader_last(situation, members)
+        .filter(|(_, node)| node.install_source == InstallSource::Foreign)
     {
-        next.offer_with_release(situation, Change::on(Kind::TakeOver, vec![index]));
+        next.offer_with_release(situation, Change::for_nodes(ChangeKind::TakeOver, vec![index]));
     }
 }
 
-fn unprotected_votes(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn unprotected_votes(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     if !situation.rules.has(Rule::JoinedNamesOnlyItself) {
         return;
     }
     let own = |id| members.iter().any(|member| member.id == id);
     let nodes = situation.nodes().filter(|(_, node)| {
-        node.program != Program::Foreign
-            && node.settings.initial != Initial::Joined
+        node.install_source != InstallSource::Foreign
+            && node.settings.initial != InitialState::Joined
             && node.data.is_some_and(|data| own(data.member))
     });
     let nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     if !nodes.is_empty() {
-        next.offer(situation, Change::on(Kind::ProtectVotes, nodes));
+        next.offer(situation, Change::for_nodes(ChangeKind::ProtectVotes, nodes));
     }
 }
 
-fn unfinished_joins(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn unfinished_joins(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members.iter().filter(|member| member.learner || !member.started) {
         if let Some((index, _)) = situation.data_of(member) {
             // A learner has caught up once it answers a consistent read.
             if member.learner && situation.is_healthy(member.id) {
-                next.offer(situation, Change::on(Kind::Promote, vec![index]));
+                next.offer(situation, Change::for_nodes(ChangeKind::Promote, vec![index]));
             }
             continue;
         }
@@ -135,13 +141,14 @@ fn unfinished_joins(situation: Situation<'_>, members: &[Listed], next: &mut Nex
         };
         let node = member.node.filter(|index| situation.node(*index).is_some()).filter(own);
         if let Some(index) = node.filter(|_| !member.started) {
-            let change = Change::on(Kind::FinishJoin, vec![index]).about(member.id);
+            let change =
+                Change::for_nodes(ChangeKind::FinishJoin, vec![index]).with_member(member.id);
             next.offer_with_release(situation, change);
         }
     }
 }
 
-fn other_addresses(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn changed_addresses(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let moved = members.iter().filter_map(|member| {
         let (index, _) = situation.data_of(member)?;
         (member.node != Some(index)).then_some((index, member.id))
@@ -150,22 +157,30 @@ fn other_addresses(situation: Situation<'_>, members: &[Listed], next: &mut Next
     // Members that still have their old address move last, as they connect the others meanwhile.
     // The exception is a member that is already listed at its new address: it restarts there first.
     moved.sort_by_key(|(index, id)| {
-        let is_called = situation.answer(*id).is_some_and(|answer| answer.place == Place::Moved);
+        let is_called =
+            situation.report(*id).is_some_and(|answer| answer.location == MemberLocation::Moved);
         (situation.node(*index).is_some_and(|node| node.second_address), !is_called)
     });
     let taken = |index| members.iter().find(|member| member.node == Some(index));
     for &(index, id) in moved.iter().filter(|(index, _)| taken(*index).is_none()) {
-        next.offer(situation, Change::on(Kind::MoveAddress, vec![index]).about(id));
+        next.offer(
+            situation,
+            Change::for_nodes(ChangeKind::MoveAddress, vec![index]).with_member(id),
+        );
     }
     // Only members that have each other's URLs are left. A dead member is removed instead.
     for other in moved.iter().filter_map(|(index, _)| taken(*index)) {
         if situation.data_of(other).is_some() {
-            next.offer(situation, Change::of(Kind::FreeAddress, other));
+            next.offer(situation, Change::for_member(ChangeKind::FreeAddress, other));
         }
     }
 }
 
-fn dead_and_missing_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn dead_and_missing_members(
+    situation: Situation<'_>,
+    members: &[MemberEntry],
+    next: &mut NextChange,
+) {
     if situation.rules.has(Rule::DeadLeaveFirst) {
         dead_entries(situation, members, next);
         missing_members(situation, members, next);
@@ -176,7 +191,7 @@ fn dead_and_missing_members(situation: Situation<'_>, members: &[Listed], next: 
 }
 
 /// Members that lost their data, whose machine was replaced, or that are dead and not in the file.
-fn dead_entries(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn dead_entries(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members {
         if member.learner && !is_in_file(situation, member, members) {
             // A learner has no vote, but blocks joins: etcd accepts only one learner.
@@ -206,7 +221,7 @@ fn dead_entries(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
     }
 }
 
-fn missing_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn missing_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in situation.observed.nodes.iter().enumerate() {
         if situation.member_at(index, members).is_some() {
             continue;
@@ -216,13 +231,13 @@ fn missing_members(situation: Situation<'_>, members: &[Listed], next: &mut Next
             continue;
         }
         let learns = situation.version().is_none_or(EtcdVersion::knows_learners);
-        let kind = if learns { Kind::JoinAsLearner } else { Kind::JoinAsVoter };
-        next.offer_with_release(situation, Change::on(kind, vec![index]));
+        let kind = if learns { ChangeKind::JoinAsLearner } else { ChangeKind::JoinAsVoter };
+        next.offer_with_release(situation, Change::for_nodes(kind, vec![index]));
     }
 }
 
 /// Live members that the file lacks. They leave last, once the new ones carry the quorum.
-fn extra_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn extra_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members {
         if !is_in_file(situation, member, members) {
             remove_if_agreed(situation, member, next);
@@ -230,43 +245,44 @@ fn extra_members(situation: Situation<'_>, members: &[Listed], next: &mut Next) 
     }
 }
 
-fn is_in_file(situation: Situation<'_>, member: &Listed, members: &[Listed]) -> bool {
+fn is_in_file(situation: Situation<'_>, member: &MemberEntry, members: &[MemberEntry]) -> bool {
     let is_here =
         |index| situation.member_at(index, members).is_some_and(|there| there.id == member.id);
     situation.data_of(member).is_some() || member.node.is_some_and(is_here)
 }
 
-fn other_certificates(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn changed_certificates(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let differs = situation.nodes().filter(|(_, node)| {
         node.data.is_some()
             && node.certificate == Certificate::Differs
-            && node.program != Program::Foreign
+            && node.install_source != InstallSource::Foreign
     });
     for (index, _) in differs.filter(|(index, _)| situation.member_at(*index, members).is_some()) {
         if accepts_newcomers(situation, members) {
-            next.offer(situation, Change::on(Kind::RenewCertificates, vec![index]));
+            next.offer(situation, Change::for_nodes(ChangeKind::RenewCertificates, vec![index]));
         }
     }
 }
 
 /// An upgrade brings the new settings along: some may exist only in the new version.
-fn other_settings(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn changed_settings(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
-        if !node.settings.current
-            && node.program != Program::Foreign
+        if !node.settings.up_to_date
+            && node.install_source != InstallSource::Foreign
             && !needs_upgrade(situation, node)
         {
-            next.offer(situation, Change::on(Kind::Restart, vec![index]));
+            next.offer(situation, Change::for_nodes(ChangeKind::Restart, vec![index]));
         }
     }
 }
 
-fn other_versions(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn changed_versions(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
-        if node.program == Program::Foreign || !needs_upgrade(situation, node) {
+        if node.install_source == InstallSource::Foreign || !needs_upgrade(situation, node) {
             continue;
         }
-        let upgrade = Change::on(Kind::Upgrade, vec![index]).in_version(situation.observed.wanted);
+        let upgrade = Change::for_nodes(ChangeKind::Upgrade, vec![index])
+            .with_version(situation.observed.target_version);
         match check_upgrade(situation) {
             Ok(()) => next.offer(situation, upgrade),
             Err(reason) => next.obstacle(reason),
@@ -275,42 +291,42 @@ fn other_versions(situation: Situation<'_>, members: &[Listed], next: &mut Next)
 }
 
 /// The alarm is cleared only once all members run with the larger quota.
-fn no_space(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn nospace_alarm(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     match situation.observed.space {
         Space::Enough => {}
-        Space::OnlyAlarm
-            if leader_last(situation, members).all(|(_, node)| node.settings.current) =>
+        Space::StaleAlarm
+            if leader_last(situation, members).all(|(_, node)| node.settings.up_to_date) =>
         {
-            next.offer(situation, Change::on(Kind::Disarm, Vec::new()));
+            next.offer(situation, Change::for_nodes(ChangeKind::Disarm, Vec::new()));
         }
-        Space::Full | Space::OnlyAlarm => next.obstacle(Reason::NoSpace),
+        Space::Full | Space::StaleAlarm => next.obstacle(Reason::NoSpace),
     }
 }
 
 /// Repairs only members that already run as the file says, because their settings are proven.
-fn other_files(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let nodes = leader_last(situation, members).filter(|(_, node)| {
         node.needs_repair
             && node.old_address.is_none()
-            && node.settings.current
-            && node.program != Program::Foreign
+            && node.settings.up_to_date
+            && node.install_source != InstallSource::Foreign
             && (node.trust, node.certificate) == (Trust::New, Certificate::Current)
     });
     let mut nodes: Vec<_> = nodes.map(|(index, _)| index).collect();
     nodes.sort_unstable();
     if !nodes.is_empty() {
-        next.offer(situation, Change::on(Kind::Repair, nodes));
+        next.offer(situation, Change::for_nodes(ChangeKind::Repair, nodes));
     }
 }
 
 /// The running members on nodes. Restarted last, a leader hands over once, not again and again.
 pub(super) fn leader_last<'a>(
     situation: Situation<'a>,
-    members: &'a [Listed],
+    members: &'a [MemberEntry],
 ) -> impl Iterator<Item = (NodeIndex, &'a Node)> {
     let on_nodes = move |leads: bool| {
         members.iter().filter_map(move |member| {
-            situation.answer(member.id).filter(|answer| answer.leads == leads)?;
+            situation.report(member.id).filter(|answer| answer.is_leader == leads)?;
             let (index, _) = situation.data_of(member)?;
             Some((index, situation.node(index)?))
         })
@@ -319,20 +335,23 @@ pub(super) fn leader_last<'a>(
 }
 
 /// The node at the entry's address has no part in it if another member serves there.
-fn removal(situation: Situation<'_>, member: &Listed) -> Change {
+fn removal(situation: Situation<'_>, member: &MemberEntry) -> Change {
     let data = member.node.and_then(|index| situation.node(index)?.data);
     let is_taken =
         data.is_some_and(|data| data.member != member.id && situation.is_healthy(data.member));
-    Change::of(Kind::Remove, &Listed { node: member.node.filter(|_| !is_taken), ..*member })
+    Change::for_member(
+        ChangeKind::Remove,
+        &MemberEntry { node: member.node.filter(|_| !is_taken), ..*member },
+    )
 }
 
-fn remove_if_agreed(situation: Situation<'_>, member: &Listed, next: &mut Next) {
+fn remove_if_agreed(situation: Situation<'_>, member: &MemberEntry, next: &mut NextChange) {
     if situation.request.remove.contains(&member.id) {
         next.offer(situation, removal(situation, member));
     }
 }
 
-fn unsettled(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
+fn unsettled(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     if situation.observed.corrupt {
         next.obstacle(Reason::Corrupt);
     }
@@ -340,7 +359,7 @@ fn unsettled(situation: Situation<'_>, members: &[Listed], next: &mut Next) {
         return;
     }
     let revision = situation
-        .answers()
+        .reports()
         .filter(|answer| answer.consistent)
         .filter_map(|answer| answer.revision)
         .max();

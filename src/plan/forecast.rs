@@ -3,16 +3,16 @@
 //! This way, a foreseeable refusal comes before the first change.
 
 use super::{
-    authority::Authority,
-    change::{Action, Change, Kind},
+    authority::CaStage,
+    change::{Action, Change, ChangeKind},
     next::next,
     observed::{
-        Answer, Certificate, Data, Initial, Listed, Node, NodeIndex, Observed, Place, Program,
-        Request, Settings, Space, Trust, Unit,
+        Certificate, Data, InitialState, InstallSource, MemberEntry, MemberLocation, MemberReport,
+        Node, NodeIndex, Observed, Request, Settings, Space, Trust, Unit,
     },
     reason::Reason,
-    reconciler::is_needless,
-    situation::{Situation, unknown_member},
+    reconciler::is_redundant,
+    situation::{Situation, placeholder_id},
 };
 use crate::cluster::{ClusterId, MemberId};
 
@@ -23,26 +23,26 @@ const MAX_CHANGES: usize = 200;
 pub struct Plan {
     pub changes: Vec<Change>,
     /// Why the cluster will still not match its file afterwards.
-    pub left: Option<Reason>,
+    pub blocker: Option<Reason>,
 }
 
 impl Plan {
     #[must_use]
-    pub fn has(&self, kind: Kind) -> bool {
+    pub fn has(&self, kind: ChangeKind) -> bool {
         self.changes.iter().any(|change| change.kind == kind)
     }
 
     /// The node with whose data the cluster continues, if most others have lost theirs.
     #[must_use]
     pub fn survivor(&self) -> Option<NodeIndex> {
-        let first = self.changes.first().filter(|first| first.kind == Kind::ContinueAlone)?;
+        let first = self.changes.first().filter(|first| first.kind == ChangeKind::ContinueAlone)?;
         first.nodes.first().copied()
     }
 
     /// The reason, if the cluster differs from its file but no change is possible.
     #[must_use]
     pub fn refusal(&self) -> Option<Reason> {
-        self.left.filter(|reason| self.changes.is_empty() && !reason.is_symptom())
+        self.blocker.filter(|reason| self.changes.is_empty() && !reason.is_symptom())
     }
 }
 
@@ -58,20 +58,20 @@ pub fn plan(situation: Situation<'_>) -> Plan {
             None => situation,
         };
         match next(now) {
-            Ok(None) => return Plan { changes, left: None },
-            Ok(Some(change)) if change.kind == Kind::SetUp => {
-                return Plan { changes: vec![change], left: None };
+            Ok(None) => return Plan { changes, blocker: None },
+            Ok(Some(change)) if change.kind == ChangeKind::SetUp => {
+                return Plan { changes: vec![change], blocker: None };
             }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
                 expected = Some(Forecast::after(now, &change));
                 changes.push(change);
             }
-            Ok(Some(_)) => return Plan { changes: Vec::new(), left: Some(Reason::Circle) },
+            Ok(Some(_)) => return Plan { changes: Vec::new(), blocker: Some(Reason::Cycle) },
             Err(reason) => {
                 if reason.rejects_file() {
                     changes = changes.into_iter().take_while(restores_service).collect();
                 }
-                return Plan { changes, left: Some(reason) };
+                return Plan { changes, blocker: Some(reason) };
             }
         }
     }
@@ -79,7 +79,8 @@ pub fn plan(situation: Situation<'_>) -> Plan {
 
 /// Whether a change is worth making even though the rest of the file is refused.
 fn restores_service(change: &Change) -> bool {
-    let kinds = [Kind::ContinueAlone, Kind::BringBackAddress, Kind::RenewCertificates];
+    let kinds =
+        [ChangeKind::ContinueAlone, ChangeKind::BringBackAddress, ChangeKind::RenewCertificates];
     change.kind.starts() || kinds.contains(&change.kind)
 }
 
@@ -88,26 +89,29 @@ struct Forecast<'a> {
     change: &'a Change,
     observed: Observed,
     cluster: ClusterId,
-    members: Vec<Listed>,
+    members: Vec<MemberEntry>,
 }
 
 impl Forecast<'_> {
     fn after(situation: Situation<'_>, change: &Change) -> Observed {
         let members = situation.members_or_last_known().into_owned();
-        let cluster = situation.cluster().unwrap_or(situation.observed.calculated);
+        let cluster = situation.cluster().unwrap_or(situation.observed.bootstrap_id);
         let mut expected =
             Forecast { change, observed: situation.observed.clone(), cluster, members };
         let rounds =
-            change.kind.rounds().iter().filter(|round| !is_needless(situation, change, round));
+            change.kind.rounds().iter().filter(|round| !is_redundant(situation, change, round));
         rounds.copied().flatten().for_each(|action| expected.apply(*action));
         let changed: Vec<_> =
             change.nodes.iter().filter_map(|index| expected.member(*index)).collect();
-        let revives = !matches!(change.kind, Kind::ProtectVotes | Kind::Repair | Kind::FreeAddress);
+        let revives = !matches!(
+            change.kind,
+            ChangeKind::ProtectVotes | ChangeKind::Repair | ChangeKind::FreeAddress
+        );
         let refused = refused_members(&expected.observed);
         let was_refused = refused_members(situation.observed);
-        for answer in &mut expected.observed.answers {
-            if Some(answer.id) == change.about && change.kind == Kind::MoveAddress {
-                answer.place = Place::Listed;
+        for answer in &mut expected.observed.reports {
+            if Some(answer.id) == change.about && change.kind == ChangeKind::MoveAddress {
+                answer.location = MemberLocation::Listed;
             }
             let is_helped = situation.members().is_none()
                 || revives && changed.contains(&answer.id)
@@ -122,7 +126,7 @@ impl Forecast<'_> {
         Some(self.observed.nodes.get(index)?.as_ref()?.data?.member)
     }
 
-    fn entry(&mut self, id: Option<MemberId>) -> Option<&mut Listed> {
+    fn entry(&mut self, id: Option<MemberId>) -> Option<&mut MemberEntry> {
         self.members.iter_mut().find(|member| Some(member.id) == id)
     }
 
@@ -131,7 +135,7 @@ impl Forecast<'_> {
         match action {
             Action::Remove => {
                 self.members.retain(|member| Some(member.id) != change.about);
-                self.observed.answers.retain(|answer| Some(answer.id) != change.about);
+                self.observed.reports.retain(|answer| Some(answer.id) != change.about);
             }
             Action::Disarm => self.observed.space = Space::Enough,
             Action::UpdateAddress | Action::UpdateToPlaceholder => {
@@ -152,19 +156,19 @@ impl Forecast<'_> {
     }
 
     fn change_membership(&mut self, action: Action, index: NodeIndex) {
-        let entry = |id, started, learner| Listed { id, node: Some(index), started, learner };
+        let entry = |id, started, learner| MemberEntry { id, node: Some(index), started, learner };
         let own = self.member(index);
         match action {
             Action::AddLearner | Action::AddVoter => {
                 self.members.push(entry(
-                    unknown_member(index),
+                    placeholder_id(index),
                     false,
                     action == Action::AddLearner,
                 ));
             }
             Action::Promote => self.entry(own).into_iter().for_each(|entry| entry.learner = false),
             Action::StartAlone => {
-                self.observed.answers.retain(|answer| Some(answer.id) == own);
+                self.observed.reports.retain(|answer| Some(answer.id) == own);
                 self.members = own.map(|id| entry(id, true, false)).into_iter().collect();
             }
             Action::Start | Action::Switch => self.start(index),
@@ -173,8 +177,8 @@ impl Forecast<'_> {
     }
 
     fn start(&mut self, index: NodeIndex) {
-        let revision = self.observed.answers.iter().filter_map(|answer| answer.revision).max();
-        let id = self.change.about.or(self.member(index)).unwrap_or(unknown_member(index));
+        let revision = self.observed.reports.iter().filter_map(|answer| answer.revision).max();
+        let id = self.change.about.or(self.member(index)).unwrap_or(placeholder_id(index));
         if let Some(member) = self.entry(Some(id)) {
             member.started = true;
         }
@@ -188,19 +192,19 @@ impl Forecast<'_> {
             has_v2_keys: None,
             damaged: false,
         });
-        let answers = &mut self.observed.answers;
+        let answers = &mut self.observed.reports;
         if let Some(answer) = answers.iter_mut().find(|answer| answer.id == id) {
-            answer.version = node.installed;
+            answer.version = node.installed_version;
             return;
         }
-        answers.push(Answer {
+        answers.push(MemberReport {
             id,
             cluster: self.cluster,
-            version: node.installed,
+            version: node.installed_version,
             revision: data.revision,
             index: None,
-            leads: false,
-            place: Place::Listed,
+            is_leader: false,
+            location: MemberLocation::Listed,
             has_new_ca: true,
             consistent: false,
             members: None,
@@ -210,12 +214,12 @@ impl Forecast<'_> {
 
 fn change_node(node: &mut Node, action: Action, change: &Change) {
     match action {
-        Action::Authorities if change.kind != Kind::Repair => {
-            let only_new = change.authority == Authority::OnlyNew;
+        Action::WriteCaFiles if change.kind != ChangeKind::Repair => {
+            let only_new = change.ca_stage == CaStage::OnlyNew;
             node.trust = if only_new { Trust::New } else { Trust::Both };
         }
-        Action::Certificates => {
-            let keeps = change.authority == Authority::AcceptBoth;
+        Action::WriteCertificates => {
+            let keeps = change.ca_stage == CaStage::AcceptBoth;
             if !keeps || node.certificate == Certificate::Unusable {
                 node.certificate = Certificate::Current;
             }
@@ -226,20 +230,20 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
             node.needs_repair = false;
         }
         Action::AddSecondAddress => node.second_address = true,
-        Action::SettingsToJoin | Action::SettingsOfMember => {
+        Action::WriteJoinSettings | Action::WriteMemberSettings => {
             (node.old_address, node.second_address) = (None, false);
         }
-        Action::MarkJoined => node.settings.initial = Initial::Joined,
+        Action::MarkJoined => node.settings.initial = InitialState::Joined,
         Action::Start => {
             node.unit = Unit::Running;
             node.runs_with_new_ca = node.trust != Trust::Old;
-            node.settings = Settings { initial: Initial::Joined, current: true };
+            node.settings = Settings { initial: InitialState::Joined, up_to_date: true };
         }
         Action::Switch => {
-            let before = node.program;
+            let before = node.install_source;
             install(node, change);
-            node.needs_repair |= node.program != before;
-            for action in [Action::Authorities, Action::SettingsOfMember, Action::Start] {
+            node.needs_repair |= node.install_source != before;
+            for action in [Action::WriteCaFiles, Action::WriteMemberSettings, Action::Start] {
                 change_node(node, action, change);
             }
         }
@@ -248,11 +252,11 @@ fn change_node(node: &mut Node, action: Action, change: &Change) {
 }
 
 fn install(node: &mut Node, change: &Change) {
-    node.installed = change.version.or(node.installed).or(node.offered);
+    node.installed_version = change.version.or(node.installed_version).or(node.candidate_version);
     if change.version.is_some() {
-        node.program = Program::Release;
-    } else if node.program == Program::Foreign {
-        node.program = Program::Package;
+        node.install_source = InstallSource::Release;
+    } else if node.install_source == InstallSource::Foreign {
+        node.install_source = InstallSource::Package;
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::{
     authority::accepts_newcomers,
-    change::{Action, Change, Kind},
-    observed::{Access, Listed, NodeIndex, Place, Space},
+    change::{Action, Change, ChangeKind},
+    observed::{Access, MemberEntry, MemberLocation, NodeIndex, Space},
     reason::Reason,
     rules::Rule,
     situation::{Situation, voters},
@@ -17,14 +17,15 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         // While an unfinished join blocks the quorum, a running member's own list is the best
         // available.
         let members = situation.members_or_last_known();
-        change.nodes.iter().try_for_each(|index| move_aside(situation, *index, &members))?;
+        change.nodes.iter().try_for_each(|index| check_move_aside(situation, *index, &members))?;
     }
-    let Some(members) = situation.members() else { return without_quorum(change) };
+    let Some(members) = situation.members() else { return check_without_quorum(change) };
     if situation.observed.space != Space::Enough && !situation.rules.has(Rule::ChangeWithoutSpace) {
         return Err(Reason::NoSpace);
     }
     // Until the corrupt member is gone, its data could spread to others.
-    if situation.observed.corrupt && !matches!(change.kind, Kind::Start | Kind::Remove) {
+    if situation.observed.corrupt && !matches!(change.kind, ChangeKind::Start | ChangeKind::Remove)
+    {
         return Err(Reason::Corrupt);
     }
     if situation.observed.access == Some(Access::Denied)
@@ -38,44 +39,49 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
     let has_to_move =
         |index: &NodeIndex| situation.node(*index).is_some_and(|node| node.old_address.is_some());
     match change.kind {
-        Kind::Remove => change.about.map_or(Ok(()), |id| remove(situation, id, members)),
-        Kind::FinishJoin if !accepts_newcomers(situation, members) => Err(Reason::OldCa),
-        Kind::JoinAsLearner => add(situation, members),
-        Kind::JoinAsVoter => {
-            add(situation, members).and_then(|()| one_more_voter(situation, members))
+        ChangeKind::Remove => {
+            change.about.map_or(Ok(()), |id| check_remove(situation, id, members))
         }
-        Kind::Promote => one_more_voter(situation, members),
-        Kind::FreeAddress => keep_one_in_place(situation, change.about, members)
-            .and_then(|()| can_spare(situation, change.about, members)),
-        Kind::MoveAddress if change.nodes.iter().any(has_to_move) => {
+        ChangeKind::FinishJoin if !accepts_newcomers(situation, members) => Err(Reason::OldCa),
+        ChangeKind::JoinAsLearner => check_add(situation, members),
+        ChangeKind::JoinAsVoter => {
+            check_add(situation, members).and_then(|()| check_new_voter(situation, members))
+        }
+        ChangeKind::Promote => check_new_voter(situation, members),
+        ChangeKind::FreeAddress => keep_one_in_place(situation, change.about, members)
+            .and_then(|()| check_can_spare(situation, change.about, members)),
+        ChangeKind::MoveAddress if change.nodes.iter().any(has_to_move) => {
             keep_old_address(situation, change, members)
-                .and_then(|()| can_spare(situation, change.about, members))
+                .and_then(|()| check_can_spare(situation, change.about, members))
         }
-        Kind::Restart | Kind::TakeOver => restart(situation, change, members),
-        Kind::Upgrade => {
-            all_healthy(situation, members).and_then(|()| restart(situation, change, members))
-        }
+        ChangeKind::Restart | ChangeKind::TakeOver => check_restart(situation, change, members),
+        ChangeKind::Upgrade => check_all_healthy(situation, members)
+            .and_then(|()| check_restart(situation, change, members)),
         _ => Ok(()),
     }
 }
 
 /// Changes that restore the quorum are allowed.
-fn without_quorum(change: &Change) -> Result<(), Reason> {
+fn check_without_quorum(change: &Change) -> Result<(), Reason> {
     match change.kind {
-        Kind::Remove
-        | Kind::JoinAsLearner
-        | Kind::JoinAsVoter
-        | Kind::Promote
-        | Kind::Restart
-        | Kind::TakeOver
-        | Kind::Upgrade => Err(Reason::NoQuorum),
+        ChangeKind::Remove
+        | ChangeKind::JoinAsLearner
+        | ChangeKind::JoinAsVoter
+        | ChangeKind::Promote
+        | ChangeKind::Restart
+        | ChangeKind::TakeOver
+        | ChangeKind::Upgrade => Err(Reason::NoQuorum),
         _ => Ok(()),
     }
 }
 
 /// How many voters can carry the quorum without one of them. Members that are not at their listed
 /// addresses reach each other only through one that is.
-fn healthy(situation: Situation<'_>, members: &[Listed], without: Option<MemberId>) -> usize {
+fn healthy_voters(
+    situation: Situation<'_>,
+    members: &[MemberEntry],
+    without: Option<MemberId>,
+) -> usize {
     let others = || members.iter().filter(|member| !member.learner && Some(member.id) != without);
     let healthy = || others().filter(|member| situation.is_healthy(member.id));
     if healthy().any(|member| is_in_place(situation, member)) {
@@ -85,17 +91,17 @@ fn healthy(situation: Situation<'_>, members: &[Listed], without: Option<MemberI
     }
 }
 
-fn is_in_place(situation: Situation<'_>, member: &Listed) -> bool {
+fn is_in_place(situation: Situation<'_>, member: &MemberEntry) -> bool {
     situation
-        .answer(member.id)
-        .is_some_and(|answer| answer.consistent && answer.place == Place::Listed)
+        .report(member.id)
+        .is_some_and(|answer| answer.consistent && answer.location == MemberLocation::Listed)
 }
 
 /// Members that have moved, but are not listed there yet, find the cluster only at this one's old address.
 fn keep_old_address(
     situation: Situation<'_>,
     change: &Change,
-    members: &[Listed],
+    members: &[MemberEntry],
 ) -> Result<(), Reason> {
     if !change
         .nodes
@@ -122,7 +128,7 @@ fn keep_old_address(
 fn keep_one_in_place(
     situation: Situation<'_>,
     freed: Option<MemberId>,
-    members: &[Listed],
+    members: &[MemberEntry],
 ) -> Result<(), Reason> {
     let mut others = members.iter().filter(|member| Some(member.id) != freed && !member.learner);
     let alone = voters(members) == 1;
@@ -135,13 +141,21 @@ fn keep_one_in_place(
 
 /// The other voters must form a quorum of the smaller cluster. Their consistent reads also prove
 /// that they have caught up.
-fn remove(situation: Situation<'_>, id: MemberId, members: &[Listed]) -> Result<(), Reason> {
+fn check_remove(
+    situation: Situation<'_>,
+    id: MemberId,
+    members: &[MemberEntry],
+) -> Result<(), Reason> {
     let votes = members.iter().any(|member| member.id == id && !member.learner);
     let left = voters(members) - usize::from(votes);
-    enough(healthy(situation, members, Some(id)), quorum(left))
+    require_healthy(healthy_voters(situation, members, Some(id)), quorum(left))
 }
 
-fn restart(situation: Situation<'_>, change: &Change, members: &[Listed]) -> Result<(), Reason> {
+fn check_restart(
+    situation: Situation<'_>,
+    change: &Change,
+    members: &[MemberEntry],
+) -> Result<(), Reason> {
     if !situation.rules.has(Rule::RestartWithQuorum) {
         return Ok(());
     }
@@ -149,25 +163,25 @@ fn restart(situation: Situation<'_>, change: &Change, members: &[Listed]) -> Res
         return Err(Reason::TooFewReached);
     }
     let own = change.nodes.first().and_then(|index| situation.member_at(*index, members));
-    can_spare(situation, own.map(|member| member.id), members)
+    check_can_spare(situation, own.map(|member| member.id), members)
 }
 
 /// The other voters must keep a quorum during the restart, which is impossible with one or two
 /// members.
-fn can_spare(
+fn check_can_spare(
     situation: Situation<'_>,
     own: Option<MemberId>,
-    members: &[Listed],
+    members: &[MemberEntry],
 ) -> Result<(), Reason> {
     let voters = voters(members);
     if voters <= 2 && situation.rules.has(Rule::InterruptSmallClusters) {
         return Ok(());
     }
-    enough(healthy(situation, members, own), quorum(voters))
+    require_healthy(healthy_voters(situation, members, own), quorum(voters))
 }
 
 /// A member that is down would come back too many versions behind.
-fn all_healthy(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
+fn check_all_healthy(situation: Situation<'_>, members: &[MemberEntry]) -> Result<(), Reason> {
     let down = members.iter().find(|member| !situation.is_healthy(member.id));
     match down.filter(|_| situation.rules.has(Rule::UpgradeAllMembers)) {
         Some(member) => Err(Reason::waits_for(member)),
@@ -175,7 +189,7 @@ fn all_healthy(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reaso
     }
 }
 
-fn add(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
+fn check_add(situation: Situation<'_>, members: &[MemberEntry]) -> Result<(), Reason> {
     if !accepts_newcomers(situation, members) {
         return Err(Reason::OldCa);
     }
@@ -189,24 +203,28 @@ fn add(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
 
 /// The quorum must survive a new voter that fails at once. A cluster of one is exempt, or it could
 /// never grow.
-fn one_more_voter(situation: Situation<'_>, members: &[Listed]) -> Result<(), Reason> {
+fn check_new_voter(situation: Situation<'_>, members: &[MemberEntry]) -> Result<(), Reason> {
     let voters = voters(members);
     let unguarded = voters == 1 || !situation.rules.has(Rule::PromoteWithQuorum);
-    if unguarded { Ok(()) } else { enough(healthy(situation, members, None), quorum(voters + 1)) }
+    if unguarded {
+        Ok(())
+    } else {
+        require_healthy(healthy_voters(situation, members, None), quorum(voters + 1))
+    }
 }
 
-fn enough(healthy: usize, needed: usize) -> Result<(), Reason> {
+fn require_healthy(healthy: usize, needed: usize) -> Result<(), Reason> {
     if healthy >= needed { Ok(()) } else { Err(Reason::TooFewHealthy { healthy, needed }) }
 }
 
-fn move_aside(
+fn check_move_aside(
     situation: Situation<'_>,
     index: NodeIndex,
-    members: &[Listed],
+    members: &[MemberEntry],
 ) -> Result<(), Reason> {
     let Some(data) = situation.node(index).and_then(|node| node.data) else { return Ok(()) };
     // Removed members can still be running, with data of their own.
-    let others = || situation.answers().filter(|answer| answer.id != data.member);
+    let others = || situation.reports().filter(|answer| answer.id != data.member);
     let serving = others().filter(|answer| answer.consistent).filter_map(|a| a.revision).max();
     let revision = serving.or_else(|| others().filter_map(|answer| answer.revision).max());
     if members.iter().any(|member| member.id == data.member) {

@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 
 use super::{
     authority,
-    change::{Change, Kind},
+    change::{Change, ChangeKind},
     differences, guard,
-    observed::{Certificate, Data, Listed, Node, NodeIndex, Unit},
+    observed::{Certificate, Data, MemberEntry, Node, NodeIndex, Unit},
     reason::Reason,
     reconnect,
     rules::Rule,
@@ -21,13 +21,13 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     // An unmounted disk may explain any other refusal, so it is reported instead.
     let or_unmounted = |reason| situation.observed.unmounted.map_or(reason, Reason::NotMounted);
     let Some(change) = change(situation).map_err(or_unmounted)? else { return Ok(None) };
-    if change.kind == Kind::SetUp {
+    if change.kind == ChangeKind::SetUp {
         return Ok(Some(change));
     }
     let change = renew_instead(situation, change);
     let members = situation.members_or_last_known();
     let pauses_writes = change.kind.switches() && voters(&members) <= 2;
-    Ok(Some(Change { authority: authority::stage(situation, &members), pauses_writes, ..change }))
+    Ok(Some(Change { ca_stage: authority::stage(situation, &members), pauses_writes, ..change }))
 }
 
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
@@ -38,17 +38,21 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
         return Err(Reason::OlderFile);
     }
     let members = situation.members_or_last_known();
-    let change = match State::of(situation) {
-        State::SomeoneElses(node, cluster) => return Err(Reason::SomeoneElses { node, cluster }),
+    let change = match State::classify(situation) {
+        State::ForeignData(node, cluster) => return Err(Reason::ForeignData { node, cluster }),
         State::InConflict => return Err(conflict(situation)),
-        State::Unclear => {
-            return Err(Reason::Unclear(situation.observed.nodes.iter().position(Option::is_none)));
+        State::DataUnknown => {
+            return Err(Reason::DataUnknown(
+                situation.observed.nodes.iter().position(Option::is_none),
+            ));
         }
-        State::New => Change::on(Kind::SetUp, (0..situation.observed.nodes.len()).collect()),
+        State::New => {
+            Change::for_nodes(ChangeKind::SetUp, (0..situation.observed.nodes.len()).collect())
+        }
         State::Lost if situation.request.recover => {
-            Change::on(Kind::ContinueAlone, vec![newest_left(situation)?])
+            Change::for_nodes(ChangeKind::ContinueAlone, vec![newest_survivor(situation)?])
         }
-        State::Lost => return Err(Reason::Lost),
+        State::Lost => return Err(Reason::QuorumDataLost),
         _ if situation.request.recover => return Err(Reason::QuorumHasData),
         State::Running => return differences::next(situation, &members),
         State::Stopped => reconnect::change(situation, &members)?
@@ -57,14 +61,15 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
             reconnect::change(situation, &members)?.ok_or(Reason::Disconnected)?
         }
         State::Waiting => {
-            let waiting = |member: &Listed| Some((state::can_join(situation, member)?, member.id));
+            let waiting =
+                |member: &MemberEntry| Some((state::can_join(situation, member)?, member.id));
             let mut voters = members.iter().filter(|member| !member.learner);
-            let (index, id) = voters.find_map(waiting).ok_or(Reason::Lost)?;
-            Change::on(Kind::FinishJoin, vec![index]).about(id)
+            let (index, id) = voters.find_map(waiting).ok_or(Reason::QuorumDataLost)?;
+            Change::for_nodes(ChangeKind::FinishJoin, vec![index]).with_member(id)
         }
     };
-    if change.kind == Kind::SetUp {
-        return Ok(Some(change.in_version(situation.observed.wanted)));
+    if change.kind == ChangeKind::SetUp {
+        return Ok(Some(change.with_version(situation.observed.target_version)));
     }
     guard::check(situation, &change)?;
     with_release(situation, change).map(Some)
@@ -85,7 +90,7 @@ fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
         .filter(|index| situation.node(*index).is_some_and(only_expired));
     let nodes: Vec<_> = nodes.collect();
     if change.kind.starts() && !nodes.is_empty() {
-        Change::on(Kind::RenewCertificates, nodes)
+        Change::for_nodes(ChangeKind::RenewCertificates, nodes)
     } else {
         change
     }
@@ -93,12 +98,12 @@ fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
 
 /// Starts exactly a quorum, counting members that are up and including the highest revision. Every
 /// node with data is a candidate, since the last known member list may be stale.
-fn start_quorum(situation: Situation<'_>, members: &[Listed]) -> Change {
+fn start_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Change {
     let voters_only = members.iter().filter(|member| !member.learner);
     let up = voters_only.filter(|member| situation.is_up(member.id)).count();
     let with_data = situation.nodes().filter_map(|(index, node)| Some((index, node.data?)));
-    let down =
-        with_data.filter(|(index, data)| !situation.runs(*index) && situation.is_accepted(data));
+    let down = with_data
+        .filter(|(index, data)| !situation.is_running(*index) && situation.is_accepted(data));
     let mut down: Vec<_> = down.collect();
     if situation.rules.has(Rule::HighestRevisionFirst) {
         down.sort_by_key(|(_, data)| Reverse(data.revision));
@@ -109,12 +114,12 @@ fn start_quorum(situation: Situation<'_>, members: &[Listed]) -> Change {
         down.truncate(quorum(voters(members)).saturating_sub(up).max(1));
     }
     let nodes: Vec<NodeIndex> = down.into_iter().map(|(index, _)| index).collect();
-    Change::on(Kind::StartQuorum, nodes)
+    Change::for_nodes(ChangeKind::StartQuorum, nodes)
 }
 
 /// The node with the newest data, of those that could continue alone. Learners and removed members have no
 /// vote, and a member without any write may only just have joined.
-fn newest_left(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
+fn newest_survivor(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
     let members = situation.last_known_members();
     let listed = |data: &Data| members.iter().find(|member| member.id == data.member);
     let could = |data: &Data| {
@@ -132,13 +137,14 @@ fn newest_left(situation: Situation<'_>) -> Result<NodeIndex, Reason> {
     let newest = left
         .iter()
         .max_by_key(|(index, data)| (listed(data).is_some(), data.revision, Reverse(*index)));
-    newest.map(|(index, _)| *index).ok_or(Reason::Lost)
+    newest.map(|(index, _)| *index).ok_or(Reason::QuorumDataLost)
 }
 
 fn conflict(situation: Situation<'_>) -> Reason {
-    if let Some((node, other)) = state::same_member_twice(situation) {
-        return Reason::SameMember { node, other };
+    if let Some((node, other)) = state::duplicate_member(situation) {
+        return Reason::DuplicateMember { node, other };
     }
-    state::copy_of_running(situation)
-        .map_or(Reason::TwoLists, |(node, member)| Reason::CopyOfRunning { node, member })
+    state::copy_of_running(situation).map_or(Reason::ConflictingMemberLists, |(node, member)| {
+        Reason::CopyOfRunning { node, member }
+    })
 }

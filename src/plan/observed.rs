@@ -11,7 +11,7 @@ pub struct Observed {
     /// The file's cluster, if a node or the lock knows one.
     pub cluster: Option<ClusterId>,
     /// The ID that etcd would give a new cluster with the members in the file.
-    pub calculated: ClusterId,
+    pub bootstrap_id: ClusterId,
     /// Nothing shows that the cluster was set up from this file, and the user has not adopted it.
     pub unconfirmed: bool,
     /// `cluster.lock`: the members at the last consistent read.
@@ -21,7 +21,7 @@ pub struct Observed {
     /// Since this copy of the file was last applied, another copy has changed the cluster.
     pub older_file: bool,
     /// The release in the file. `None`: members keep their etcd, and new ones get the package.
-    pub wanted: Option<EtcdVersion>,
+    pub target_version: Option<EtcdVersion>,
     /// A member reports the CORRUPT alarm.
     pub corrupt: bool,
     /// `None`: no member answered a consistent read.
@@ -31,7 +31,7 @@ pub struct Observed {
     pub nodes: Vec<Option<Node>>,
     /// Every running etcd that answered, directly or through another member, even if it is not in the
     /// file.
-    pub answers: Vec<Answer>,
+    pub reports: Vec<MemberReport>,
     /// The first node whose data disk is in fstab, but not mounted.
     pub unmounted: Option<NodeIndex>,
 }
@@ -53,19 +53,19 @@ pub enum Space {
     /// The NOSPACE alarm is set, and the database is larger than the quota in the file.
     Full,
     /// The alarm is set, but the quota in the file is large enough.
-    OnlyAlarm,
+    StaleAlarm,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lock {
     /// The Raft index when the members were listed. Older locks lack it.
     pub index: Option<u64>,
-    pub members: Vec<Listed>,
+    pub members: Vec<MemberEntry>,
 }
 
 /// An entry of a member list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Listed {
+pub struct MemberEntry {
     pub id: MemberId,
     /// The node at the entry's peer URL; `None` if the URL is not in the file.
     pub node: Option<NodeIndex>,
@@ -86,11 +86,11 @@ pub struct Node {
     pub trust: Trust,
     /// The running etcd accepts the local CA. etcd reads its CA file only at startup.
     pub runs_with_new_ca: bool,
-    pub program: Program,
+    pub install_source: InstallSource,
     /// The installed etcd version; `None` if etcd is missing or its version is unknown.
-    pub installed: Option<EtcdVersion>,
+    pub installed_version: Option<EtcdVersion>,
     /// The version that would be installed; `None` if apt has no package lists yet.
-    pub offered: Option<EtcdVersion>,
+    pub candidate_version: Option<EtcdVersion>,
     /// Something differs that needs no restart, such as a file's mode.
     pub needs_repair: bool,
 }
@@ -104,7 +104,7 @@ pub enum OldAddress {
 
 /// Where a node's etcd and its unit come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Program {
+pub enum InstallSource {
     Package,
     Release,
     /// Someone else installed it, with their own unit, flags or configuration file.
@@ -146,14 +146,14 @@ pub struct Data {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    pub initial: Initial,
+    pub initial: InitialState,
     /// etcd runs as the cluster file says, so it needs no restart.
-    pub current: bool,
+    pub up_to_date: bool,
 }
 
 /// What etcd does if it starts without data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Initial {
+pub enum InitialState {
     /// quorate has not written any settings yet.
     Unwritten,
     /// etcd bootstraps a new cluster: `new`.
@@ -187,26 +187,26 @@ pub enum Trust {
 
 /// A running etcd. One that has never found a quorum answers no client, so little is known about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct MemberReport {
     pub id: MemberId,
     pub cluster: ClusterId,
     pub version: Option<EtcdVersion>,
     pub revision: Option<u64>,
     /// The member's Raft index; 0 if it has just joined.
     pub index: Option<u64>,
-    pub leads: bool,
-    pub place: Place,
+    pub is_leader: bool,
+    pub location: MemberLocation,
     /// The member trusts the local CA, and has a valid certificate from it.
     pub has_new_ca: bool,
     /// The member answered a consistent read, which proves a quorum.
     pub consistent: bool,
     /// The member's own member list. Without a consistent read, it may be stale.
-    pub members: Option<Vec<Listed>>,
+    pub members: Option<Vec<MemberEntry>>,
 }
 
 /// Where a member answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum MemberLocation {
     /// At its listed address.
     Listed,
     /// Still at its old address, although the list has its new one.

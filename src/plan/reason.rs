@@ -1,6 +1,6 @@
 //! The reasons why a plan cannot continue.
 
-use super::observed::{Listed, NodeIndex};
+use super::observed::{MemberEntry, NodeIndex};
 use crate::cluster::{ClusterId, EtcdVersion, MemberId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,13 +22,13 @@ pub enum Reason {
     OldCa,
     /// The database is larger than its quota.
     NoSpace,
-    SomeoneElses {
+    ForeignData {
         node: NodeIndex,
         cluster: ClusterId,
     },
     /// The cluster is probably the right one, but nothing on this computer says so.
     ConfirmCluster(ClusterId),
-    SameMember {
+    DuplicateMember {
         node: NodeIndex,
         other: NodeIndex,
     },
@@ -36,11 +36,11 @@ pub enum Reason {
         node: NodeIndex,
         member: MemberId,
     },
-    TwoLists,
+    ConflictingMemberLists,
     Disconnected,
     /// A node could not be read, and may have the data that the others lack.
-    Unclear(Option<NodeIndex>),
-    Lost,
+    DataUnknown(Option<NodeIndex>),
+    QuorumDataLost,
     NoQuorum,
     NotReached(NodeIndex),
     NotAnswering {
@@ -75,11 +75,11 @@ pub enum Reason {
         member: MemberId,
     },
     /// The cluster has this version. The file's is older, or more than one minor version newer.
-    OtherVersion(EtcdVersion),
+    IncompatibleVersion(EtcdVersion),
     /// Upstream supports the upgrade only from this patch release on.
     PatchFirst(EtcdVersion),
     /// Upstream does not support a rolling upgrade from 3.4 with authentication.
-    UpgradeWithUsers,
+    UpgradeWithAuth,
     V2Keys(NodeIndex),
     /// The node has no etcd of the cluster's version, and the file names none.
     NeedsVersion {
@@ -89,15 +89,15 @@ pub enum Reason {
     /// The next change is not in the plan that the user saw.
     NotReviewed,
     /// The planned changes form a cycle.
-    Circle,
+    Cycle,
 }
 
 impl Reason {
-    pub(super) fn not_answering(member: &Listed) -> Self {
+    pub(super) fn not_answering(member: &MemberEntry) -> Self {
         Self::NotAnswering { member: member.id, node: member.node }
     }
 
-    pub(super) fn waits_for(member: &Listed) -> Self {
+    pub(super) fn waits_for(member: &MemberEntry) -> Self {
         Self::WaitsFor { member: member.id, node: member.node }
     }
 
@@ -114,9 +114,9 @@ impl Reason {
     pub(super) fn rejects_file(self) -> bool {
         matches!(
             self,
-            Self::OtherVersion(_)
+            Self::IncompatibleVersion(_)
                 | Self::PatchFirst(_)
-                | Self::UpgradeWithUsers
+                | Self::UpgradeWithAuth
                 | Self::V2Keys(_)
                 | Self::NeedsVersion { .. }
                 | Self::AccessDenied

@@ -3,7 +3,7 @@
 //! The engine and the simulation both observe, call [`Reconciler::decide`], and carry out the round.
 
 use super::{
-    change::{Action, Change, Kind},
+    change::{Action, Change, ChangeKind},
     forecast::Plan,
     guard,
     next::next,
@@ -19,7 +19,7 @@ use crate::cluster::MemberId;
 pub struct Reconciler {
     /// Each permit is used once, so the loop always ends.
     permits: Vec<Permit>,
-    foreseen: Option<Reason>,
+    expected_blocker: Option<Reason>,
     /// The change in progress, and the index of its next round.
     current: Option<(Change, usize)>,
     finished: Vec<Change>,
@@ -45,7 +45,7 @@ pub struct Round {
 /// What the user agreed to for one node. The order may differ from the plan's, as the leader can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Permit {
-    kind: Kind,
+    kind: ChangeKind,
     node: Option<NodeIndex>,
     /// A member that has no node.
     member: Option<MemberId>,
@@ -55,15 +55,15 @@ struct Permit {
 impl Permit {
     fn all_for(change: &Change) -> Vec<Self> {
         let kind = match change.kind {
-            Kind::StartQuorum => Kind::Start,
-            kind if kind.joins() => Kind::FinishJoin,
+            ChangeKind::StartQuorum => ChangeKind::Start,
+            kind if kind.joins() => ChangeKind::FinishJoin,
             kind => kind,
         };
         let permit =
             |node, member| Self { kind, node, member, pauses_writes: change.pauses_writes };
         match change.nodes.as_slice() {
             // Either of two members that swapped addresses can go first.
-            _ if kind == Kind::FreeAddress => vec![permit(None, None)],
+            _ if kind == ChangeKind::FreeAddress => vec![permit(None, None)],
             [] => vec![permit(None, change.about)],
             nodes => nodes.iter().map(|node| permit(Some(*node), None)).collect(),
         }
@@ -74,18 +74,19 @@ impl Reconciler {
     #[must_use]
     pub fn new(plan: &Plan) -> Self {
         // A change includes cleaning up after it.
-        let cleanup = |change: &Change| Change::on(Kind::Repair, change.nodes.clone());
+        let cleanup = |change: &Change| Change::for_nodes(ChangeKind::Repair, change.nodes.clone());
         // Members that were just restarted at unlisted addresses may need another start.
-        let moves = plan.changes.iter().filter(|change| change.kind == Kind::BringBackAddress);
+        let moves =
+            plan.changes.iter().filter(|change| change.kind == ChangeKind::BringBackAddress);
         let nodes = moves.flat_map(|change| change.nodes.iter().skip(1));
-        let starts =
-            nodes.flat_map(|index| Permit::all_for(&Change::on(Kind::Start, vec![*index])));
+        let starts = nodes
+            .flat_map(|index| Permit::all_for(&Change::for_nodes(ChangeKind::Start, vec![*index])));
         let permits = plan.changes.iter().flat_map(|change| {
             [Permit::all_for(change), Permit::all_for(&cleanup(change))].concat()
         });
         Self {
             permits: permits.chain(starts).collect(),
-            foreseen: plan.left,
+            expected_blocker: plan.blocker,
             current: None,
             finished: Vec::new(),
         }
@@ -110,15 +111,15 @@ impl Reconciler {
 
     /// Whether the plan said that it would end for this reason.
     #[must_use]
-    pub fn has_foreseen(&self, reason: Reason) -> bool {
-        self.foreseen == Some(reason)
+    pub fn is_expected(&self, reason: Reason) -> bool {
+        self.expected_blocker == Some(reason)
     }
 
     fn next_round(&mut self, situation: Situation<'_>) -> Result<Option<Round>, Reason> {
         if let Some((change, index)) = self.current.clone() {
             let actions = change.kind.rounds().get(index);
             if let Some(actions) =
-                actions.filter(|actions| !is_needless(situation, &change, actions))
+                actions.filter(|actions| !is_redundant(situation, &change, actions))
             {
                 if let Some(node) =
                     change.nodes.iter().find(|node| situation.node(**node).is_none())
@@ -130,7 +131,8 @@ impl Reconciler {
                     guard::check(situation, &change)?;
                 }
                 // Without the member list, the joining node's settings would start a new cluster.
-                if actions.contains(&Action::SettingsToJoin) && !situation.observed.has_member_list
+                if actions.contains(&Action::WriteJoinSettings)
+                    && !situation.observed.has_member_list
                 {
                     return Err(Reason::NoQuorum);
                 }
@@ -139,13 +141,13 @@ impl Reconciler {
             self.current = None;
             self.finished.push(change);
         }
-        let recover = self.permits.iter().any(|permit| permit.kind == Kind::ContinueAlone);
+        let recover = self.permits.iter().any(|permit| permit.kind == ChangeKind::ContinueAlone);
         let request = &Request { recover, ..situation.request.clone() };
         let Some(change) = next(Situation { request, ..situation })? else { return Ok(None) };
         let mut unused = self.permits.clone();
         for needed in Permit::all_for(&change) {
             let index = unused.iter().position(|permit| *permit == needed);
-            let rejected = self.foreseen.filter(|reason| reason.rejects_file());
+            let rejected = self.expected_blocker.filter(|reason| reason.rejects_file());
             unused.remove(index.ok_or(rejected.unwrap_or(Reason::NotReviewed))?);
         }
         self.permits = unused;
@@ -166,10 +168,10 @@ impl Reconciler {
 }
 
 /// A member that already runs at its new address needs no restart there.
-pub(super) fn is_needless(situation: Situation<'_>, change: &Change, actions: &[Action]) -> bool {
+pub(super) fn is_redundant(situation: Situation<'_>, change: &Change, actions: &[Action]) -> bool {
     let has_arrived =
         |index: &NodeIndex| situation.node(*index).is_some_and(|node| node.old_address.is_none());
-    change.kind == Kind::MoveAddress
+    change.kind == ChangeKind::MoveAddress
         && actions.contains(&Action::Switch)
         && change.nodes.iter().all(has_arrived)
 }

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use super::{
-    change::{Change, Kind},
-    observed::{Certificate, Data, Listed, Node, NodeIndex, OldAddress, Unit},
+    change::{Change, ChangeKind},
+    observed::{Certificate, Data, MemberEntry, Node, NodeIndex, OldAddress, Unit},
     reason::Reason,
     rules::Rule,
     situation::{Situation, voters},
@@ -16,7 +16,7 @@ type Voter<'a> = (NodeIndex, &'a Node, Data);
 /// Returns `None` if enough members are still in place, or if no move can help.
 pub(super) fn change(
     situation: Situation<'_>,
-    members: &[Listed],
+    members: &[MemberEntry],
 ) -> Result<Option<Change>, Reason> {
     let with_data = members.iter().filter(|member| !member.learner).filter_map(|member| {
         let (index, data) = situation.data_of(member)?;
@@ -52,7 +52,7 @@ pub(super) fn change(
     let (stays, ..) = stays.ok_or(Reason::Disconnected)?;
     let in_place = nodes.iter().filter(|voter| is_in_place(voter)).count();
     let nodes = [*stays].into_iter().chain(to_restart(situation, &nodes, *stays, needed, in_place));
-    Ok(Some(Change::on(Kind::BringBackAddress, nodes.collect())))
+    Ok(Some(Change::for_nodes(ChangeKind::BringBackAddress, nodes.collect())))
 }
 
 /// The members that restart at their new addresses, to find the one that gets its old address back.
@@ -66,7 +66,7 @@ fn to_restart(
     let others = nodes.iter().filter(|(index, ..)| *index != stays);
     let (up, mut down): (Vec<&Voter<'_>>, Vec<_>) = others.partition(|(index, node, _)| {
         node.second_address && node.unit.has_process()
-            || situation.runs(*index) && node.old_address.is_none()
+            || situation.is_running(*index) && node.old_address.is_none()
     });
     // As after any full stop, older data must not outvote the last writes.
     down.sort_by_key(|(_, _, data)| Reverse(data.revision));
@@ -93,5 +93,5 @@ fn after_swap(nodes: Vec<Voter<'_>>, needed: usize, situation: Situation<'_>) ->
     down.truncate(needed.saturating_sub(up.len()));
 
     let nodes: Vec<_> = down.into_iter().map(|(index, ..)| index).collect();
-    (!nodes.is_empty()).then(|| Change::on(Kind::StartQuorum, nodes))
+    (!nodes.is_empty()).then(|| Change::for_nodes(ChangeKind::StartQuorum, nodes))
 }

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::{
     observed::{
-        Answer, Certificate, Data, Initial, Listed, Node, NodeIndex, Observed, OldAddress, Request,
-        Unit,
+        Certificate, Data, InitialState, MemberEntry, MemberReport, Node, NodeIndex, Observed,
+        OldAddress, Request, Unit,
     },
     rules::{Rule, Rules},
 };
@@ -19,7 +19,7 @@ pub struct Situation<'a> {
 }
 
 #[must_use]
-pub fn voters(members: &[Listed]) -> usize {
+pub fn voters(members: &[MemberEntry]) -> usize {
     members.iter().filter(|member| !member.learner).count()
 }
 
@@ -40,35 +40,35 @@ impl<'a> Situation<'a> {
     }
 
     /// Running members of the file's cluster.
-    pub(super) fn answers(self) -> impl Iterator<Item = &'a Answer> {
+    pub(super) fn reports(self) -> impl Iterator<Item = &'a MemberReport> {
         let ours = self.cluster();
-        self.observed.answers.iter().filter(move |answer| Some(answer.cluster) == ours)
+        self.observed.reports.iter().filter(move |answer| Some(answer.cluster) == ours)
     }
 
-    pub(super) fn answer(self, id: MemberId) -> Option<&'a Answer> {
-        let answer = self.observed.answers.iter().find(|answer| answer.id == id)?;
+    pub(super) fn report(self, id: MemberId) -> Option<&'a MemberReport> {
+        let answer = self.observed.reports.iter().find(|answer| answer.id == id)?;
         (Some(answer.cluster) == self.cluster()).then_some(answer)
     }
 
     pub(super) fn is_healthy(self, id: MemberId) -> bool {
-        self.answer(id).is_some_and(|answer| answer.consistent)
+        self.report(id).is_some_and(|answer| answer.consistent)
     }
 
     /// The member list from a consistent read. `None`: no quorum answers.
-    pub(super) fn members(self) -> Option<&'a [Listed]> {
+    pub(super) fn members(self) -> Option<&'a [MemberEntry]> {
         let any = !self.rules.has(Rule::ConsistentLists);
-        let mut answers = self.answers().filter(|answer| answer.consistent || any);
+        let mut answers = self.reports().filter(|answer| answer.consistent || any);
         answers.find_map(|answer| answer.members.as_deref())
     }
 
     /// The newest member list available without a quorum.
     #[must_use]
-    pub fn last_known_members(self) -> Vec<Listed> {
+    pub fn last_known_members(self) -> Vec<MemberEntry> {
         if !self.rules.has(Rule::CountKnownMembers) {
             return self.presumed_members();
         }
         // A member with an empty log only repeats its initial settings.
-        let answers = self.answers().filter(|answer| answer.index != Some(0));
+        let answers = self.reports().filter(|answer| answer.index != Some(0));
         let lists = answers.filter_map(|answer| {
             let list = answer.members.as_ref()?;
             // An etcd that never found a quorum reports no index, but an added member shows that
@@ -83,19 +83,19 @@ impl<'a> Situation<'a> {
 
     /// Infers the members from the nodes. A node that was never set up counts only if the cluster
     /// ID shows that the cluster began with the members in the file.
-    fn presumed_members(self) -> Vec<Listed> {
+    fn presumed_members(self) -> Vec<MemberEntry> {
         let cluster = self.cluster();
-        let is_original = cluster == Some(self.observed.calculated);
-        let voter = |id, node| Listed { id, node, started: true, learner: false };
+        let is_original = cluster == Some(self.observed.bootstrap_id);
+        let voter = |id, node| MemberEntry { id, node, started: true, learner: false };
         let listed = |(index, node): (NodeIndex, &Option<Node>)| {
             let data = node.and_then(|node| node.data).filter(|data| Some(data.cluster) == cluster);
-            let is_bare = node.is_some_and(|node| node.settings.initial == Initial::Unwritten);
+            let is_bare = node.is_some_and(|node| node.settings.initial == InitialState::Unwritten);
             let place = match node.and_then(|node| node.old_address) {
                 None => Some(index),
                 Some(OldAddress::TakenBy(other)) => Some(other),
                 Some(OldAddress::Free) => None,
             };
-            let id = data.map_or(unknown_member(index), |data| data.member);
+            let id = data.map_or(placeholder_id(index), |data| data.member);
             (data.is_some() || !is_bare || is_original).then(|| voter(id, place))
         };
         let gone = self.request.gone.iter().map(|id| voter(*id, None));
@@ -103,12 +103,12 @@ impl<'a> Situation<'a> {
     }
 
     /// The member list from a consistent read, or else the newest one available.
-    pub(super) fn members_or_last_known(self) -> Cow<'a, [Listed]> {
+    pub(super) fn members_or_last_known(self) -> Cow<'a, [MemberEntry]> {
         self.members().map_or_else(|| self.last_known_members().into(), Cow::Borrowed)
     }
 
     /// Requests to the cluster run on a node whose own member serves.
-    pub(super) fn can_send_requests(self, members: &[Listed]) -> bool {
+    pub(super) fn can_send_requests(self, members: &[MemberEntry]) -> bool {
         members.iter().any(|m| !m.learner && self.is_healthy(m.id) && self.data_of(m).is_some())
     }
 
@@ -118,7 +118,7 @@ impl<'a> Situation<'a> {
     }
 
     /// The node with a member's data, and that data, if etcd accepts it.
-    pub(super) fn data_of(self, member: &Listed) -> Option<(NodeIndex, Data)> {
+    pub(super) fn data_of(self, member: &MemberEntry) -> Option<(NodeIndex, Data)> {
         let own = |node: &Option<Node>| {
             node.as_ref().and_then(|node| node.data).filter(|data| data.member == member.id)
         };
@@ -131,7 +131,7 @@ impl<'a> Situation<'a> {
 
     /// Whether the node's etcd is running with a certificate that its peers accept. An etcd that
     /// has outdated settings and never became ready counts as stopped.
-    pub(super) fn runs(self, index: NodeIndex) -> bool {
+    pub(super) fn is_running(self, index: NodeIndex) -> bool {
         let accepted = |node: &Node| match node.certificate {
             Certificate::Unusable => !self.rules.has(Rule::RenewFirst),
             // Without a quorum, all members can safely switch to the new CA at once.
@@ -140,7 +140,7 @@ impl<'a> Situation<'a> {
         };
         let runs = |node: &Node| match node.unit {
             Unit::Running => true,
-            Unit::Starting => node.settings.current,
+            Unit::Starting => node.settings.up_to_date,
             Unit::Stopped | Unit::Failed => false,
         };
         self.node(index).is_some_and(|node| runs(node) && accepted(node))
@@ -150,29 +150,34 @@ impl<'a> Situation<'a> {
     pub(super) fn is_up(self, id: MemberId) -> bool {
         let own = |node: &Node| node.data.is_some_and(|data| data.member == id);
         let node = self.nodes().find(|(_, node)| own(node));
-        self.answer(id).is_some() && node.is_none_or(|(index, _)| self.runs(index))
+        self.report(id).is_some() && node.is_none_or(|(index, _)| self.is_running(index))
     }
 
     /// The node on which a member has its data, but is not up.
-    pub(super) fn stopped(self, member: &Listed) -> Option<(NodeIndex, Data)> {
-        self.data_of(member).filter(|(index, _)| !self.runs(*index))
+    pub(super) fn stopped(self, member: &MemberEntry) -> Option<(NodeIndex, Data)> {
+        self.data_of(member).filter(|(index, _)| !self.is_running(*index))
     }
 
     /// Whether the member neither answers nor has its data on any node.
-    pub(super) fn is_gone(self, member: &Listed) -> bool {
-        let answers = self.rules.has(Rule::MatchByMemberId) && self.answer(member.id).is_some();
+    pub(super) fn is_gone(self, member: &MemberEntry) -> bool {
+        let answers = self.rules.has(Rule::MatchByMemberId) && self.report(member.id).is_some();
         !answers && self.data_of(member).is_none()
     }
 
     /// The member list entry for a node, matched by data or else by address.
-    pub(super) fn member_at(self, index: NodeIndex, members: &[Listed]) -> Option<Listed> {
-        let by_url = |member: &&Listed| member.node == Some(index);
+    pub(super) fn member_at(
+        self,
+        index: NodeIndex,
+        members: &[MemberEntry],
+    ) -> Option<MemberEntry> {
+        let by_url = |member: &&MemberEntry| member.node == Some(index);
         if !self.rules.has(Rule::MatchByMemberId) {
             return members.iter().find(by_url).copied();
         }
         let own = self.node(index).and_then(|node| node.data);
         let by_data = members.iter().find(|member| own.is_some_and(|own| own.member == member.id));
-        let free = |member: &&Listed| self.data_of(member).is_none_or(|(node, _)| node == index);
+        let free =
+            |member: &&MemberEntry| self.data_of(member).is_none_or(|(node, _)| node == index);
         by_data.or_else(|| members.iter().filter(free).find(by_url)).copied()
     }
 
@@ -180,12 +185,12 @@ impl<'a> Situation<'a> {
     #[must_use]
     pub fn version(self) -> Option<EtcdVersion> {
         // A hung or removed member can still have a process.
-        let version = |member: &Listed| {
+        let version = |member: &MemberEntry| {
             let stored = || {
                 let (index, data) = self.data_of(member)?;
-                self.node(index)?.installed.max(data.version)
+                self.node(index)?.installed_version.max(data.version)
             };
-            self.answer(member.id).and_then(|answer| answer.version).or_else(stored)
+            self.report(member.id).and_then(|answer| answer.version).or_else(stored)
         };
         self.members_or_last_known().iter().filter_map(version).min()
     }
@@ -194,16 +199,16 @@ impl<'a> Situation<'a> {
     /// once members have been started, each has settings.
     pub(super) fn is_data_missing(self) -> bool {
         let never_started = |node: &Node| match node.settings.initial {
-            Initial::New => true,
-            Initial::Unwritten => self.observed.lock.is_none(),
-            Initial::Join | Initial::Joined => false,
+            InitialState::New => true,
+            InitialState::Unwritten => self.observed.lock.is_none(),
+            InitialState::Join | InitialState::Joined => false,
         };
         self.nodes().any(|(_, node)| node.data.is_none() && !never_started(node))
     }
 }
 
 /// Whether `list` is `old` plus members that have never started.
-fn only_adds(list: &[Listed], old: &[Listed]) -> bool {
+fn only_adds(list: &[MemberEntry], old: &[MemberEntry]) -> bool {
     list.len() > old.len()
         && old.iter().all(|member| list.contains(member))
         && list.iter().all(|member| !member.started || old.contains(member))
@@ -211,6 +216,6 @@ fn only_adds(list: &[Listed], old: &[Listed]) -> bool {
 
 /// A placeholder for a member ID that is not known yet. Real ones are hashes.
 #[must_use]
-pub fn unknown_member(index: NodeIndex) -> MemberId {
+pub fn placeholder_id(index: NodeIndex) -> MemberId {
     MemberId(u64::MAX - index as u64)
 }

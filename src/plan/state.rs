@@ -1,7 +1,7 @@
 //! Classifies a cluster as new, running, stopped, lost, and so on.
 
 use super::{
-    observed::{Initial, Listed, Lock, Node, NodeIndex},
+    observed::{InitialState, Lock, MemberEntry, Node, NodeIndex},
     rules::Rule,
     situation::{Situation, voters},
 };
@@ -11,7 +11,7 @@ use crate::cluster::{ClusterId, MemberId, quorum};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     /// A node has data of another cluster.
-    SomeoneElses(NodeIndex, ClusterId),
+    ForeignData(NodeIndex, ClusterId),
     /// Consistent reads give different member lists, or two nodes have the same member ID.
     InConflict,
     /// A member answered a consistent read.
@@ -23,7 +23,7 @@ pub enum State {
     /// Only members that have never run are missing for a quorum.
     Waiting,
     /// A node that was not reached may have the data.
-    Unclear,
+    DataUnknown,
     /// No node has data, or a setup broke off before any client could write.
     New,
     /// Too few members still have their data.
@@ -31,13 +31,13 @@ pub enum State {
 }
 
 impl State {
-    pub(super) fn of(situation: Situation<'_>) -> Self {
-        if let Some((node, cluster)) = someone_elses(situation) {
-            return Self::SomeoneElses(node, cluster);
+    pub(super) fn classify(situation: Situation<'_>) -> Self {
+        if let Some((node, cluster)) = foreign_data(situation) {
+            return Self::ForeignData(node, cluster);
         }
-        if same_member_twice(situation).is_some()
+        if duplicate_member(situation).is_some()
             || copy_of_running(situation).is_some()
-            || has_two_lists(situation)
+            || has_conflicting_lists(situation)
         {
             return Self::InConflict;
         }
@@ -55,24 +55,24 @@ impl State {
             if let Some(state) = without_quorum(situation, &members) {
                 return state;
             }
-            let outside = |member: &Listed| {
+            let outside = |member: &MemberEntry| {
                 let is_gone = situation.request.gone.contains(&member.id)
-                    && situation.answer(member.id).is_none();
+                    && situation.report(member.id).is_none();
                 member.node.is_none() && situation.data_of(member).is_none() && !is_gone
             };
             if members.iter().any(|member| !member.learner && outside(member)) {
-                return Self::Unclear;
+                return Self::DataUnknown;
             }
         }
-        if all_read { Self::Lost } else { Self::Unclear }
+        if all_read { Self::Lost } else { Self::DataUnknown }
     }
 }
 
 /// The state of a cluster that can regain its quorum. A member that has never started counts too,
 /// since it has no votes or writes to forget.
-fn without_quorum(situation: Situation<'_>, members: &[Listed]) -> Option<State> {
+fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<State> {
     let needed = quorum(voters(members));
-    let count = |fits: &dyn Fn(&Listed) -> bool| {
+    let count = |fits: &dyn Fn(&MemberEntry) -> bool| {
         members.iter().filter(|member| !member.learner && fits(member)).count()
     };
     let with_data = count(&|member| has_data(situation, member));
@@ -82,13 +82,13 @@ fn without_quorum(situation: Situation<'_>, members: &[Listed]) -> Option<State>
     }
     // Members with an empty log cannot elect a leader.
     let can_lead =
-        situation.answers().any(|answer| answer.index != Some(0) && situation.is_up(answer.id));
+        situation.reports().any(|answer| answer.index != Some(0) && situation.is_up(answer.id));
     // Each member uses its own list, which may have changed since the lock was written.
-    let has_quorum = |list: &[Listed]| {
+    let has_quorum = |list: &[MemberEntry]| {
         list.iter().filter(|member| !member.learner && situation.is_up(member.id)).count()
             >= quorum(voters(list))
     };
-    let mut lists = situation.answers().filter_map(|answer| answer.members.as_deref());
+    let mut lists = situation.reports().filter_map(|answer| answer.members.as_deref());
     if can_lead && has_quorum(members) && lists.all(has_quorum) {
         return Some(State::Disconnected);
     }
@@ -102,12 +102,12 @@ fn without_quorum(situation: Situation<'_>, members: &[Listed]) -> Option<State>
     Some(if fresh > 0 { State::Waiting } else { State::Disconnected })
 }
 
-fn has_data(situation: Situation<'_>, member: &Listed) -> bool {
-    situation.answer(member.id).is_some() || situation.data_of(member).is_some()
+fn has_data(situation: Situation<'_>, member: &MemberEntry) -> bool {
+    situation.report(member.id).is_some() || situation.data_of(member).is_some()
 }
 
 /// The node on which a member that has never run can start.
-pub(super) fn can_join(situation: Situation<'_>, member: &Listed) -> Option<NodeIndex> {
+pub(super) fn can_join(situation: Situation<'_>, member: &MemberEntry) -> Option<NodeIndex> {
     let index = member.node?;
     let node = situation.node(index)?;
     let ran =
@@ -117,18 +117,18 @@ pub(super) fn can_join(situation: Situation<'_>, member: &Listed) -> Option<Node
 }
 
 /// Whether the member has run before. The list cannot tell: its source may have lost its data too.
-fn has_lost_data(situation: Situation<'_>, member: &Listed, node: &Node) -> bool {
+fn has_lost_data(situation: Situation<'_>, member: &MemberEntry, node: &Node) -> bool {
     let known = |lock: &Lock| lock.members.iter().any(|listed| listed.id == member.id);
     if node.data.is_some_and(|data| data.member == member.id) {
         return true;
     }
     node.data.is_none()
-        && node.settings.initial == Initial::Joined
+        && node.settings.initial == InitialState::Joined
         && situation.observed.lock.as_ref().is_none_or(known)
 }
 
 /// The node with data of another cluster.
-fn someone_elses(situation: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
+fn foreign_data(situation: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
     if !situation.rules.has(Rule::KeepOthersData) {
         return None;
     }
@@ -142,11 +142,11 @@ pub(super) fn copy_of_running(situation: Situation<'_>) -> Option<(NodeIndex, Me
     let stopped = situation.nodes().filter(|(_, node)| !node.unit.has_process());
     let mut data = stopped.filter_map(|(index, node)| Some((index, node.data?.member)));
     data.find(|(_, member)| {
-        situation.rules.has(Rule::OneNodePerMember) && situation.answer(*member).is_some()
+        situation.rules.has(Rule::OneNodePerMember) && situation.report(*member).is_some()
     })
 }
 
-pub(super) fn same_member_twice(situation: Situation<'_>) -> Option<(NodeIndex, NodeIndex)> {
+pub(super) fn duplicate_member(situation: Situation<'_>) -> Option<(NodeIndex, NodeIndex)> {
     if !situation.rules.has(Rule::OneNodePerMember) {
         return None;
     }
@@ -158,13 +158,13 @@ pub(super) fn same_member_twice(situation: Situation<'_>) -> Option<(NodeIndex, 
     })
 }
 
-fn has_two_lists(situation: Situation<'_>) -> bool {
+fn has_conflicting_lists(situation: Situation<'_>) -> bool {
     let mut lists = situation
-        .answers()
+        .reports()
         .filter(|answer| answer.consistent)
         .filter_map(|answer| answer.members.as_ref());
     let first = lists.next();
-    let same = |list: &Vec<Listed>| {
+    let same = |list: &Vec<MemberEntry>| {
         first.is_some_and(|first| {
             first.len() == list.len()
                 && first.iter().all(|member| list.iter().any(|other| other.id == member.id))
@@ -176,6 +176,6 @@ fn has_two_lists(situation: Situation<'_>) -> bool {
 fn is_new(situation: Situation<'_>) -> bool {
     let known = situation.observed.lock.is_some() || situation.is_data_missing();
     let mut data = situation.nodes().filter_map(|(_, node)| node.data);
-    let unused = data.all(|data| data.unused && data.cluster == situation.observed.calculated);
+    let unused = data.all(|data| data.unused && data.cluster == situation.observed.bootstrap_id);
     unused && !(known && situation.rules.has(Rule::KnownClusterIsNotNew))
 }

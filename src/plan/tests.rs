@@ -5,19 +5,19 @@ use crate::cluster::{EtcdVersion, Identity, MemberId, file::tests::lab};
 
 const VERSION: EtcdVersion = EtcdVersion::new(3, 5, 16);
 
-fn fresh() -> Node {
+fn fresh_node() -> Node {
     Node {
         old_address: None,
         second_address: false,
         unit: Unit::Stopped,
         data: None,
-        settings: Settings { initial: Initial::Unwritten, current: false },
+        settings: Settings { initial: InitialState::Unwritten, up_to_date: false },
         certificate: Certificate::Current,
         trust: Trust::New,
         runs_with_new_ca: true,
-        installed: Some(VERSION),
-        offered: Some(VERSION),
-        program: Program::Package,
+        installed_version: Some(VERSION),
+        candidate_version: Some(VERSION),
+        install_source: InstallSource::Package,
         needs_repair: false,
     }
 }
@@ -26,7 +26,7 @@ fn fresh() -> Node {
 fn healthy() -> Observed {
     let cluster = Identity::predict(&lab()).cluster;
     let ids = || (1..=5).map(MemberId);
-    let listed = |(index, id)| Listed { id, node: Some(index), started: true, learner: false };
+    let listed = |(index, id)| MemberEntry { id, node: Some(index), started: true, learner: false };
     let members: Vec<_> = ids().enumerate().map(listed).collect();
     let node = |member| {
         let data = Data {
@@ -38,17 +38,17 @@ fn healthy() -> Observed {
             has_v2_keys: None,
             damaged: false,
         };
-        let settings = Settings { initial: Initial::Joined, current: true };
-        Some(Node { unit: Unit::Running, data: Some(data), settings, ..fresh() })
+        let settings = Settings { initial: InitialState::Joined, up_to_date: true };
+        Some(Node { unit: Unit::Running, data: Some(data), settings, ..fresh_node() })
     };
-    let answer = |id| Answer {
+    let answer = |id| MemberReport {
         id,
         cluster,
         version: Some(VERSION),
         revision: Some(7),
         index: Some(20),
-        leads: id == MemberId(1),
-        place: Place::Listed,
+        is_leader: id == MemberId(1),
+        location: MemberLocation::Listed,
         has_new_ca: true,
         consistent: true,
         members: Some(members.clone()),
@@ -56,13 +56,13 @@ fn healthy() -> Observed {
     Observed {
         lock: Some(Lock { index: Some(20), members: members.clone() }),
         nodes: ids().map(node).collect(),
-        answers: ids().map(answer).collect(),
+        reports: ids().map(answer).collect(),
         cluster: Some(cluster),
-        calculated: cluster,
+        bootstrap_id: cluster,
         unconfirmed: false,
         has_member_list: true,
         older_file: false,
-        wanted: None,
+        target_version: None,
         corrupt: false,
         access: Some(Access::Open),
         space: Space::Enough,
@@ -74,28 +74,31 @@ fn planned(observed: &Observed) -> Plan {
     plan(Situation { observed, request: &Request::default(), rules: Rules::ALL })
 }
 
-fn whys(observed: &Observed) -> Vec<String> {
+fn plan_lines(observed: &Observed) -> Vec<String> {
     let (cluster, plan) = (lab(), planned(observed));
-    assert_eq!(plan.left, None);
-    plan.changes.iter().map(|change| words::Names::new(&cluster).change(change)).collect()
+    assert_eq!(plan.blocker, None);
+    plan.changes
+        .iter()
+        .map(|change| words::PlanFormatter::new(&cluster).describe_change(change))
+        .collect()
 }
 
 #[test]
 fn a_healthy_cluster_needs_no_changes() {
-    assert_eq!(whys(&healthy()), Vec::<String>::new());
+    assert_eq!(plan_lines(&healthy()), Vec::<String>::new());
 }
 
 #[test]
 fn a_new_cluster_is_set_up_in_one_phase() {
     let observed = Observed {
-        nodes: vec![Some(fresh()); 5],
+        nodes: vec![Some(fresh_node()); 5],
         cluster: None,
         lock: None,
-        answers: Vec::new(),
+        reports: Vec::new(),
         ..healthy()
     };
     assert_eq!(
-        whys(&observed),
+        plan_lines(&observed),
         ["Set up a new cluster on icc-etcd-1, icc-etcd-2, icc-etcd-3, icc-etcd-4, icc-etcd-5"]
     );
 }
@@ -103,24 +106,24 @@ fn a_new_cluster_is_set_up_in_one_phase() {
 #[test]
 fn a_member_that_lost_its_data_leaves_and_joins_again() {
     let mut observed = healthy();
-    observed.answers.remove(3);
+    observed.reports.remove(3);
     let node = observed.nodes[3].as_mut().unwrap();
     (node.unit, node.data) = (Unit::Failed, None);
     let want =
         ["Remove icc-etcd-4's old entry", "Add icc-etcd-4 as a learner", "Let icc-etcd-4 vote"];
-    assert_eq!(whys(&observed), want);
+    assert_eq!(plan_lines(&observed), want);
 }
 
 #[test]
 fn a_stopped_cluster_starts_with_its_newest_data() {
     let mut observed = healthy();
-    observed.answers.clear();
+    observed.reports.clear();
     for (node, revision) in observed.nodes.iter_mut().flatten().zip([5, 9, 6, 8, 7]) {
         node.unit = Unit::Stopped;
         node.data = node.data.map(|data| Data { revision: Some(revision), ..data });
     }
     assert_eq!(
-        whys(&observed),
+        plan_lines(&observed),
         [
             "Bring back a quorum first, with the newest data: icc-etcd-2, icc-etcd-4, icc-etcd-5",
             "Bring back icc-etcd-1, which has its data",
@@ -132,11 +135,12 @@ fn a_stopped_cluster_starts_with_its_newest_data() {
 #[test]
 fn a_refusal_says_what_would_be_right() {
     let mut observed = healthy();
-    observed.answers.clear();
+    observed.reports.clear();
     for node in observed.nodes.iter_mut().take(3).flatten() {
         (node.unit, node.data) = (Unit::Failed, None);
     }
-    let (wrong, right) = words::Names::new(&lab()).reason(planned(&observed).refusal().unwrap());
+    let (wrong, right) =
+        words::PlanFormatter::new(&lab()).describe_reason(planned(&observed).refusal().unwrap());
     let want = "too few members still have their data for a quorum; bring back their disks, or restore a \
                 snapshot";
     assert_eq!(format!("{wrong}; {right}"), want);
@@ -144,14 +148,14 @@ fn a_refusal_says_what_would_be_right() {
 
 fn with_old_settings() -> Observed {
     let mut observed = healthy();
-    observed.nodes.iter_mut().flatten().for_each(|node| node.settings.current = false);
+    observed.nodes.iter_mut().flatten().for_each(|node| node.settings.up_to_date = false);
     observed
 }
 
 #[test]
 fn promise_12_running_members_restart_one_at_a_time_and_the_leader_last() {
     assert_eq!(
-        whys(&with_old_settings()),
+        plan_lines(&with_old_settings()),
         [2, 3, 4, 5, 1].map(|n| format!("Restart icc-etcd-{n}"))
     );
 }
@@ -159,9 +163,9 @@ fn promise_12_running_members_restart_one_at_a_time_and_the_leader_last() {
 #[test]
 fn a_stopped_member_starts_before_any_other_restarts() {
     let mut observed = with_old_settings();
-    observed.answers.remove(3);
+    observed.reports.remove(3);
     observed.nodes[3].as_mut().unwrap().unit = Unit::Stopped;
-    let whys = whys(&observed);
+    let whys = plan_lines(&observed);
     assert_eq!(whys[0], "Bring back icc-etcd-4, which has its data");
     assert_eq!(whys[1..], [2, 3, 5, 1].map(|n| format!("Restart icc-etcd-{n}")));
 }

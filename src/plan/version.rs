@@ -1,8 +1,8 @@
 //! Which etcd a node may run, and which upgrades upstream supports.
 
 use super::{
-    change::{Change, Kind},
-    observed::{Access, Node, NodeIndex, Program, Unit},
+    change::{Change, ChangeKind},
+    observed::{Access, InstallSource, Node, NodeIndex, Unit},
     reason::Reason,
     rules::Rule,
     situation::Situation,
@@ -19,28 +19,32 @@ pub(super) fn with_release(situation: Situation<'_>, change: Change) -> Result<C
     for index in &change.nodes {
         version = version.or(release(situation, change.kind, *index)?);
     }
-    Ok(change.in_version(version))
+    Ok(change.with_version(version))
 }
 
 fn release(
     situation: Situation<'_>,
-    kind: Kind,
+    kind: ChangeKind,
     index: NodeIndex,
 ) -> Result<Option<EtcdVersion>, Reason> {
-    let wanted = situation.observed.wanted;
+    let wanted = situation.observed.target_version;
     let cluster = situation.version().filter(|_| situation.rules.has(Rule::JoinInClusterVersion));
     let (Some(cluster), Some(node)) = (cluster, situation.node(index)) else { return Ok(wanted) };
     let fits = |version: EtcdVersion| version.minor == cluster.minor;
     let refusal = Err(Reason::NeedsVersion { node: index, cluster });
-    if node.program == Program::Foreign && !kind.joins() {
+    if node.install_source == InstallSource::Foreign && !kind.joins() {
         // Installing the package would restart the running etcd.
         let keeps = |version: EtcdVersion| fits(version) && version >= cluster;
-        return if wanted.or(node.installed).is_some_and(keeps) { Ok(wanted) } else { refusal };
+        return if wanted.or(node.installed_version).is_some_and(keeps) {
+            Ok(wanted)
+        } else {
+            refusal
+        };
     }
-    if let Some(installed) = node.installed.filter(|_| !kind.joins()) {
+    if let Some(installed) = node.installed_version.filter(|_| !kind.joins()) {
         // The cluster's version may have gone up while this member was rolled back.
         let others_have_it =
-            situation.members().is_some() && situation.answers().all(|a| a.version == wanted);
+            situation.members().is_some() && situation.reports().all(|a| a.version == wanted);
         if node.unit == Unit::Failed && others_have_it && needs_upgrade(situation, node) {
             return Ok(wanted);
         }
@@ -53,23 +57,32 @@ fn release(
         return Ok(wanted);
     }
     // An unknown package is checked again once it is installed, before the member is added.
-    if node.installed.or(node.offered).is_none_or(fits) { Ok(None) } else { refusal }
+    if node.installed_version.or(node.candidate_version).is_none_or(fits) {
+        Ok(None)
+    } else {
+        refusal
+    }
 }
 
 pub(super) fn needs_upgrade(situation: Situation<'_>, node: &Node) -> bool {
-    let runs = node.data.and_then(|data| situation.answer(data.member)?.version);
-    let has = |wanted| node.installed == Some(wanted) && runs.is_none_or(|runs| runs == wanted);
-    situation.observed.wanted.is_some_and(|wanted| node.program != Program::Release || !has(wanted))
+    let runs = node.data.and_then(|data| situation.report(data.member)?.version);
+    let has =
+        |wanted| node.installed_version == Some(wanted) && runs.is_none_or(|runs| runs == wanted);
+    situation
+        .observed
+        .target_version
+        .is_some_and(|wanted| node.install_source != InstallSource::Release || !has(wanted))
 }
 
 /// Members can go back to the cluster's minor version as long as one of them still has it.
 pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
-    let (Some(cluster), Some(wanted)) = (situation.version(), situation.observed.wanted) else {
+    let (Some(cluster), Some(wanted)) = (situation.version(), situation.observed.target_version)
+    else {
         return Ok(());
     };
     if wanted.major != cluster.major || !(cluster.minor..=cluster.minor + 1).contains(&wanted.minor)
     {
-        return Err(Reason::OtherVersion(cluster));
+        return Err(Reason::IncompatibleVersion(cluster));
     }
     if wanted.minor == cluster.minor {
         return Ok(());
@@ -79,7 +92,7 @@ pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
         return Err(Reason::PatchFirst(patch));
     }
     if cluster.minor == 4 && situation.observed.access > Some(Access::Open) {
-        return Err(Reason::UpgradeWithUsers);
+        return Err(Reason::UpgradeWithAuth);
     }
     // If the check for v2 keys failed, the first upgraded member finds them and is rolled back.
     let has_v2_keys = |node: &Node| node.data.is_some_and(|data| data.has_v2_keys == Some(true));

@@ -1,19 +1,19 @@
 //! Describes changes and refusals to the user.
 
 use super::{
-    authority::Authority,
-    change::{Change, Kind},
+    authority::CaStage,
+    change::{Change, ChangeKind},
     observed::NodeIndex,
     reason::Reason,
 };
 use crate::cluster::{Cluster, MemberName, kubeadm};
 
 /// Names nodes as the cluster file does.
-pub struct Names<'a> {
+pub struct PlanFormatter<'a> {
     cluster: &'a Cluster,
 }
 
-impl<'a> Names<'a> {
+impl<'a> PlanFormatter<'a> {
     #[must_use]
     pub fn new(cluster: &'a Cluster) -> Self {
         Self { cluster }
@@ -30,42 +30,44 @@ impl<'a> Names<'a> {
 
     /// A line of the plan.
     #[must_use]
-    pub fn change(&self, change: &Change) -> String {
+    pub fn describe_change(&self, change: &Change) -> String {
         let nodes: Vec<_> = change.nodes.iter().map(|index| self.name(*index)).collect();
         let nodes = nodes.join(", ");
         let member = change.about.map_or_else(String::new, |id| id.to_string());
-        let accepts = change.authority == Authority::AcceptBoth;
+        let accepts = change.ca_stage == CaStage::AcceptBoth;
         match change.kind {
-            Kind::SetUp => format!("Set up a new cluster on {nodes}"),
-            Kind::StartQuorum => {
+            ChangeKind::SetUp => format!("Set up a new cluster on {nodes}"),
+            ChangeKind::StartQuorum => {
                 format!("Bring back a quorum first, with the newest data: {nodes}")
             }
-            Kind::Start => format!("Bring back {nodes}, which has its data"),
-            Kind::ContinueAlone => {
+            ChangeKind::Start => format!("Bring back {nodes}, which has its data"),
+            ChangeKind::ContinueAlone => {
                 format!("Continue with the data of {nodes}; what it lacks is lost")
             }
-            Kind::Restart if accepts => format!("Restart {nodes}, so that it accepts the new CA"),
-            Kind::RenewCertificates => format!("Renew the certificates of {nodes}"),
-            Kind::ProtectVotes => format!("Keep {nodes} from ever starting without its data"),
-            Kind::FinishJoin => format!("Start {nodes}, which was added but has never run"),
-            Kind::JoinAsLearner => format!("Add {nodes} as a learner"),
-            Kind::JoinAsVoter => format!("Add {nodes} as a member"),
-            Kind::Promote => format!("Let {nodes} vote"),
-            Kind::Remove if change.nodes.is_empty() => format!("Remove member {member}"),
-            Kind::Remove => format!("Remove {nodes}'s old entry"),
-            Kind::MoveAddress => format!("Move {nodes} to its new address"),
-            Kind::Restart => format!("Restart {nodes}"),
-            Kind::Upgrade => format!("Upgrade {nodes}"),
-            Kind::TakeOver => format!("Take over {nodes}, with its data and settings"),
-            Kind::Repair => format!("Update {nodes} without a restart"),
-            Kind::Disarm => "Let clients write again, as there is space".to_owned(),
-            Kind::BringBackAddress => {
+            ChangeKind::Restart if accepts => {
+                format!("Restart {nodes}, so that it accepts the new CA")
+            }
+            ChangeKind::RenewCertificates => format!("Renew the certificates of {nodes}"),
+            ChangeKind::ProtectVotes => format!("Keep {nodes} from ever starting without its data"),
+            ChangeKind::FinishJoin => format!("Start {nodes}, which was added but has never run"),
+            ChangeKind::JoinAsLearner => format!("Add {nodes} as a learner"),
+            ChangeKind::JoinAsVoter => format!("Add {nodes} as a member"),
+            ChangeKind::Promote => format!("Let {nodes} vote"),
+            ChangeKind::Remove if change.nodes.is_empty() => format!("Remove member {member}"),
+            ChangeKind::Remove => format!("Remove {nodes}'s old entry"),
+            ChangeKind::MoveAddress => format!("Move {nodes} to its new address"),
+            ChangeKind::Restart => format!("Restart {nodes}"),
+            ChangeKind::Upgrade => format!("Upgrade {nodes}"),
+            ChangeKind::TakeOver => format!("Take over {nodes}, with its data and settings"),
+            ChangeKind::Repair => format!("Update {nodes} without a restart"),
+            ChangeKind::Disarm => "Let clients write again, as there is space".to_owned(),
+            ChangeKind::BringBackAddress => {
                 let first = change.nodes.first().map_or("a node", |index| self.name(*index));
                 format!(
                     "Give {first} its old address back, and restart the others to find it there"
                 )
             }
-            Kind::FreeAddress => {
+            ChangeKind::FreeAddress => {
                 format!("Free the address of member {member}, which another one has now")
             }
         }
@@ -74,7 +76,7 @@ impl<'a> Names<'a> {
     /// Returns the problem and its remedy.
     #[expect(clippy::too_many_lines, reason = "one arm for each reason")]
     #[must_use]
-    pub fn reason(&self, reason: Reason) -> (String, String) {
+    pub fn describe_reason(&self, reason: Reason) -> (String, String) {
         let name = |node| self.name(node);
         let (wrong, right) = match reason {
             Reason::OlderFile => (
@@ -126,7 +128,7 @@ impl<'a> Names<'a> {
                 "the database is full, so writes fail".to_owned(),
                 "raise quota-backend-bytes in the file, or compact and defragment",
             ),
-            Reason::SomeoneElses { node, cluster } => (
+            Reason::ForeignData { node, cluster } => (
                 format!("{} has data of another cluster, {cluster}", name(node)),
                 "move that data away, or take the node out of the file",
             ),
@@ -134,7 +136,7 @@ impl<'a> Names<'a> {
                 format!("this computer does not know cluster {cluster}, which is on the nodes"),
                 "confirm that it is yours",
             ),
-            Reason::SameMember { node, other } => (
+            Reason::DuplicateMember { node, other } => (
                 format!("{} and {} have the data of the same member", name(node), name(other)),
                 "move the copy away",
             ),
@@ -142,7 +144,7 @@ impl<'a> Names<'a> {
                 format!("{} has the data of member {member}, which runs elsewhere", name(node)),
                 "move the copy away",
             ),
-            Reason::TwoLists => (
+            Reason::ConflictingMemberLists => (
                 "two members give different member lists".to_owned(),
                 "wait until they agree, or find out which one is right",
             ),
@@ -150,15 +152,15 @@ impl<'a> Names<'a> {
                 "all members are running, but they cannot form a quorum".to_owned(),
                 "repair the network between them, or restart those that hang",
             ),
-            Reason::Unclear(Some(node)) => (
+            Reason::DataUnknown(Some(node)) => (
                 format!("{} cannot be read, and may have the newest data", name(node)),
                 "make it reachable, as root",
             ),
-            Reason::Unclear(None) => (
+            Reason::DataUnknown(None) => (
                 "a member that is not in the file may have the newest data".to_owned(),
                 "put it back into the file",
             ),
-            Reason::Lost => (
+            Reason::QuorumDataLost => (
                 "too few members still have their data for a quorum".to_owned(),
                 "bring back their disks, or restore a snapshot",
             ),
@@ -199,7 +201,7 @@ impl<'a> Names<'a> {
                 format!("{} no longer runs member {member}", name(node)),
                 "put its new address into the file",
             ),
-            Reason::OtherVersion(version) => {
+            Reason::IncompatibleVersion(version) => {
                 (format!("the cluster runs etcd {version}"), "put that version into the file")
             }
             Reason::PatchFirst(patch) => {
@@ -212,7 +214,7 @@ impl<'a> Names<'a> {
                     ),
                 );
             }
-            Reason::UpgradeWithUsers => (
+            Reason::UpgradeWithAuth => (
                 "etcd does not support a rolling upgrade from 3.4 with authentication".to_owned(),
                 "run `etcdctl auth disable`, upgrade, and then run `etcdctl auth enable`",
             ),
@@ -239,7 +241,7 @@ impl<'a> Names<'a> {
                 "the cluster has changed since you reviewed the plan".to_owned(),
                 "run `quorate up` again",
             ),
-            Reason::Circle => {
+            Reason::Cycle => {
                 ("these changes would never end".to_owned(), "report a bug, with this plan")
             }
         };

@@ -3,9 +3,9 @@
 use std::net::Ipv4Addr;
 
 use super::{
-    MACHINES, Options, SUBNET,
+    DEFAULT_MACHINES, DEFAULT_SUBNET, Options,
     error::Error,
-    place::{Place, Settings},
+    place::{LabDir, Settings},
 };
 use crate::cluster::Release;
 
@@ -13,11 +13,11 @@ use crate::cluster::Release;
 const DEFAULT_TOKEN: &str = "etcd-cluster-0";
 
 /// Returns the saved settings, or the defaults if there are none.
-pub(super) fn settings(place: &Place) -> Result<Settings, Error> {
+pub(super) fn settings(place: &LabDir) -> Result<Settings, Error> {
     let defaults = Settings {
         release: Release::default(),
-        machines: MACHINES,
-        subnet: SUBNET,
+        machines: DEFAULT_MACHINES,
+        subnet: DEFAULT_SUBNET,
         token: DEFAULT_TOKEN.parse()?,
     };
     Ok(place.settings().unwrap_or(defaults))
@@ -38,7 +38,7 @@ pub(super) fn validate(options: &Options) -> Result<(), Error> {
 }
 
 /// Fills in unset options, and fails if an option conflicts with the existing machines.
-pub(super) fn resolve_settings(place: &Place, options: &Options) -> Result<Settings, Error> {
+pub(super) fn resolve_settings(place: &LabDir, options: &Options) -> Result<Settings, Error> {
     let existing = place.settings();
     let base = settings(place)?;
     let requested = Settings {
@@ -50,7 +50,7 @@ pub(super) fn resolve_settings(place: &Place, options: &Options) -> Result<Setti
     if let Some(existing) = existing {
         let ensure_same = |setting, existing: String, requested: String| {
             let same = existing == requested;
-            if same { Ok(()) } else { Err(Error::Different { setting, existing, requested }) }
+            if same { Ok(()) } else { Err(Error::SettingConflict { setting, existing, requested }) }
         };
         ensure_same("the release", existing.release.to_string(), requested.release.to_string())?;
         ensure_same("the number", existing.machines.to_string(), requested.machines.to_string())?;
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     fn resolve_in(dir: &std::path::Path, options: &Options) -> Result<Settings, String> {
-        let place = Place::acquire(dir, true).unwrap().unwrap();
+        let place = LabDir::acquire(dir, true).unwrap().unwrap();
         resolve_settings(&place, options).map_err(|e| e.to_string())
     }
 
@@ -77,7 +77,7 @@ mod tests {
         assert_eq!((first.machines, first.release), (5, Release::Bookworm));
         let seven = Options { machines: Some(7), ..Options::default() };
         let seven = resolve_in(dir.path(), &seven).unwrap();
-        Place::acquire(dir.path(), true).unwrap().unwrap().save_settings(&seven).unwrap();
+        LabDir::acquire(dir.path(), true).unwrap().unwrap().save_settings(&seven).unwrap();
         assert_eq!(resolve_in(dir.path(), &Options::default()), Ok(seven));
         let three = Options { machines: Some(3), ..Options::default() };
         let error = resolve_in(dir.path(), &three).unwrap_err();

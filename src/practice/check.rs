@@ -3,7 +3,7 @@
 
 use std::{fs, path::Path};
 
-use super::{Options, command, needs_root, network, place::Place, tools};
+use super::{Options, command, needs_root, network, place::LabDir, tools};
 use crate::cluster::Release;
 pub use crate::pki::Verdict;
 
@@ -14,24 +14,25 @@ const MIN_FREE_MB: u64 = 900;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Check {
     /// A one-word label.
-    pub what: &'static str,
+    pub label: &'static str,
     pub verdict: Verdict,
     /// The result, in one sentence.
-    pub says: String,
+    pub message: String,
     /// The remedy. Empty if the check passed.
-    pub way_out: String,
+    pub remedy: String,
 }
 
 /// The label of the check that reports existing machines.
-pub const THERE: &str = "machines";
+pub const MACHINES_LABEL: &str = "machines";
 
 /// Runs all checks on this computer.
 #[must_use]
 pub fn check(options: &Options) -> Vec<Check> {
-    let place = Place::open(&options.dir);
-    let settings = place.as_ref().and_then(Place::settings);
+    let place = LabDir::open(&options.dir);
+    let settings = place.as_ref().and_then(LabDir::settings);
     let release = options.release.or(settings.as_ref().map(|s| s.release)).unwrap_or_default();
-    let subnet = options.subnet.or(settings.as_ref().map(|s| s.subnet)).unwrap_or(super::SUBNET);
+    let subnet =
+        options.subnet.or(settings.as_ref().map(|s| s.subnet)).unwrap_or(super::DEFAULT_SUBNET);
     let built = place.as_ref().is_some_and(|p| super::image::is_built(p, release));
     // Running machines already have their inotify instances.
     let running = |status: &super::Status| status.state == super::State::Running;
@@ -40,7 +41,7 @@ pub fn check(options: &Options) -> Vec<Check> {
     let wanted = options.machines.or(settings.as_ref().map(|s| s.machines)).unwrap_or(5);
     let wanted = wanted.saturating_sub(running);
     let bridge = place.map(|p| super::bridge_name(&p)).unwrap_or_default();
-    let machines = ok(THERE, format!("{running} of {} are running", statuses.len()));
+    let machines = ok(MACHINES_LABEL, format!("{running} of {} are running", statuses.len()));
     let machines = (!statuses.is_empty()).then_some(machines);
     let checks = vec![
         root(needs_root(), Path::new("/usr/bin/sudo").exists()),
@@ -69,7 +70,7 @@ pub fn check(options: &Options) -> Vec<Check> {
 }
 
 fn ok(what: &'static str, says: impl Into<String>) -> Check {
-    Check { what, verdict: Verdict::Ok, says: says.into(), way_out: String::new() }
+    Check { label: what, verdict: Verdict::Ok, message: says.into(), remedy: String::new() }
 }
 
 fn problem(
@@ -78,7 +79,7 @@ fn problem(
     says: impl Into<String>,
     way_out: impl Into<String>,
 ) -> Check {
-    Check { what, verdict, says: says.into(), way_out: way_out.into() }
+    Check { label: what, verdict, message: says.into(), remedy: way_out.into() }
 }
 
 fn read(path: &str) -> String {
@@ -318,7 +319,7 @@ mod tests {
         ];
         for (check, verdict) in cases {
             assert_eq!(check.verdict, verdict, "{check:?}");
-            assert_eq!(check.way_out.is_empty(), verdict == Verdict::Ok, "{check:?}");
+            assert_eq!(check.remedy.is_empty(), verdict == Verdict::Ok, "{check:?}");
         }
     }
 

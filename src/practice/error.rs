@@ -34,7 +34,7 @@ pub enum Error {
         "{setting} of the existing machines is {existing}, not {requested}; run `quorate practice delete` \
          first, or choose another --dir and --subnet"
     )]
-    Different {
+    SettingConflict {
         /// The name of the setting.
         setting: &'static str,
         /// The existing value.
@@ -119,7 +119,7 @@ impl Error {
             self,
             Self::BadDir(_)
                 | Self::DirNotEmpty(_)
-                | Self::Different { .. }
+                | Self::SettingConflict { .. }
                 | Self::InvalidCount(_)
                 | Self::InvalidSubnet(_)
                 | Self::NoSuchMachine { .. }
@@ -132,13 +132,13 @@ fn pid_suffix(pid: Option<i32>) -> String {
 }
 
 /// Attaches a path to an I/O error.
-pub(super) trait At<T> {
+pub(super) trait PathContext<T> {
     /// Wraps the error in [`Error::File`].
-    fn at(self, path: &std::path::Path) -> Result<T, Error>;
+    fn with_path(self, path: &std::path::Path) -> Result<T, Error>;
 }
 
-impl<T, E: Into<io::Error>> At<T> for Result<T, E> {
-    fn at(self, path: &std::path::Path) -> Result<T, Error> {
+impl<T, E: Into<io::Error>> PathContext<T> for Result<T, E> {
+    fn with_path(self, path: &std::path::Path) -> Result<T, Error> {
         self.map_err(|e| Error::File { path: path.to_owned(), source: e.into() })
     }
 }

@@ -16,8 +16,8 @@ use std::{
 
 use super::{
     Progress, command,
-    error::{At, Error},
-    place::{Place, remove},
+    error::{Error, PathContext},
+    place::{LabDir, remove},
 };
 use crate::{cluster::Release, sanitize};
 
@@ -25,36 +25,39 @@ use crate::{cluster::Release, sanitize};
 const BOOTSTRAP: &str = include_str!("image/bootstrap.sh");
 /// Where `scripts/try` bootstraps an image while quorate compiles. The name starts like the
 /// marker's, so the directory still counts as empty and can be claimed.
-const MADE_EARLY: &str = ".quorate-practice-image";
+const PREBUILT_DIR: &str = ".quorate-practice-image";
 
-pub(super) fn is_built(place: &Place, release: Release) -> bool {
+pub(super) fn is_built(place: &LabDir, release: Release) -> bool {
     place.image(release).is_dir()
 }
 
 /// Builds the image, unless it already exists.
 pub(super) fn build(
-    place: &Place,
+    place: &LabDir,
     release: Release,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(), Error> {
     if is_built(place, release) {
         return Ok(());
     }
-    fs::create_dir_all(place.images()).at(&place.images())?;
+    fs::create_dir_all(place.images()).with_path(&place.images())?;
     let staging_dir = place.images().join(format!("{release}.new"));
     remove(&staging_dir)?;
-    let prebuilt = place.file(MADE_EARLY).join(release.code_name());
+    let prebuilt = place.file(PREBUILT_DIR).join(release.code_name());
     if prebuilt.is_dir() {
-        fs::rename(&prebuilt, &staging_dir).at(&prebuilt)?;
+        fs::rename(&prebuilt, &staging_dir).with_path(&prebuilt)?;
     } else {
         bootstrap(&staging_dir, release, progress)?;
     }
-    progress(Progress { percent: 97, doing: "preparing the machines' package mirror".to_owned() });
+    progress(Progress {
+        percent: 97,
+        activity: "preparing the machines' package mirror".to_owned(),
+    });
     repository::index(&staging_dir, release)?;
-    progress(Progress { percent: 99, doing: "configuring the image".to_owned() });
-    settle::settle(&staging_dir)?;
-    fs::rename(&staging_dir, place.image(release)).at(&staging_dir)?;
-    progress(Progress { percent: 100, doing: format!("{} is ready", release.title()) });
+    progress(Progress { percent: 99, activity: "configuring the image".to_owned() });
+    settle::customize(&staging_dir)?;
+    fs::rename(&staging_dir, place.image(release)).with_path(&staging_dir)?;
+    progress(Progress { percent: 100, activity: format!("{} is ready", release.title()) });
     Ok(())
 }
 
@@ -81,7 +84,7 @@ fn bootstrap(
             }
         }
     }
-    let status = child.wait().at(root)?;
+    let status = child.wait().with_path(root)?;
     if status.success() {
         return Ok(());
     }

@@ -9,9 +9,9 @@ use std::{
 
 use super::{
     Options,
-    error::{At, Error},
+    error::{Error, PathContext},
     machine::Machine,
-    place::{Place, Settings, remove},
+    place::{LabDir, Settings, remove},
 };
 use crate::{
     cluster::{Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file},
@@ -29,11 +29,11 @@ const VALIDITY_DAYS: u32 = 365;
 
 /// Issues the certificates and writes the cluster file, unless that file exists.
 pub(super) fn provision(
-    place: &Place,
+    place: &LabDir,
     settings: &Settings,
     machines: &[Machine],
     options: &Options,
-    fetch: impl Fn(&Place, EtcdVersion) -> Result<PathBuf, Error>,
+    fetch: impl Fn(&LabDir, EtcdVersion) -> Result<PathBuf, Error>,
 ) -> Result<(), Error> {
     let mut etcd = options.etcd.clone().map(|(version, source)| Etcd {
         version: Some(version),
@@ -71,9 +71,9 @@ pub(super) fn provision(
 }
 
 /// Compares instead of overwriting, because the user may have edited the cluster file.
-fn ensure_same_version(place: &Place, requested: &Etcd) -> Result<(), Error> {
+fn ensure_same_version(place: &LabDir, requested: &Etcd) -> Result<(), Error> {
     let path = place.file(CLUSTER_FILE);
-    let text = fs::read_to_string(&path).at(&path)?;
+    let text = fs::read_to_string(&path).with_path(&path)?;
     // `up` reports parse errors, with their line numbers.
     let Ok((_, existing)) = file::read_all(&text, place.dir(), None) else { return Ok(()) };
     let describe = |etcd: &Etcd| {
@@ -82,14 +82,14 @@ fn ensure_same_version(place: &Place, requested: &Etcd) -> Result<(), Error> {
     if existing.version == requested.version {
         return Ok(());
     }
-    Err(Error::Different {
+    Err(Error::SettingConflict {
         setting: "the etcd",
         existing: describe(&existing),
         requested: describe(requested),
     })
 }
 
-fn cluster(place: &Place, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {
+fn cluster(place: &LabDir, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {
     let member = |m: &Machine| {
         let address: Address = m.address.to_string().parse()?;
         Ok(Member { name: m.name.clone(), address, login: Login::default(), ssh_host: None })

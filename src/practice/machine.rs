@@ -18,7 +18,7 @@ use std::{
 pub(super) use self::disk::MachineConfig;
 use super::{
     command,
-    error::{At, Error},
+    error::{Error, PathContext},
     mounts,
     place::remove,
     process::{self, Process, Role, SUPERVISOR_NAME},
@@ -91,7 +91,7 @@ impl Machine {
         disk::mount(self)?;
         disk::prepare(self, config)?;
         let log = self.dir.join("console.log");
-        File::create(&log).at(&log)?;
+        File::create(&log).with_path(&log)?;
         self.spawn_supervisor()
     }
 

@@ -10,7 +10,7 @@ use std::{
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
-use super::error::{At, Error};
+use super::error::{Error, PathContext};
 use crate::{
     atomic_file,
     cluster::{Digest, MemberName, Release, Token},
@@ -28,25 +28,25 @@ pub(super) struct Settings {
     pub(super) token: Token,
 }
 
-/// The practice directory. A value from [`Place::acquire`] keeps it locked until dropped.
+/// The practice directory. A value from [`LabDir::acquire`] keeps it locked until dropped.
 #[derive(Debug)]
-pub(super) struct Place {
+pub(super) struct LabDir {
     dir: PathBuf,
     owner: u32,
     _lock: Option<File>,
 }
 
-impl Place {
+impl LabDir {
     /// Locks the directory exclusively. Returns `None` if it is missing and `create` is false.
     pub(super) fn acquire(dir: &Path, create: bool) -> Result<Option<Self>, Error> {
         validate_path(dir)?;
         if create {
-            fs::create_dir_all(dir).at(dir)?;
+            fs::create_dir_all(dir).with_path(dir)?;
         } else if !dir.exists() {
             return Ok(None);
         }
         // Mounts and processes are matched by this path, so it must be the one the kernel reports.
-        let dir = dir.canonicalize().at(dir)?;
+        let dir = dir.canonicalize().with_path(dir)?;
         validate_path(&dir)?;
         let lock = lock(&dir)?;
         let owner = claim(&dir)?;
@@ -110,19 +110,19 @@ impl Place {
     /// Writes a file atomically with the given mode, and gives it to the directory's owner.
     pub(super) fn write(&self, name: &str, content: &[u8], mode: u32) -> Result<(), Error> {
         let path = self.file(name);
-        write_whole(&path, content, mode)?;
+        write_atomic(&path, content, mode)?;
         self.chown_to_owner(&path)
     }
 
     /// Gives a file to the user who ran sudo.
     pub(super) fn chown_to_owner(&self, path: &Path) -> Result<(), Error> {
-        chown(path, Some(self.owner), None).at(path)
+        chown(path, Some(self.owner), None).with_path(path)
     }
 
     /// Removes the directory recursively. All processes and mounts must be gone first.
     pub(super) fn remove(self) -> Result<(), Error> {
         // Remove the marker last, so that an interrupted delete can be retried.
-        for entry in fs::read_dir(&self.dir).at(&self.dir)?.flatten() {
+        for entry in fs::read_dir(&self.dir).with_path(&self.dir)?.flatten() {
             if entry.file_name() != MARKER {
                 remove(&entry.path())?;
             }
@@ -137,13 +137,13 @@ pub(super) fn remove(path: &Path) -> Result<(), Error> {
     let removed = if is_dir { fs::remove_dir_all(path) } else { fs::remove_file(path) };
     match removed {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => Ok(()),
-        other => other.at(path),
+        other => other.with_path(path),
     }
 }
 
 /// Writes a file atomically, and adds its path to any error.
-pub(super) fn write_whole(path: &Path, content: &[u8], mode: u32) -> Result<(), Error> {
-    atomic_file::write_with_mode(path, content, mode).at(path)
+pub(super) fn write_atomic(path: &Path, content: &[u8], mode: u32) -> Result<(), Error> {
+    atomic_file::write_with_mode(path, content, mode).with_path(path)
 }
 
 /// Rejects relative and top-level paths, and any that need quoting in overlay options or unit
@@ -158,8 +158,8 @@ fn validate_path(dir: &Path) -> Result<(), Error> {
 
 /// Locks the directory itself, so neither a delete nor `kill -9` leaves a stale lock file.
 fn lock(dir: &Path) -> Result<File, Error> {
-    let file = File::open(dir).at(dir)?;
-    let inode = file.metadata().at(dir)?.ino();
+    let file = File::open(dir).with_path(dir)?;
+    let inode = file.metadata().with_path(dir)?.ino();
     let busy = || Error::Busy { dir: dir.to_owned(), pid: lock_holder(inode) };
     flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| busy())?;
     // Another process may have deleted and recreated the directory. If so, it has the lock.
@@ -190,10 +190,10 @@ fn claim(dir: &Path) -> Result<u32, Error> {
         return if allowed { Ok(owner) } else { Err(Error::OwnedByOtherUser { dir, uid: owner }) };
     }
     let foreign = |e: fs::DirEntry| !e.file_name().to_string_lossy().starts_with(MARKER);
-    if fs::read_dir(dir).at(dir)?.flatten().any(foreign) {
+    if fs::read_dir(dir).with_path(dir)?.flatten().any(foreign) {
         return Err(Error::DirNotEmpty(dir.to_owned()));
     }
-    write_whole(&marker, format!("{me}\n").as_bytes(), 0o644)?;
+    write_atomic(&marker, format!("{me}\n").as_bytes(), 0o644)?;
     Ok(me)
 }
 
@@ -219,7 +219,7 @@ mod tests {
     fn a_directory_with_other_files_is_left_untouched() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join("thesis.tex"), "").unwrap();
-        let error = Place::acquire(dir.path(), true).unwrap_err();
+        let error = LabDir::acquire(dir.path(), true).unwrap_err();
         assert!(matches!(error, Error::DirNotEmpty(_)), "{error}");
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     }
@@ -227,18 +227,18 @@ mod tests {
     #[test]
     fn the_lock_reports_its_holder_and_is_released_on_drop() {
         let dir = tempfile::tempdir().unwrap();
-        let first = Place::acquire(dir.path(), true).unwrap();
-        let error = Place::acquire(dir.path(), true).unwrap_err().to_string();
+        let first = LabDir::acquire(dir.path(), true).unwrap();
+        let error = LabDir::acquire(dir.path(), true).unwrap_err().to_string();
         assert!(error.contains(&format!("(process {})", std::process::id())), "{error}");
         drop(first);
-        assert!(Place::acquire(dir.path(), true).is_ok());
+        assert!(LabDir::acquire(dir.path(), true).is_ok());
     }
 
     #[test]
     fn another_users_machines_are_refused() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(MARKER), "4711\n").unwrap();
-        let result = Place::acquire(dir.path(), true);
+        let result = LabDir::acquire(dir.path(), true);
         if caller_uid() != 0 {
             assert!(result.unwrap_err().to_string().contains("4711"));
         } else {

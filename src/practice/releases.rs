@@ -5,21 +5,21 @@ use std::{env, fs, path::PathBuf};
 
 use super::{
     command,
-    error::{At, Error},
-    place::{Place, remove},
+    error::{Error, PathContext},
+    place::{LabDir, remove},
 };
 use crate::cluster::EtcdVersion;
 
 const UPSTREAM: &str = "https://github.com/etcd-io/etcd/releases/download";
 
 /// Downloads the archive and its checksums, and returns their directory. `up` verifies them.
-pub(super) fn fetch(place: &Place, version: EtcdVersion) -> Result<PathBuf, Error> {
+pub(super) fn fetch(place: &LabDir, version: EtcdVersion) -> Result<PathBuf, Error> {
     fetch_from(UPSTREAM, place, version)
 }
 
-fn fetch_from(page: &str, place: &Place, version: EtcdVersion) -> Result<PathBuf, Error> {
+fn fetch_from(page: &str, place: &LabDir, version: EtcdVersion) -> Result<PathBuf, Error> {
     let folder = place.file("releases");
-    fs::create_dir_all(&folder).at(&folder)?;
+    fs::create_dir_all(&folder).with_path(&folder)?;
     let arch = match env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
@@ -74,7 +74,7 @@ mod tests {
     #[test]
     fn downloads_a_release_or_suggests_etcd_source() {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::acquire(dir.path(), true).unwrap().unwrap();
+        let place = LabDir::acquire(dir.path(), true).unwrap().unwrap();
         let page = serve_releases();
         let folder = fetch_from(&page, &place, EtcdVersion::new(3, 6, 17)).unwrap();
         let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap();

@@ -9,26 +9,26 @@ use super::{command, error::Error};
 pub struct Package {
     pub name: &'static str,
     /// The package's purpose, as shown to the user.
-    pub what_for: &'static str,
+    pub purpose: &'static str,
     /// A program name or absolute path that exists once the package is installed.
     provides: &'static str,
 }
 
 const PACKAGES: [Package; 6] = [
-    Package { name: "mmdebstrap", what_for: "builds the machines' image", provides: "mmdebstrap" },
+    Package { name: "mmdebstrap", purpose: "builds the machines' image", provides: "mmdebstrap" },
     Package {
         name: "debian-archive-keyring",
-        what_for: "checks that the packages come from Debian",
+        purpose: "checks that the packages come from Debian",
         provides: "/usr/share/keyrings/debian-archive-keyring.gpg",
     },
     Package {
         name: "systemd-container",
-        what_for: "boots the machines (systemd-nspawn)",
+        purpose: "boots the machines (systemd-nspawn)",
         provides: "systemd-nspawn",
     },
-    Package { name: "iproute2", what_for: "connects them", provides: "ip" },
-    Package { name: "util-linux", what_for: "starts and stops the build", provides: "unshare" },
-    Package { name: "mount", what_for: "mounts their disks", provides: "mount" },
+    Package { name: "iproute2", purpose: "connects them", provides: "ip" },
+    Package { name: "util-linux", purpose: "starts and stops the build", provides: "unshare" },
+    Package { name: "mount", purpose: "mounts their disks", provides: "mount" },
 ];
 
 /// Searched instead of PATH, which may lack root's directories.

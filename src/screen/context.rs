@@ -11,16 +11,16 @@ use std::{
 use jiff::tz::Offset;
 
 use super::{
-    Dialog, Effect, Order, PageId,
+    Dialog, Effect, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     live,
-    pages::welcome::Chosen,
+    pages::welcome::MenuItem,
     replay,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
     event::{Ended, Intent, RunState, Step, state::NodeState},
-    ssh::host_keys::Place,
+    ssh::host_keys::EntryLocation,
     steps::Request,
 };
 
@@ -38,16 +38,16 @@ pub enum RunMode {
 
 /// What the terminal can display.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Look {
+pub struct Appearance {
     /// Use the terminal's 16 colors, not only bold and reverse.
-    pub colour: bool,
+    pub color: bool,
     /// Use ASCII characters only.
     pub ascii: bool,
 }
 
-impl Default for Look {
+impl Default for Appearance {
     fn default() -> Self {
-        Self { colour: true, ascii: false }
+        Self { color: true, ascii: false }
     }
 }
 
@@ -56,13 +56,13 @@ impl Default for Look {
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Capabilities {
     /// Start the same run again.
-    pub again: bool,
+    pub rerun: bool,
     /// Stop members on purpose.
     pub drill: bool,
     /// Open a shell on a node.
-    pub by_hand: bool,
+    pub shell: bool,
     /// Save the plan or a support bundle.
-    pub keep: bool,
+    pub save: bool,
     /// Show a recorded run.
     pub watch: bool,
     /// Replay this run, and write its report.
@@ -72,7 +72,7 @@ pub struct Capabilities {
     /// Issue new certificates, because the CA's key is here.
     pub renew: bool,
     /// Break practice machines.
-    pub damage: bool,
+    pub inject_faults: bool,
     /// Return to this part of the wizard.
     pub back: Option<OpenedFrom>,
 }
@@ -80,9 +80,9 @@ pub struct Capabilities {
 impl Capabilities {
     /// What the screen of a run offers, whether the run is live, replayed or recorded.
     #[must_use]
-    pub fn of(intent: Intent) -> Self {
+    pub fn for_intent(intent: Intent) -> Self {
         let drill = intent == Intent::Up;
-        Self { again: true, drill, by_hand: true, keep: true, archive: true, ..Self::default() }
+        Self { rerun: true, drill, shell: true, save: true, archive: true, ..Self::default() }
     }
 }
 
@@ -124,17 +124,17 @@ pub struct Context {
     pub home: Option<PathBuf>,
     /// The local offset from UTC; `None` means UTC.
     pub offset: Option<Offset>,
-    pub look: Look,
-    pub setting: RunMode,
+    pub appearance: Appearance,
+    pub mode: RunMode,
     /// The folder of the practice machines, if it is not the default one.
-    pub elsewhere: Option<PathBuf>,
-    pub can: Capabilities,
+    pub practice_dir: Option<PathBuf>,
+    pub capabilities: Capabilities,
     pub page: PageId,
     pub run: RunState,
     /// When the first event arrived. The elapsed time keeps running between events.
-    pub run_began: Option<Duration>,
+    pub run_started_at: Option<Duration>,
     /// The run's threads have ended.
-    pub run_gone: bool,
+    pub engine_exited: bool,
     /// The selected node, counted from 0.
     pub node: usize,
     /// The last step that may run, if the run is paused.
@@ -143,13 +143,13 @@ pub struct Context {
     /// The lesson shown in the overlay, if it is not the one for the page's step.
     pub lesson: Option<Step>,
     /// How many lines the overlay is scrolled: from the end for the log, otherwise from the start.
-    pub scrolled: usize,
+    pub scroll_offset: usize,
     /// Open dialogs; the first one is shown.
     pub dialogs: VecDeque<Dialog>,
     /// A message in the status line, until the next key.
-    pub said: Option<String>,
+    pub notice: Option<String>,
     /// What the user chose to do next.
-    pub chosen: Option<Chosen>,
+    pub menu_choice: Option<MenuItem>,
     pub nodes: nodes::State,
     /// SSH keys and passwords.
     pub access: access::State,
@@ -169,7 +169,7 @@ pub struct Context {
     /// Who signed the members' certificates.
     pub signer: Option<String>,
     /// etcd was already running before this run, so its steps cannot be undone.
-    pub serves: bool,
+    pub was_running: bool,
     /// What the user asked for on top of the cluster file.
     pub request: Arc<Request>,
 }
@@ -181,18 +181,20 @@ impl Context {
         let Some(step) = furthest else { return Vec::new() };
         self.run_until = Some(step);
         let nodes = self.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
-        vec![Effect::Order(Order::RunUntil { nodes, step })]
+        vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
     }
 
     /// Whether the plan can be saved, for `up --plan`. It covers only the cluster file.
-    pub(crate) fn saves_plan(&self) -> bool {
-        self.can.keep && *self.request == Request::default() && !self.run.plan_text.is_empty()
+    pub(crate) fn can_save_plan(&self) -> bool {
+        self.capabilities.save
+            && *self.request == Request::default()
+            && !self.run.plan_text.is_empty()
     }
 
     /// Whether these are practice machines, even in a replay.
     #[must_use]
     pub fn practice(&self) -> bool {
-        match self.setting {
+        match self.mode {
             RunMode::Live => false,
             RunMode::Practice => true,
             RunMode::Replay(_) => self.run.started.as_ref().is_some_and(|s| s.practice),
@@ -219,7 +221,7 @@ impl Context {
         if let Some(replay) = self.replay.as_ref().filter(|_| self.running()) {
             return self.run.ms.max(replay.run_ms());
         }
-        let started_at = self.run_began.filter(|_| self.running());
+        let started_at = self.run_started_at.filter(|_| self.running());
         let elapsed =
             started_at.map_or(Duration::ZERO, |started_at| self.now.saturating_sub(started_at));
         self.run.ms.max(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
@@ -227,13 +229,13 @@ impl Context {
 
     #[must_use]
     pub fn running(&self) -> bool {
-        self.run.started.is_some() && self.run.ended.is_none() && !self.run_gone
+        self.run.started.is_some() && self.run.ended.is_none() && !self.engine_exited
     }
 
     /// Whether the run still accepts commands: even after its verdict, until the user leaves it.
     #[must_use]
-    pub fn listens(&self) -> bool {
-        self.run.started.is_some() && !self.run.over && !self.run_gone
+    pub fn accepts_commands(&self) -> bool {
+        self.run.started.is_some() && !self.run.over && !self.engine_exited
     }
 
     /// A path with `~` for the user's home directory.
@@ -245,7 +247,7 @@ impl Context {
 
     /// A line of a file, in words.
     #[must_use]
-    pub fn place(&self, location: &Place) -> String {
+    pub fn describe_location(&self, location: &EntryLocation) -> String {
         format!("{} line {}", self.path(&location.file), location.line)
     }
 
@@ -268,14 +270,14 @@ impl Context {
 
     /// What to call this cluster on the command line: its name or its folder.
     #[must_use]
-    pub fn called(&self) -> String {
+    pub fn cluster_arg(&self) -> String {
         let name = || self.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
-        self.elsewhere.as_ref().map_or_else(name, |dir| dir.display().to_string())
+        self.practice_dir.as_ref().map_or_else(name, |dir| dir.display().to_string())
     }
 
     /// Whether the run succeeded, with or without findings.
     #[must_use]
-    pub fn ended_well(&self) -> bool {
+    pub fn succeeded(&self) -> bool {
         matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
     }
 
@@ -289,7 +291,7 @@ impl Context {
 
     /// The time of day when the run reached its verdict.
     #[must_use]
-    pub fn judged_at(&self) -> Option<String> {
+    pub fn verdict_time(&self) -> Option<String> {
         self.clock(self.run.judged_ms?)
     }
 
@@ -306,7 +308,7 @@ impl Context {
 
     /// The day the first certificate expires, and how many days after the run that is.
     #[must_use]
-    pub fn certificates_end(&self) -> Option<(String, i64)> {
+    pub fn certificate_expiry(&self) -> Option<(String, i64)> {
         let end = jiff::Timestamp::from_second(self.run.certificates_end?).ok()?;
         let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;
         let days_left = end.duration_since(started_at).as_hours().div_euclid(24);

@@ -8,14 +8,14 @@ use tui_input::Input;
 pub use self::choice::Choice;
 pub(crate) use self::text_input::{compare, edit};
 use super::{
-    DrillStep, Effect, Exit, Model, Order,
+    DrillStep, Effect, Exit, Model, RunCommand,
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
-    ssh::prompt::{PresentedHostKey, Prompt, Reply, Standing},
-    steps::training::faults::Mishap,
+    ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
+    steps::training::faults::InjectedFault,
 };
 
 /// A question to the user.
@@ -23,28 +23,28 @@ use crate::{
 pub enum Dialog {
     /// A question from the screen itself, with answers to choose from.
     Choose {
-        about: About,
+        kind: DialogKind,
         /// The selected answer, counted from 0.
-        at: usize,
+        selected: usize,
     },
     /// A question from a thread of the run, which waits for the answer.
-    Ask(Box<Asked>),
+    Prompt(Box<PendingPrompt>),
     /// A line to type: a name that confirms something dangerous, or the name of a bookmark.
-    Type {
-        about: About,
+    Input {
+        kind: DialogKind,
         /// What has to be typed; empty if anything will do.
         name: String,
-        typed: Typed,
+        input: TextInput,
     },
 }
 
 /// The question that a dialog asks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum About {
+pub enum DialogKind {
     /// Stop the run?
     Stop,
     /// Change the user's own machines now?
-    Go,
+    StartRun,
     /// Undo a step on a node?
     Undo {
         /// Counted from 0.
@@ -57,40 +57,40 @@ pub enum About {
         packages: String,
     },
     /// Undo everything that the run did?
-    TakeBack,
+    UndoAll,
     /// What is the bookmark called?
-    Mark,
+    Bookmark,
     /// Which fault to practice on?
-    Break {
+    InjectFault {
         /// A drill can begin: it stops members one by one.
         drill: bool,
     },
     /// Stop one more member, and lose the quorum?
-    BeyondQuorum { node: MemberName },
+    LoseQuorum { node: MemberName },
     /// Is this the machine's host key?
-    Compare(Box<PresentedHostKey>),
+    HostKey(Box<PresentedHostKey>),
     /// Write a file that another node has?
     Remedy { node: MemberName, remedy: Remedy },
     /// Move an existing cluster file aside?
-    Aside { file: String },
+    MoveAside { file: String },
 }
 
 /// A question from a thread, and its answer so far.
 #[derive(Clone, Debug)]
-pub struct Asked {
+pub struct PendingPrompt {
     /// Sent back with the answer.
     pub id: u64,
-    pub ask: Prompt,
-    pub typed: Typed,
+    pub prompt: Prompt,
+    pub input: TextInput,
     /// The selected answer, if there is nothing to type.
-    pub at: usize,
+    pub selected: usize,
 }
 
 /// A line being typed. `Debug` hides it, since it can be a password.
 #[derive(Clone, Default)]
-pub struct Typed(pub Input);
+pub struct TextInput(pub Input);
 
-impl std::fmt::Debug for Typed {
+impl std::fmt::Debug for TextInput {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("TextInput(…)")
     }
@@ -98,171 +98,182 @@ impl std::fmt::Debug for Typed {
 
 /// The faults to practice on; the first one is a drill.
 const FAULTS: &[Choice] = &[
-    Choice::OneByOne,
-    Choice::Break(Mishap::TwoStopped),
-    Choice::Break(Mishap::NoData),
-    Choice::Break(Mishap::WrongSetting),
-    Choice::Break(Mishap::CutOff),
-    Choice::Break(Mishap::FullDisk),
-    Choice::Break(Mishap::ExpiredCertificate),
-    Choice::NotYet,
+    Choice::StopOneByOne,
+    Choice::InjectFault(InjectedFault::TwoStopped),
+    Choice::InjectFault(InjectedFault::NoData),
+    Choice::InjectFault(InjectedFault::WrongSetting),
+    Choice::InjectFault(InjectedFault::Partition),
+    Choice::InjectFault(InjectedFault::FullDisk),
+    Choice::InjectFault(InjectedFault::ExpiredCertificate),
+    Choice::Cancel,
 ];
 
 impl Dialog {
     #[must_use]
     pub fn stop() -> Self {
-        Self::Choose { about: About::Stop, at: 0 }
+        Self::Choose { kind: DialogKind::Stop, selected: 0 }
     }
 
     #[must_use]
-    pub fn go() -> Self {
-        Self::Choose { about: About::Go, at: 0 }
+    pub fn start_run() -> Self {
+        Self::Choose { kind: DialogKind::StartRun, selected: 0 }
     }
 
     #[must_use]
     pub fn undo(node: usize, step: Step) -> Self {
-        Self::Choose { about: About::Undo { node, step }, at: 0 }
+        Self::Choose { kind: DialogKind::Undo { node, step }, selected: 0 }
     }
 
     /// Preselects yes, because the user has just chosen to build the machines.
     #[must_use]
     pub fn install(packages: String) -> Self {
-        Self::Choose { about: About::Install { packages }, at: 0 }
+        Self::Choose { kind: DialogKind::Install { packages }, selected: 0 }
     }
 
     #[must_use]
     pub fn faults(drill: bool) -> Self {
-        Self::Choose { about: About::Break { drill }, at: 0 }
+        Self::Choose { kind: DialogKind::InjectFault { drill }, selected: 0 }
     }
 
     #[must_use]
-    pub fn aside(file: String) -> Self {
-        Self::Choose { about: About::Aside { file }, at: 0 }
+    pub fn move_aside(file: String) -> Self {
+        Self::Choose { kind: DialogKind::MoveAside { file }, selected: 0 }
     }
 
     /// Asks whether to write a file that another node has.
     #[must_use]
     pub fn remedy(node: MemberName, remedy: Remedy) -> Self {
-        Self::Choose { about: About::Remedy { node, remedy }, at: 0 }
+        Self::Choose { kind: DialogKind::Remedy { node, remedy }, selected: 0 }
     }
 
     /// Only a new key can be accepted, not a changed or revoked one.
     #[must_use]
     pub fn host_key(presented: PresentedHostKey) -> Self {
-        Self::Choose { about: About::Compare(Box::new(presented)), at: 0 }
+        Self::Choose { kind: DialogKind::HostKey(Box::new(presented)), selected: 0 }
     }
 
     /// The host key to compare, if the dialog asks about one.
     #[must_use]
-    pub fn compares(&self) -> Option<&PresentedHostKey> {
+    pub fn presented_key(&self) -> Option<&PresentedHostKey> {
         match self {
-            Self::Choose { about: About::Compare(presented), .. } => Some(presented),
+            Self::Choose { kind: DialogKind::HostKey(presented), .. } => Some(presented),
             _ => None,
         }
     }
 
     #[must_use]
     pub fn is_stop(&self) -> bool {
-        matches!(self, Self::Choose { about: About::Stop, .. })
+        matches!(self, Self::Choose { kind: DialogKind::Stop, .. })
     }
 
     /// A question from a thread.
     #[must_use]
-    pub fn ask(id: u64, prompt: Prompt) -> Self {
-        Self::Ask(Box::new(Asked { id, ask: prompt, typed: Typed::default(), at: 0 }))
+    pub fn prompt(id: u64, prompt: Prompt) -> Self {
+        Self::Prompt(Box::new(PendingPrompt {
+            id,
+            prompt,
+            input: TextInput::default(),
+            selected: 0,
+        }))
     }
 
     /// The user confirms by typing the member's name.
     #[must_use]
-    pub fn beyond_quorum(node: MemberName) -> Self {
+    pub fn lose_quorum(node: MemberName) -> Self {
         let name = node.to_string();
-        Self::Type { about: About::BeyondQuorum { node }, name, typed: Typed::default() }
+        Self::Input { kind: DialogKind::LoseQuorum { node }, name, input: TextInput::default() }
     }
 
     /// The user confirms by typing the cluster's name.
     #[must_use]
-    pub fn take_back(name: String) -> Self {
-        Self::Type { about: About::TakeBack, name, typed: Typed::default() }
+    pub fn undo_all(name: String) -> Self {
+        Self::Input { kind: DialogKind::UndoAll, name, input: TextInput::default() }
     }
 
     #[must_use]
     pub fn bookmark() -> Self {
-        Self::Type { about: About::Mark, name: String::new(), typed: Typed::default() }
+        Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
     }
 
     /// Whether the answer is typed.
     #[must_use]
-    pub fn typing(&self) -> bool {
-        if let Self::Type { .. } = self {
+    pub fn takes_text(&self) -> bool {
+        if let Self::Input { .. } = self {
             return true;
         }
-        matches!(self, Self::Ask(pending) if !matches!(pending.ask, Prompt::HostKey { .. }))
+        matches!(self, Self::Prompt(pending) if !matches!(pending.prompt, Prompt::HostKey { .. }))
     }
 
     /// The answers, the preselected one first.
     #[must_use]
     pub fn choices(&self) -> &'static [Choice] {
         match self {
-            Self::Choose { about: About::Stop, .. } => {
-                &[Choice::GoOn, Choice::Stop, Choice::StopAtOnce]
+            Self::Choose { kind: DialogKind::Stop, .. } => {
+                &[Choice::KeepGoing, Choice::Stop, Choice::StopNow]
             }
-            Self::Choose { about: About::Compare(presented), .. }
-                if presented.standing != Standing::New =>
+            Self::Choose { kind: DialogKind::HostKey(presented), .. }
+                if presented.status != HostKeyStatus::New =>
             {
-                &[Choice::NotYet]
+                &[Choice::Cancel]
             }
-            Self::Choose { about: About::Break { drill }, .. } => match FAULTS {
+            Self::Choose { kind: DialogKind::InjectFault { drill }, .. } => match FAULTS {
                 [_one_by_one, others @ ..] if !drill => others,
                 all => all,
             },
-            Self::Choose { about: About::Undo { .. }, .. } => &[Choice::NotYet, Choice::TakeBack],
-            Self::Choose { about: About::Go, .. } => &[Choice::NotYet, Choice::Go],
-            Self::Choose { about: About::Install { .. }, .. } => &[Choice::Install, Choice::NotYet],
-            Self::Choose { about: About::Aside { .. }, .. } => &[Choice::Other, Choice::Aside],
-            Self::Choose { about: About::Remedy { .. }, .. } => &[Choice::NotYet, Choice::Write],
-            Self::Type { .. } => &[Choice::Give],
-            Self::Ask(_) if self.typing() => &[Choice::Give],
+            Self::Choose { kind: DialogKind::Undo { .. }, .. } => &[Choice::Cancel, Choice::Undo],
+            Self::Choose { kind: DialogKind::StartRun, .. } => &[Choice::Cancel, Choice::StartRun],
+            Self::Choose { kind: DialogKind::Install { .. }, .. } => {
+                &[Choice::Install, Choice::Cancel]
+            }
+            Self::Choose { kind: DialogKind::MoveAside { .. }, .. } => {
+                &[Choice::OtherFolder, Choice::MoveAside]
+            }
+            Self::Choose { kind: DialogKind::Remedy { .. }, .. } => {
+                &[Choice::Cancel, Choice::Write]
+            }
+            Self::Input { .. } => &[Choice::Submit],
+            Self::Prompt(_) if self.takes_text() => &[Choice::Submit],
             Self::Choose {
-                about: About::BeyondQuorum { .. } | About::TakeBack | About::Mark,
+                kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Bookmark,
                 ..
-            } => &[Choice::NotYet],
-            Self::Choose { about: About::Compare(_), .. } | Self::Ask(_) => {
-                &[Choice::NotYet, Choice::Accept]
+            } => &[Choice::Cancel],
+            Self::Choose { kind: DialogKind::HostKey(_), .. } | Self::Prompt(_) => {
+                &[Choice::Cancel, Choice::Accept]
             }
         }
     }
 
     /// The selected answer, counted from 0.
     #[must_use]
-    pub fn at(&self) -> usize {
+    pub fn selected(&self) -> usize {
         match self {
-            Self::Choose { at: selected, .. } => *selected,
-            Self::Ask(pending) => pending.at,
-            Self::Type { .. } => 0,
+            Self::Choose { selected, .. } => *selected,
+            Self::Prompt(pending) => pending.selected,
+            Self::Input { .. } => 0,
         }
     }
 
     pub(crate) fn key_hints(&self) -> Vec<KeyHint> {
         let typed = match self {
-            Self::Type { typed, .. } => Some(typed),
-            Self::Ask(pending) if self.typing() => Some(&pending.typed),
+            Self::Input { input: typed, .. } => Some(typed),
+            Self::Prompt(pending) if self.takes_text() => Some(&pending.input),
             _ => None,
         };
         let label = match self {
             // There is nothing to send yet.
             _ if typed.is_some_and(|typed| typed.0.value().is_empty()) => "",
-            Self::Type { about: About::TakeBack, .. } => "undo everything",
-            Self::Type { about: About::BeyondQuorum { .. }, .. } => "stop it",
-            Self::Type { about: About::Mark, .. } => "save",
-            Self::Ask(_) if self.typing() => "continue",
-            _ => self.choices().get(self.at()).map_or("close", |c| c.title()),
+            Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+            Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
+            Self::Input { kind: DialogKind::Bookmark, .. } => "save",
+            Self::Prompt(_) if self.takes_text() => "continue",
+            _ => self.choices().get(self.selected()).map_or("close", |c| c.title()),
         };
         let mut key_hints = vec![KeyHint::new(&[Command::Enter], label.to_lowercase())];
         if self.choices().len() > 1 {
             let arrows = &[Command::Up, Command::Down, Command::Left, Command::Right];
             key_hints.push(KeyHint::new(arrows, "choose"));
         }
-        let back = if self.typing() { "cancel" } else { "close" };
+        let back = if self.takes_text() { "cancel" } else { "close" };
         key_hints.push(KeyHint::new(&[Command::Back], back));
         key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
         key_hints
@@ -275,9 +286,9 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
     let last = dialog.choices().len().saturating_sub(1);
     let mut unused = 0;
     let selected = match dialog {
-        Dialog::Choose { at: selected, .. } => selected,
-        Dialog::Ask(pending) => &mut pending.at,
-        Dialog::Type { .. } => &mut unused,
+        Dialog::Choose { selected, .. } => selected,
+        Dialog::Prompt(pending) => &mut pending.selected,
+        Dialog::Input { .. } => &mut unused,
     };
     match command {
         Command::Up | Command::Left => *selected = selected.saturating_sub(1),
@@ -306,79 +317,86 @@ fn interrupt(model: &mut Model) -> Vec<Effect> {
 
 /// Asks the engine to stop after the current change, or at once if that was asked before.
 pub(crate) fn stop(model: &Model) -> Vec<Effect> {
-    vec![Effect::Order(Order::Stop { at_once: model.run.stopping })]
+    vec![Effect::Send(RunCommand::Stop { at_once: model.run.stopping })]
 }
 
 fn decline(model: &mut Model) -> Vec<Effect> {
     match model.dialogs.pop_front() {
-        Some(Dialog::Ask(pending)) => vec![Effect::Reply { id: pending.id, reply: Reply::No }],
-        Some(Dialog::Choose { about: About::Go, .. }) => answered(model, About::Go, Choice::NotYet),
+        Some(Dialog::Prompt(pending)) => vec![Effect::Reply { id: pending.id, reply: Reply::No }],
+        Some(Dialog::Choose { kind: DialogKind::StartRun, .. }) => {
+            forward_answer(model, DialogKind::StartRun, Choice::Cancel)
+        }
         _ => Vec::new(),
     }
 }
 
 fn answer(model: &mut Model) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.pop_front() else { return Vec::new() };
-    let choice = dialog.choices().get(dialog.at()).copied();
+    let choice = dialog.choices().get(dialog.selected()).copied();
     match (dialog, choice) {
-        (Dialog::Type { about: kind, name, typed }, _) => named(model, kind, name, typed),
+        (Dialog::Input { kind, name, input: typed }, _) => confirm_name(model, kind, name, typed),
         (_, Some(Choice::Stop)) => {
-            vec![Effect::Order(Order::Stop { at_once: false })]
+            vec![Effect::Send(RunCommand::Stop { at_once: false })]
         }
-        (_, Some(Choice::StopAtOnce)) => {
-            vec![Effect::Order(Order::Stop { at_once: true })]
+        (_, Some(Choice::StopNow)) => {
+            vec![Effect::Send(RunCommand::Stop { at_once: true })]
         }
-        (Dialog::Ask(mut pending), choice) => {
+        (Dialog::Prompt(mut pending), choice) => {
             let reply = match choice {
                 Some(Choice::Accept) => Reply::Yes,
-                Some(Choice::Give) => {
-                    Reply::Secret(Secret::from(pending.typed.0.value_and_reset()))
+                Some(Choice::Submit) => {
+                    Reply::Secret(Secret::from(pending.input.0.value_and_reset()))
                 }
                 _ => Reply::No,
             };
             vec![Effect::Reply { id: pending.id, reply }]
         }
-        (Dialog::Choose { about: About::Undo { node, step }, .. }, Some(Choice::TakeBack)) => {
+        (Dialog::Choose { kind: DialogKind::Undo { node, step }, .. }, Some(Choice::Undo)) => {
             let node = model.run.nodes.get(node).map(|n| n.plan.name.clone());
-            let undo = node.map(|node| Effect::Order(Order::Undo { node, step }));
+            let undo = node.map(|node| Effect::Send(RunCommand::Undo { node, step }));
             undo.into_iter().collect()
         }
-        (Dialog::Choose { about: kind, .. }, choice) => {
-            answered(model, kind, choice.unwrap_or(Choice::NotYet))
+        (Dialog::Choose { kind, .. }, choice) => {
+            forward_answer(model, kind, choice.unwrap_or(Choice::Cancel))
         }
     }
 }
 
 /// Passes the answer to the page that asked.
-fn answered(model: &mut Model, kind: About, choice: Choice) -> Vec<Effect> {
-    let (page, cx) = model.front_mut();
-    page.answered(cx, kind, choice)
+fn forward_answer(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+    let (page, cx) = model.current_page_mut();
+    page.on_answer(cx, kind, choice)
 }
 
 /// Checks a typed name; the dialog stays open until it is right.
-fn named(model: &mut Model, kind: About, name: String, typed: Typed) -> Vec<Effect> {
-    if kind == About::Mark {
-        return marked(model, typed.0.value().trim());
+fn confirm_name(
+    model: &mut Model,
+    kind: DialogKind,
+    name: String,
+    typed: TextInput,
+) -> Vec<Effect> {
+    if kind == DialogKind::Bookmark {
+        return add_bookmark(model, typed.0.value().trim());
     }
     if typed.0.value().trim() != name {
-        model.said = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
-        model.dialogs.push_front(Dialog::Type { about: kind, name, typed });
+        model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
+        model.dialogs.push_front(Dialog::Input { kind, name, input: typed });
         return Vec::new();
     }
     match kind {
-        About::BeyondQuorum { node } => {
-            vec![Effect::Order(Order::Drill(DrillStep::Stop { node, typed: Some(name) }))]
+        DialogKind::LoseQuorum { node } => {
+            vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
-        About::TakeBack => vec![Effect::Exit(Exit::TakeBack)],
+        DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
         _ => Vec::new(),
     }
 }
 
 /// Saves a bookmark in the log, where it becomes a chapter of the replay.
-fn marked(model: &mut Model, name: &str) -> Vec<Effect> {
+fn add_bookmark(model: &mut Model, name: &str) -> Vec<Effect> {
     if name.is_empty() {
         return Vec::new();
     }
-    model.said = Some(format!("\"{name}\" is now a chapter of the replay."));
-    vec![Effect::Order(Order::Mark(name.to_owned()))]
+    model.notice = Some(format!("\"{name}\" is now a chapter of the replay."));
+    vec![Effect::Send(RunCommand::Bookmark(name.to_owned()))]
 }

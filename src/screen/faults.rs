@@ -14,12 +14,12 @@ pub struct Fault {
     /// `None` if it concerns the whole cluster.
     pub node: Option<MemberName>,
     /// What is wrong, in a sentence.
-    pub says: String,
+    pub message: String,
     pub cause: String,
 
-    pub seen: Vec<String>,
+    pub evidence: Vec<String>,
     /// How the node differs from the others.
-    pub unlike: Vec<String>,
+    pub differences: Vec<String>,
     /// What was checked and is in order.
     pub ruled_out: Vec<String>,
     /// How to fix it.
@@ -31,9 +31,9 @@ impl From<&Finding> for Fault {
         Self {
             id: finding.id.clone(),
             node: finding.node.clone(),
-            says: finding.says.clone(),
+            message: finding.says.clone(),
             cause: finding.cause.clone(),
-            seen: finding.evidence.clone(),
+            evidence: finding.evidence.clone(),
             remedy: finding.remedy.clone(),
             ..Self::default()
         }
@@ -62,15 +62,15 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
         if let Some((title, error, tail)) = failed {
             faults.push(Fault {
                 node: Some(name.clone()),
-                says: format!("{name} failed at \"{title}\"."),
+                message: format!("{name} failed at \"{title}\"."),
                 cause: error.clone(),
-                seen: tail.clone(),
+                evidence: tail.clone(),
                 ..Fault::default()
             });
         } else if let Link::Lost(reason) = &node.link {
             faults.push(Fault {
                 node: Some(name.clone()),
-                says: format!("{name} can no longer be reached."),
+                message: format!("{name} can no longer be reached."),
                 cause: reason.clone(),
                 ..Fault::default()
             });
@@ -78,7 +78,7 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
     }
     for fault in &mut faults {
         if let Some(node) = fault.node.as_ref().and_then(|node| run.node(node)) {
-            fault.unlike.clone_from(&node.unlike);
+            fault.differences.clone_from(&node.unlike);
             fault.ruled_out.clone_from(&node.ruled_out);
         }
     }
@@ -93,7 +93,7 @@ pub fn final_state(cx: &Context) -> Option<&Finding> {
 
 /// What the run has changed so far, in words.
 #[must_use]
-pub fn changed(cx: &Context) -> String {
+pub fn describe_changes(cx: &Context) -> String {
     let run = &cx.run;
     if !run.went {
         return "nothing. Only read-only commands ran.".to_owned();

@@ -20,7 +20,7 @@ pub struct Model {
     /// [`Context::page`] is the current one.
     pub pages: Pages,
     /// The screen that this replay covers; its run continues meanwhile.
-    pub behind: Option<Box<Self>>,
+    pub parent: Option<Box<Self>>,
 }
 
 impl Deref for Model {
@@ -45,38 +45,38 @@ impl From<Context> for Model {
 
 impl Model {
     /// The current page.
-    pub(crate) fn front(&self) -> &dyn Page {
+    pub(crate) fn current_page(&self) -> &dyn Page {
         self.pages.get(self.cx.page)
     }
 
     /// The current page and what it shares, to be changed.
-    pub(crate) fn front_mut(&mut self) -> (&mut dyn Page, &mut Context) {
+    pub(crate) fn current_page_mut(&mut self) -> (&mut dyn Page, &mut Context) {
         (self.pages.get_mut(self.cx.page), &mut self.cx)
     }
 
     /// The steps that row 2 shows.
     #[must_use]
-    pub fn stations(&self) -> Vec<(StepStatus, &'static str)> {
-        self.front().stations(&self.cx)
+    pub fn breadcrumbs(&self) -> Vec<(StepStatus, &'static str)> {
+        self.current_page().breadcrumbs(&self.cx)
     }
 
     /// The lesson that `w` shows, if any. From there, the arrow keys lead to the others.
     #[must_use]
     pub fn lesson(&self) -> Option<Step> {
-        let current = self.front().lesson(&self.cx)?;
+        let current = self.current_page().lesson(&self.cx)?;
         Some(self.cx.lesson.unwrap_or(current))
     }
 
     /// How long the screen stays the same if nothing happens; `None` means forever.
     #[must_use]
-    pub fn still_for(&self) -> Option<Duration> {
+    pub fn redraw_after(&self) -> Option<Duration> {
         if let Some(replay) = &self.replay {
-            return replay.still_for();
+            return replay.redraw_after();
         }
         if self.page == PageId::Access {
-            return self.front().still_for(&self.cx);
+            return self.current_page().redraw_after(&self.cx);
         }
-        if let Some(delay) = live::still_for(&self.cx) {
+        if let Some(delay) = live::redraw_after(&self.cx) {
             return Some(delay);
         }
         self.running().then(|| {
@@ -87,7 +87,7 @@ impl Model {
 
     /// Whether this command does something now.
     #[must_use]
-    pub fn has(&self, command: Command) -> bool {
+    pub fn accepts(&self, command: Command) -> bool {
         key_hints(self).iter().any(|hint| hint.commands.contains(&command))
     }
 
@@ -95,14 +95,14 @@ impl Model {
     #[must_use]
     pub fn typing(&self) -> bool {
         match self.dialogs.front() {
-            Some(dialog) => dialog.typing(),
-            None => self.front().letter_keys(&self.cx) == LetterKeys::Type,
+            Some(dialog) => dialog.takes_text(),
+            None => self.current_page().letter_keys(&self.cx) == LetterKeys::Type,
         }
     }
 
     /// Whether all keys go to the shell.
     #[must_use]
-    pub fn shell_has_keys(&self) -> bool {
+    pub fn shell_has_focus(&self) -> bool {
         self.page == PageId::ByHand
             && self.pages.by_hand.in_shell
             && self.dialogs.is_empty()

@@ -5,15 +5,15 @@ use std::{path::PathBuf, time::Duration};
 use crossterm::event::KeyEvent;
 
 use super::{
-    Open, Order,
+    Destination, RunCommand,
     answers::{
-        certificates::{FolderContents, Wanted},
-        etcd::{Made, NotSaved},
-        nodes::{SshRoute, Tried},
+        certificates::{FolderContents, FolderRequest},
+        etcd::{Answers, SaveError},
+        nodes::{LoginResult, SshRoute},
     },
     input::form::Completion,
-    pages::welcome::Known,
-    replay::{SeekResult, inside::Opened},
+    pages::welcome::ClusterSummary,
+    replay::{SeekResult, inside::LoadedReplay},
 };
 use crate::{
     cluster::{Address, Cluster, MemberName},
@@ -22,7 +22,7 @@ use crate::{
     history::{chapters::Chapter, timeline::Timeline},
     practice::Check,
     ssh::prompt::{PresentedHostKey, Prompt, Reply},
-    steps::{reconcile::operation::Operation, training::faults::Mishap},
+    steps::{reconcile::operation::Operation, training::faults::InjectedFault},
 };
 
 /// What has happened: a key, an event of the run, or the answer to an [`Effect`].
@@ -35,82 +35,82 @@ pub enum Msg {
     /// An event of the run.
     Run(Box<Stamped>),
     /// The log of a replay was read up to a moment.
-    Sought(Box<SeekResult>),
+    SeekDone(Box<SeekResult>),
     /// A run is ready to be replayed on top of this screen; the error is a sentence.
-    Opened(Result<Box<Opened>, String>),
+    ReplayLoaded(Result<Box<LoadedReplay>, String>),
     /// Practice machines were broken; the error is a clause.
-    Damaged(Result<(), String>),
+    FaultInjected(Result<(), String>),
     /// The members have answered.
     Refreshed(Box<Status>),
     /// The report was written to that file; the error is a sentence.
-    Reported(Result<PathBuf, String>),
+    ReportWritten(Result<PathBuf, String>),
     /// More of a replay's log was read.
-    Grown {
+    LogExtended {
         timeline: Timeline,
         /// Each with its narration.
         chapters: Vec<(Chapter, Option<String>)>,
         /// The run has not ended yet.
-        goes_on: bool,
+        running: bool,
         /// What could not be read, in words.
         notes: String,
     },
     /// The run's threads have ended: there are no more events.
-    RunGone,
+    EngineExited,
     /// A thread of the run waits for the user's answer.
-    Asked {
+    Prompt {
         /// Sent back with the answer.
         id: u64,
-        ask: Prompt,
+        prompt: Prompt,
     },
     /// A host has presented its key.
-    KeySeen(PresentedHostKey),
+    HostKey(PresentedHostKey),
     /// A login attempt has finished.
-    Tried {
+    LoginFinished {
         address: Address,
-        tried: Tried,
+        login: LoginResult,
     },
     /// Progress of building the practice machines.
-    Building {
+    BuildProgress {
         /// 0 to 100.
         percent: u8,
         /// The current task.
-        doing: String,
+        task: String,
     },
     /// The practice machines are built; the error can have several lines.
-    Built(Result<(), String>),
+    BuildFinished(Result<(), String>),
     /// This computer was checked.
-    Checked(Vec<Check>),
+    HostChecked(Vec<Check>),
     /// How ssh reaches a node.
-    Found {
+    RouteResolved {
         name: MemberName,
-        way: SshRoute,
+        route: SshRoute,
     },
     /// A cluster of an earlier run, with its status.
-    Known(Known),
+    ClusterFound(ClusterSummary),
     /// The cluster file was written, or why not.
-    Saved(Result<PathBuf, NotSaved>),
+    Saved(Result<PathBuf, SaveError>),
     /// A folder of certificates was read and sorted; the error is a sentence.
-    Sorted {
-        wanted: Box<Wanted>,
-        how: Result<Box<FolderContents>, String>,
+    FolderRead {
+        request: Box<FolderRequest>,
+        result: Result<Box<FolderContents>, String>,
     },
     /// How a typed path can be completed.
-    Completed {
+    PathCompleted {
         /// The path, up to the cursor.
-        so_far: String,
-        how: Completion,
+        prefix: String,
+        completion: Completion,
     },
     /// The signing requests are in that folder; the error is a sentence.
-    Requested(Result<PathBuf, String>),
+    CsrsWritten(Result<PathBuf, String>),
     /// The path of a saved artifact; the error is a clause.
-    Kept {
-        keep: Keep,
-        how: Result<String, String>,
+    ArtifactSaved {
+        artifact: Artifact,
+        result: Result<String, String>,
     },
     /// Output of the shell on a node.
     Shell(Vec<u8>),
     /// The shell's output shows a known mistake.
-    Overheard(Finding),
+    ShellFinding(Finding),
     /// The shell has ended, with the reason as a clause.
     ShellEnded(String),
     /// The window's new size, in columns and rows.
@@ -128,9 +128,9 @@ pub enum Msg {
 /// Something for the front end to do.
 pub enum Effect {
     /// Open a page; done before the front end sees any effect.
-    Open(Open),
+    Open(Destination),
     /// Send a command to the engine.
-    Order(Order),
+    Send(RunCommand),
     /// Answer a waiting thread.
     Reply {
         /// The ID of the prompt.
@@ -138,34 +138,34 @@ pub enum Effect {
         reply: Reply,
     },
     /// Whether the screen accepts questions; if not, they stay unanswered.
-    BeAsked(bool),
+    AcceptPrompts(bool),
     /// Cancel all login attempts, and ignore their results.
-    StopTrying,
-    /// Find the address of a node, then log in and survey it. The answers are [`Msg::Found`] and,
-    /// if there is an address, [`Msg::Tried`].
-    Try {
+    CancelLogins,
+    /// Find the address of a node, then log in and survey it. The answers are [`Msg::RouteResolved`] and,
+    /// if there is an address, [`Msg::LoginFinished`].
+    TryLogin {
         name: MemberName,
         /// The name that ssh's configuration may have for it.
         alias: String,
         address: Option<Address>,
         /// The cluster as far as it is known.
-        sketch: Box<Cluster>,
+        cluster: Box<Cluster>,
     },
     /// Write the cluster file; the answer is [`Msg::Saved`].
     Save {
-        made: Box<Made>,
+        answers: Box<Answers>,
         /// An existing file may be moved aside.
-        aside: bool,
+        move_aside: bool,
     },
-    /// Read a folder of certificates; the answer is [`Msg::Sorted`].
-    Sort(Box<Wanted>),
-    /// Complete a path; the answer is [`Msg::Completed`].
-    Complete {
+    /// Read a folder of certificates; the answer is [`Msg::FolderRead`].
+    ReadFolder(Box<FolderRequest>),
+    /// Complete a path; the answer is [`Msg::PathCompleted`].
+    CompletePath {
         /// Up to the cursor.
-        so_far: String,
+        prefix: String,
     },
-    /// Write keys and signing requests for a CA; the answer is [`Msg::Requested`].
-    Request {
+    /// Write keys and signing requests for a CA; the answer is [`Msg::CsrsWritten`].
+    WriteCsrs {
         /// The cluster as far as it is known.
         cluster: Box<Cluster>,
         /// The folder of the cluster file.
@@ -173,28 +173,28 @@ pub enum Effect {
         /// The members that need a certificate; empty means all.
         members: Vec<MemberName>,
         /// What is wrong with the existing certificates, in sentences.
-        troubles: Vec<String>,
+        problems: Vec<String>,
     },
-    /// Save an artifact; the answer is [`Msg::Kept`].
-    Keep(Keep),
+    /// Save an artifact; the answer is [`Msg::ArtifactSaved`].
+    SaveArtifact(Artifact),
     /// Open a shell on a node.
-    TakeOver { node: MemberName, rows: u16, columns: u16 },
+    OpenShell { node: MemberName, rows: u16, columns: u16 },
     /// Resize the shell.
-    FitShell { rows: u16, columns: u16 },
+    ResizeShell { rows: u16, columns: u16 },
     /// Send keystrokes to the shell.
-    Type(Vec<u8>),
+    ShellInput(Vec<u8>),
     /// Close the shell.
-    LetGo,
-    /// Replay a run on top of this screen; the answer is [`Msg::Opened`].
-    Watch(Watch),
-    /// Break these practice machines; the answer is [`Msg::Damaged`].
-    Damage { mishap: Mishap, nodes: Vec<MemberName> },
+    CloseShell,
+    /// Replay a run on top of this screen; the answer is [`Msg::ReplayLoaded`].
+    OpenReplay(ReplaySource),
+    /// Break these practice machines; the answer is [`Msg::FaultInjected`].
+    InjectFault { fault: InjectedFault, nodes: Vec<MemberName> },
     /// Ask all members for their status; the answer is [`Msg::Refreshed`].
     Refresh,
-    /// Write a report of this run; the answer is [`Msg::Reported`].
+    /// Write a report of this run; the answer is [`Msg::ReportWritten`].
     Report,
     /// Read the log of a replay up to that moment of the run, in milliseconds.
-    Wind { to_ms: u64 },
+    Seek { to_ms: u64 },
     /// Release the terminal until the program is in the foreground again.
     Suspend,
     /// Redraw everything, because the terminal may show anything.
@@ -205,9 +205,9 @@ pub enum Effect {
 
 /// Files that the user can save from a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Keep {
+pub enum Artifact {
     /// The plan, for a ticket.
-    Ticket {
+    Plan {
         /// The value for `quorate up --plan`.
         number: String,
         text: String,
@@ -222,9 +222,9 @@ pub enum Keep {
 
 /// A run to replay on top of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Watch {
+pub enum ReplaySource {
     /// This run, from its start.
-    This,
+    CurrentRun,
     /// The recorded run that ships with quorate, from that step on.
     Recorded(Step),
 }
@@ -233,17 +233,17 @@ pub enum Watch {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// The user left.
-    Left,
+    Quit,
     /// The user saved the plan and is done for now.
     Saved,
     /// The user typed the cluster's name to undo everything. The next review follows.
-    TakeBack,
+    UndoAll,
     /// Return to the wizard, which keeps all answers.
     Back,
     /// Start the same run again, and reopen the screen.
-    Again,
+    Rerun,
     /// Check all members, read-only, and reopen the screen for that.
-    Ask,
+    Check,
     /// Repair what a check has found; the plan is shown first.
     Repair,
     /// Run an operation; its plan is shown first.
@@ -253,7 +253,7 @@ pub enum Exit {
         node: usize,
     },
     /// The user chose what to do next: [`super::Context::chosen`].
-    Chosen,
+    MenuChoice,
     /// The terminal is gone, or the system asked quorate to exit.
     Terminated,
 }

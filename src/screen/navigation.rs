@@ -8,7 +8,7 @@ use crate::{cluster::MemberName, event::Step};
 
 /// A page to open, with what it needs to know.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Open {
+pub enum Destination {
     Page(PageId),
     /// The next page of the wizard that has a question.
     Next,
@@ -30,18 +30,18 @@ pub enum Open {
     /// The drill.
     Drill {
         /// Stop members until there is no quorum.
-        breaks: bool,
+        breaks_quorum: bool,
     },
 }
 
-pub(crate) fn open(model: &mut Model, open: Open) -> Vec<Effect> {
+pub(crate) fn open(model: &mut Model, open: Destination) -> Vec<Effect> {
     let cx = &mut model.cx;
     let id = match open {
-        Open::Page(id) => id,
-        Open::Next => return wizard::go_on(cx),
-        Open::Previous => return wizard::go_back(cx),
-        Open::ByHand { node, step } => return model.pages.by_hand.open(cx, node, step),
-        Open::BackTo { page, step } => {
+        Destination::Page(id) => id,
+        Destination::Next => return wizard::go_forward(cx),
+        Destination::Previous => return wizard::go_back(cx),
+        Destination::ByHand { node, step } => return model.pages.by_hand.open(cx, node, step),
+        Destination::BackTo { page, step } => {
             cx.page = page;
             if page == PageId::Guided {
                 model.pages.guided.step = step.or(model.pages.guided.step);
@@ -49,18 +49,18 @@ pub(crate) fn open(model: &mut Model, open: Open) -> Vec<Effect> {
             }
             return Vec::new();
         }
-        Open::Shell => {
+        Destination::Shell => {
             let current = cx.step().unwrap_or(Step::Verify);
             let node = cx.selected().map(|n| (n.plan.name.clone(), n.step.unwrap_or(current)));
             return node
                 .map(|(node, step)| model.pages.by_hand.open(cx, node, step))
                 .unwrap_or_default();
         }
-        Open::Drill { breaks: breaks_quorum } => {
-            model.pages.drill.breaks = breaks_quorum;
+        Destination::Drill { breaks_quorum } => {
+            model.pages.drill.breaks_quorum = breaks_quorum;
             PageId::Drill
         }
     };
     (cx.page, cx.overlay) = (id, None);
-    model.pages.get_mut(id).opened(cx)
+    model.pages.get_mut(id).on_open(cx)
 }

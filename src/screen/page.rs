@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use super::{
-    About, Choice, Context, Effect, KeyHint,
+    Choice, Context, DialogKind, Effect, KeyHint,
     input::{
         form::{Form, LetterKeys},
         keymap::Command,
@@ -43,18 +43,18 @@ pub(crate) trait Page {
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize);
 
     /// The page has become the current one.
-    fn opened(&mut self, _: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
         Vec::new()
     }
 
     /// The user answered a dialog that this page opened. Closing it counts as [`Choice::NotYet`].
-    fn answered(&mut self, _: &mut Context, _: About, _: Choice) -> Vec<Effect> {
+    fn on_answer(&mut self, _: &mut Context, _: DialogKind, _: Choice) -> Vec<Effect> {
         Vec::new()
     }
 
     /// The steps that row 2 shows.
-    fn stations(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
-        if wizard::is_open(cx) { wizard::stations(cx) } else { breadcrumbs::of_the_run(cx) }
+    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+        if wizard::is_open(cx) { wizard::breadcrumbs(cx) } else { breadcrumbs::for_run(cx) }
     }
 
     /// The step whose lesson `w` shows first, if it shows lessons.
@@ -68,7 +68,7 @@ pub(crate) trait Page {
     }
 
     /// How long the screen stays the same if nothing happens, if the page changes with time.
-    fn still_for(&self, _: &Context) -> Option<Duration> {
+    fn redraw_after(&self, _: &Context) -> Option<Duration> {
         None
     }
 
@@ -94,12 +94,12 @@ pub(crate) trait Page {
     }
 
     /// The text of a form field has changed.
-    fn edited(&mut self, _: &mut Context, _field: usize, _before: &str) -> Vec<Effect> {
+    fn on_edit(&mut self, _: &mut Context, _field: usize, _before: &str) -> Vec<Effect> {
         Vec::new()
     }
 
     /// Handles pasted text; `None` if the page does not take any.
-    fn pasted(&mut self, _: &mut Context, _: &str) -> Option<Vec<Effect>> {
+    fn on_paste(&mut self, _: &mut Context, _: &str) -> Option<Vec<Effect>> {
         None
     }
 }

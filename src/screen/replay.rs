@@ -14,7 +14,7 @@ use crate::{
     history::{chapters::Chapter, timeline::Timeline},
     screen::{
         Capabilities, Effect, Exit, Model, Page, RunMode, pages::by_hand::ByHand,
-        run_events::is_reviewed,
+        run_events::needs_review,
     },
 };
 
@@ -33,27 +33,27 @@ pub struct State {
     pub timeline: Timeline,
     /// The time of the first event, in milliseconds of the run: before it, there is nothing to
     /// show.
-    pub begins_ms: u64,
+    pub first_event_ms: u64,
     /// The chapters, with their times on the timeline and their narration.
     pub chapters: Vec<(Chapter, Option<String>)>,
     /// The position, in milliseconds of the timeline.
-    pub at: u64,
+    pub position_ms: u64,
     /// When playback started, and the position then; `None` while paused.
-    pub plays: Option<(Duration, u64)>,
+    pub playing_since: Option<(Duration, u64)>,
     /// In percent of the original speed.
     pub speed: u32,
     /// Pause at the start of each chapter.
-    pub stops: bool,
+    pub pause_at_chapters: bool,
     /// The run is still going: new events are shown as they arrive.
-    pub follows: bool,
+    pub following: bool,
     /// The viewer selected a node, instead of the one selected in the recording.
-    pub own: bool,
+    pub manual_selection: bool,
     /// The time of the next event, in milliseconds of the run.
     pub next_ms: Option<u64>,
     /// The front end is already reading.
-    pub asked: bool,
+    pub seek_pending: bool,
     /// The replay covers another screen, and returns there.
-    pub inside: bool,
+    pub nested: bool,
 }
 
 /// What the front end read from the log.
@@ -61,7 +61,7 @@ pub struct State {
 pub struct SeekResult {
     /// The moment up to which the log was read, in milliseconds of the run.
     pub to_ms: u64,
-    pub how: StateUpdate,
+    pub update: StateUpdate,
     /// The time of the next event; `None` at the end.
     pub next_ms: Option<u64>,
 }
@@ -70,40 +70,42 @@ pub struct SeekResult {
 #[derive(Clone, Debug)]
 pub enum StateUpdate {
     /// Replace the state.
-    Anew(Box<RunState>),
+    Replace(Box<RunState>),
     /// Apply the events since the previous moment.
-    On(Vec<Stamped>),
+    Apply(Vec<Stamped>),
 }
 
 impl State {
     /// In milliseconds of the timeline.
     #[must_use]
     pub fn length(&self) -> u64 {
-        self.timeline.length()
+        self.timeline.duration_ms()
     }
 
     /// The moment of the run that is shown, in milliseconds.
     #[must_use]
     pub fn run_ms(&self) -> u64 {
-        self.timeline.run(self.at).max(self.begins_ms)
+        self.timeline.to_run_ms(self.position_ms).max(self.first_event_ms)
     }
 
     /// The current chapter, counted from 0. The first one begins a moment after the start.
     #[must_use]
     pub fn chapter(&self) -> Option<usize> {
-        let starts = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.at);
+        let starts = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.position_ms);
         starts.or_else(|| (!self.chapters.is_empty()).then_some(0))
     }
 
     /// How long the screen stays the same.
     #[must_use]
-    pub fn still_for(&self) -> Option<Duration> {
-        self.plays?;
-        if self.follows {
+    pub fn redraw_after(&self) -> Option<Duration> {
+        self.playing_since?;
+        if self.following {
             return Some(Duration::from_secs(1));
         }
-        let second = 1000 - self.at % 1000;
-        let event = self.next_ms.map(|ms| self.timeline.shown(ms).saturating_sub(self.at).max(1));
+        let second = 1000 - self.position_ms % 1000;
+        let event = self
+            .next_ms
+            .map(|ms| self.timeline.to_playback_ms(ms).saturating_sub(self.position_ms).max(1));
         let ms = event.map_or(second, |event| event.min(second));
         Some(Duration::from_millis(ms * 100 / u64::from(self.speed.max(1)) + 1))
     }
@@ -117,11 +119,12 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
         let time = model.offset.unwrap_or(jiff::tz::Offset::UTC).to_datetime(time);
         Some(time.strftime("%-d %b %H:%M").to_string())
     });
-    model.setting = RunMode::Replay(day.unwrap_or_default());
+    model.mode = RunMode::Replay(day.unwrap_or_default());
     // The pages look as they did in the run, but their commands are not offered.
-    model.can = run.started.as_ref().map(|s| Capabilities::of(s.intent)).unwrap_or_default();
-    let playing_since = playing.then_some((model.now, state.at));
-    model.replay = Some(State { plays: playing_since, speed: state.speed.max(1), ..state });
+    model.capabilities =
+        run.started.as_ref().map(|s| Capabilities::for_intent(s.intent)).unwrap_or_default();
+    let playing_since = playing.then_some((model.now, state.position_ms));
+    model.replay = Some(State { playing_since, speed: state.speed.max(1), ..state });
     model.run = run;
     follow(&mut model);
     model
@@ -141,21 +144,21 @@ pub fn follow(model: &mut Model) {
     };
     model.pages.guided.step = view.as_ref().map(|view| view.step);
     show_by_hand(model, view.as_ref());
-    if model.page == PageId::Run && model.run.ready && is_reviewed(model) {
+    if model.page == PageId::Run && model.run.ready && needs_review(model) {
         model.page = PageId::Review;
         model.overlay = None;
-        drop(model.pages.review.opened(&mut model.cx));
+        drop(model.pages.review.on_open(&mut model.cx));
     }
     model.pages.cluster.choice = 0;
     model.pages.cluster.select_default(&mut model.cx);
-    if model.replay.as_ref().is_some_and(|replay| replay.own) {
+    if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
         return;
     }
     let index =
         view.and_then(|index| model.run.nodes.iter().position(|n| n.plan.name == index.node));
     model.node = index.unwrap_or_default();
-    if model.page == PageId::Cluster && !model.ended_well() {
-        model.pages.cluster.trouble.select_node(&mut model.cx);
+    if model.page == PageId::Cluster && !model.succeeded() {
+        model.pages.cluster.failure.select_node(&mut model.cx);
     }
 }
 
@@ -165,7 +168,7 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
     let Some(Looked { node, step, by_hand: true, .. }) = view else { return };
     model.pages.by_hand.node = Some(node.clone());
     model.pages.by_hand.step = Some(*step);
-    model.pages.by_hand.again = true;
+    model.pages.by_hand.is_replay = true;
     let open = model.pages.by_hand.open_task(model).map(|task| task.plan.id.clone());
     let hints = model.run.node(node).map(|n| n.hints.as_slice()).unwrap_or_default();
     model.pages.by_hand.hint =
@@ -176,80 +179,82 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
 pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    if let Some((since, from)) = replay.plays
-        && !replay.follows
+    if let Some((since, from)) = replay.playing_since
+        && !replay.following
     {
         let elapsed = u64::try_from(now.saturating_sub(since).as_millis()).unwrap_or(u64::MAX);
         let to = from.saturating_add(elapsed.saturating_mul(replay.speed.into()) / 100);
-        let before = replay.at;
-        replay.at = to.min(replay.length());
+        let before = replay.position_ms;
+        replay.position_ms = to.min(replay.length());
         let stop = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
-        let stop = stop.filter(|ms| replay.stops && *ms > before && *ms <= replay.at).min();
-        replay.at = stop.unwrap_or(replay.at);
-        if stop.is_some() || replay.at == replay.length() {
-            replay.plays = None;
+        let stop = stop
+            .filter(|ms| replay.pause_at_chapters && *ms > before && *ms <= replay.position_ms)
+            .min();
+        replay.position_ms = stop.unwrap_or(replay.position_ms);
+        if stop.is_some() || replay.position_ms == replay.length() {
+            replay.playing_since = None;
         }
     }
-    wind(model)
+    request_events(model)
 }
 
 /// Requests the events up to the position, unless they are already there.
-fn wind(model: &mut Model) -> Vec<Effect> {
+fn request_events(model: &mut Model) -> Vec<Effect> {
     let Some(replay) = &mut model.replay else { return Vec::new() };
     let to_ms = replay.run_ms();
-    if replay.asked || replay.next_ms.is_none_or(|next| next > to_ms) {
+    if replay.seek_pending || replay.next_ms.is_none_or(|next| next > to_ms) {
         return Vec::new();
     }
-    replay.asked = true;
-    vec![Effect::Wind { to_ms }]
+    replay.seek_pending = true;
+    vec![Effect::Seek { to_ms }]
 }
 
 /// Moves to another position.
 fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    replay.at = to.min(replay.length());
-    replay.plays = replay.plays.map(|_| (now, replay.at));
+    replay.position_ms = to.min(replay.length());
+    replay.playing_since = replay.playing_since.map(|_| (now, replay.position_ms));
     replay.next_ms = Some(0);
-    wind(model)
+    request_events(model)
 }
 
 /// Applies what the front end read.
-pub(crate) fn wound(model: &mut Model, result: SeekResult) -> Vec<Effect> {
-    match result.how {
-        StateUpdate::Anew(run) => model.run = *run,
-        StateUpdate::On(events) => {
+pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
+    match result.update {
+        StateUpdate::Replace(run) => model.run = *run,
+        StateUpdate::Apply(events) => {
             for stamped in &events {
                 model.run.apply(stamped.ms, &stamped.event);
             }
         }
     }
     if let Some(replay) = &mut model.replay {
-        replay.asked = false;
+        replay.seek_pending = false;
         // The viewer went back meanwhile, so the state is too new.
-        let rewound = !replay.follows && result.to_ms > replay.run_ms();
+        let rewound = !replay.following && result.to_ms > replay.run_ms();
         replay.next_ms = if rewound { Some(0) } else { result.next_ms };
     }
     follow(model);
-    wind(model)
+    request_events(model)
 }
 
 /// More of the log was read. If the replay follows a run, or waits at the end, it moves on. A
 /// verdict does not end a run, because the user can continue from there. Once `running` is false,
 /// this is a replay like any other.
-pub(crate) fn grown(
+pub(crate) fn on_log_extended(
     model: &mut Model,
     timeline: Timeline,
     chapters: Vec<(Chapter, Option<String>)>,
     running: bool,
 ) -> Vec<Effect> {
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    let at_end = replay.at == replay.length() && replay.at > 0;
+    let at_end = replay.position_ms == replay.length() && replay.position_ms > 0;
     (replay.timeline, replay.chapters) = (timeline, chapters);
-    if replay.follows {
-        replay.at = replay.length();
-        replay.follows = running;
-        replay.plays = replay.plays.filter(|_| running);
+    if replay.following {
+        replay.position_ms = replay.length();
+        replay.following = running;
+        replay.playing_since = replay.playing_since.filter(|_| running);
     } else if at_end {
         return seek(model, u64::MAX);
     }
@@ -258,10 +263,10 @@ pub(crate) fn grown(
 
 pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     let mut key_hints = Vec::new();
-    if !replay.follows {
+    if !replay.following {
         key_hints.push(KeyHint::new(
             &[Command::Play],
-            if replay.plays.is_some() { "pause" } else { "play" },
+            if replay.playing_since.is_some() { "pause" } else { "play" },
         ));
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "5 s"));
         key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter"));
@@ -276,35 +281,35 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     key_hints.push(KeyHint::new(&[Command::Script], "commands"));
     key_hints.push(KeyHint::new(&[Command::Why], "why"));
     key_hints.push(KeyHint::new(&[Command::Table], ""));
-    if replay.own {
+    if replay.manual_selection {
         key_hints.push(KeyHint::new(&[Command::Back], "back to the recorded view"));
-    } else if replay.inside {
+    } else if replay.nested {
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
     }
-    key_hints.push(KeyHint::new(&[Command::Quit], if replay.inside { "back" } else { "leave" }));
+    key_hints.push(KeyHint::new(&[Command::Quit], if replay.nested { "back" } else { "leave" }));
     key_hints
 }
 
 pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
-    let (position_ms, speed) = (replay.at, replay.speed);
+    let (position_ms, speed) = (replay.position_ms, replay.speed);
     match command {
-        Command::Play if replay.plays.is_some() => replay.plays = None,
+        Command::Play if replay.playing_since.is_some() => replay.playing_since = None,
         Command::Play => {
             let from = if position_ms == replay.length() { 0 } else { position_ms };
-            replay.plays = Some((now, from));
+            replay.playing_since = Some((now, from));
             return seek(model, from);
         }
         Command::Faster | Command::Slower => {
             let next = if command == Command::Faster { speed * 2 } else { speed / 2 };
             replay.speed = next.clamp(SPEED_RANGE.0, SPEED_RANGE.1);
-            replay.plays = replay.plays.map(|_| (now, position_ms));
+            replay.playing_since = replay.playing_since.map(|_| (now, position_ms));
         }
         Command::Left => return seek(model, position_ms.saturating_sub(SEEK_STEP_MS)),
         Command::Right => return seek(model, position_ms.saturating_add(SEEK_STEP_MS)),
         Command::PageUp => {
-            let grace = if replay.plays.is_some() { CHAPTER_GRACE_MS } else { 0 };
+            let grace = if replay.playing_since.is_some() { CHAPTER_GRACE_MS } else { 0 };
             let starts = replay.chapters.iter().map(|(chapter, _)| chapter.ms);
             let to = starts.filter(|ms| ms + grace < position_ms).max().unwrap_or_default();
             return seek(model, to);
@@ -317,34 +322,34 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
         Command::First => return seek(model, 0),
         Command::Last => return seek(model, u64::MAX),
         Command::Up => {
-            replay.own = true;
+            replay.manual_selection = true;
             model.select_previous_node();
         }
         Command::Down => {
-            replay.own = true;
+            replay.manual_selection = true;
             model.select_next_node();
         }
-        Command::Back if replay.inside && !replay.own => inside::leave(model),
-        Command::Quit | Command::Interrupt if replay.inside => inside::leave(model),
+        Command::Back if replay.nested && !replay.manual_selection => inside::leave(model),
+        Command::Quit | Command::Interrupt if replay.nested => inside::leave(model),
         Command::Back => {
-            replay.own = false;
+            replay.manual_selection = false;
             follow(model);
         }
-        Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
+        Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
         _ => {}
     }
     Vec::new()
 }
 
 pub(crate) fn status_line(model: &Model, replay: &State) -> String {
-    if replay.follows {
+    if replay.following {
         return "You are watching a run in another terminal. Nothing can be changed here."
             .to_owned();
     }
     if let Some(text) = replay.chapter().and_then(|index| replay.chapters.get(index)?.1.as_ref()) {
         return format!("\"{text}\"");
     }
-    match (replay.plays.is_some(), replay.at == replay.length()) {
+    match (replay.playing_since.is_some(), replay.position_ms == replay.length()) {
         (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),
         (false, true) => "The end. PgUp goes back; Space plays it from the start.".to_owned(),
         (false, false) => {

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use super::{Effect, Exit, Model, Open, PageId};
+use super::{Destination, Effect, Exit, Model, PageId};
 use crate::event::{
     Ended, Intent, Observation, RunEvent, Stamped, drill::Drilled, observation::NodeSeen,
 };
 
-pub(crate) fn happened(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
+pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
     let now = Duration::from_millis(stamped.ms);
     let started_at = model.now.saturating_sub(now);
-    model.run_began.get_or_insert(started_at);
+    model.run_started_at.get_or_insert(started_at);
     // The end of a run adds nothing to its verdict.
     let had_verdict = model.run.ended.is_some();
     model.run.apply(stamped.ms, &stamped.event);
@@ -24,41 +24,41 @@ pub(crate) fn happened(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
         }
         RunEvent::Ready => {
             let mut surveys = model.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-            model.serves = surveys.any(NodeSeen::runs);
-            if model.page == PageId::Run && is_reviewed(model) {
-                return vec![Effect::Open(Open::Page(PageId::Review))];
+            model.was_running = surveys.any(NodeSeen::runs);
+            if model.page == PageId::Run && needs_review(model) {
+                return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
         }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
-        RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.ended(&mut model.cx),
-        RunEvent::Judged { ended: Ended::Well } if resets(model) => {
-            return vec![Effect::Exit(Exit::Again)];
+        RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(&mut model.cx),
+        RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
+            return vec![Effect::Exit(Exit::Rerun)];
         }
-        RunEvent::Judged { .. } => return end(model),
-        RunEvent::RunEnded { .. } if !had_verdict => return end(model),
+        RunEvent::Judged { .. } => return show_result(model),
+        RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }
-    model.pages.by_hand.happened(&mut model.cx, &stamped.event)
+    model.pages.by_hand.on_event(&mut model.cx, &stamped.event)
 }
 
 /// Whether this run resets the cluster, so that the review comes next.
-fn resets(model: &Model) -> bool {
+fn is_reset(model: &Model) -> bool {
     model.replay.is_none() && model.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset)
 }
 
 /// Whether this run changes machines, and the user has not started it yet.
-pub(crate) fn is_reviewed(model: &Model) -> bool {
+pub(crate) fn needs_review(model: &Model) -> bool {
     let changes = |intent| matches!(intent, Intent::Up | Intent::Reset);
     !model.run.went && model.run.started.as_ref().is_some_and(|started| changes(started.intent))
 }
 
 /// Opens the page that shows the result.
-fn end(model: &mut Model) -> Vec<Effect> {
+fn show_result(model: &mut Model) -> Vec<Effect> {
     // A shell in use stays open; leaving it leads to that page.
     if model.page == PageId::ByHand {
-        model.pages.by_hand.from = PageId::Cluster;
+        model.pages.by_hand.return_to = PageId::Cluster;
         return Vec::new();
     }
     model.dialogs.clear();
-    vec![Effect::Open(Open::Page(PageId::Cluster))]
+    vec![Effect::Open(Destination::Page(PageId::Cluster))]
 }

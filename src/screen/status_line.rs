@@ -1,19 +1,19 @@
 //! The status line, always one sentence: what is happening now, or why a key does nothing here.
 
 use super::{
-    About, Dialog, Model, Overlay, PageId,
+    Dialog, DialogKind, Model, Overlay, PageId,
     input::keymap::{Command, key_of},
     replay,
 };
-use crate::ssh::prompt::Standing;
+use crate::ssh::prompt::HostKeyStatus;
 
 #[must_use]
 pub fn status_line(model: &Model) -> String {
-    if let Some(message) = &model.said {
+    if let Some(message) = &model.notice {
         return message.clone();
     }
     if let Some(dialog) = model.dialogs.front() {
-        return below(dialog).to_owned();
+        return dialog_status(dialog).to_owned();
     }
     match model.overlay {
         Some(Overlay::Help) => {
@@ -36,41 +36,43 @@ pub fn status_line(model: &Model) -> String {
     if let Some(replay) = &model.replay {
         return replay::status_line(model, replay);
     }
-    model.front().status_line(model)
+    model.current_page().status_line(model)
 }
 
 /// The status line below a dialog.
-fn below(dialog: &Dialog) -> &'static str {
+fn dialog_status(dialog: &Dialog) -> &'static str {
     match dialog {
-        Dialog::Choose { about: About::Stop, .. } => "Still running. Ctrl-C stops it.",
-        Dialog::Choose { about: About::Remedy { .. }, .. } => {
+        Dialog::Choose { kind: DialogKind::Stop, .. } => "Still running. Ctrl-C stops it.",
+        Dialog::Choose { kind: DialogKind::Remedy { .. }, .. } => {
             "Nothing is written yet. Afterwards, the node is tried again."
         }
-        Dialog::Choose { about: About::Undo { .. }, .. } => "You can always do it again.",
-        Dialog::Type { about: About::Mark, .. } => "Type a name and press Enter, or Esc to cancel.",
-        Dialog::Type { about: About::TakeBack, .. } => {
+        Dialog::Choose { kind: DialogKind::Undo { .. }, .. } => "You can always do it again.",
+        Dialog::Input { kind: DialogKind::Bookmark, .. } => {
+            "Type a name and press Enter, or Esc to cancel."
+        }
+        Dialog::Input { kind: DialogKind::UndoAll, .. } => {
             "Type the name and press Enter. Esc changes nothing."
         }
-        Dialog::Type { .. } => "Type the name and press Enter. Esc leaves it running.",
-        Dialog::Choose { about: About::Compare(presented), .. }
-            if presented.standing != Standing::New =>
+        Dialog::Input { .. } => "Type the name and press Enter. Esc leaves it running.",
+        Dialog::Choose { kind: DialogKind::HostKey(presented), .. }
+            if presented.status != HostKeyStatus::New =>
         {
             "Nothing is sent to a machine whose key has changed."
         }
-        Dialog::Choose { about: About::Compare(_), .. } => {
+        Dialog::Choose { kind: DialogKind::HostKey(_), .. } => {
             "Nothing secret has been sent to this machine. Paste its key to compare."
         }
         Dialog::Choose { .. } => "Nothing has been changed yet.",
-        Dialog::Ask(_) if dialog.typing() => {
+        Dialog::Prompt(_) if dialog.takes_text() => {
             "Kept in memory only: never written to disk, logged or recorded."
         }
-        Dialog::Ask(_) => "Nothing secret has been sent to this machine.",
+        Dialog::Prompt(_) => "Nothing secret has been sent to this machine.",
     }
 }
 
 /// Why a key does nothing here.
 #[must_use]
-pub fn idle(model: &Model, command: Option<Command>) -> String {
+pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
     if (command, model.page) == (Some(Command::Pause), PageId::Guided) && model.overlay.is_none() {
         return "Guided pauses after each step anyway.".to_owned();
     }
@@ -90,7 +92,7 @@ mod tests {
     #[test]
     fn why_a_key_does_nothing_fits_at_80_columns() {
         for key in KEYS {
-            let message = idle(&Model::default(), Some(key.command));
+            let message = unbound_key_message(&Model::default(), Some(key.command));
             assert!(message.chars().count() <= 78, "{message}");
         }
     }

@@ -6,7 +6,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
 use super::{
-    Dialog, Effect, Exit, Keep, Model, Msg, Open, Order, Overlay, PageId,
+    Artifact, Destination, Dialog, Effect, Exit, Model, Msg, Overlay, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     dialog,
     input::keymap::{Command, command_for},
@@ -20,24 +20,24 @@ const PAGE_LINES: usize = 8;
 /// Handles a message; returns what the front end has to do.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     // Record what a key leads to, so that a replay shows the same.
-    let view_before = matches!(msg, Msg::Key(_)).then(|| looked(model));
-    let effects = take(model, msg);
-    let mut effects = opened(model, effects);
+    let view_before = matches!(msg, Msg::Key(_)).then(|| recorded_view(model));
+    let effects = dispatch(model, msg);
+    let mut effects = open_pages(model, effects);
     if let Some(before) = view_before {
-        let view = looked(model).filter(|now| Some(now) != before.as_ref());
-        effects.extend(view.map(|view| Effect::Order(Order::Looked(view))));
+        let view = recorded_view(model).filter(|now| Some(now) != before.as_ref());
+        effects.extend(view.map(|view| Effect::Send(RunCommand::RecordView(view))));
     }
     effects
 }
 
 /// Opens the pages among these effects; the others are for the front end.
-fn opened(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
+fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
     let mut remaining = Vec::new();
     for effect in effects {
         match effect {
             Effect::Open(open) => {
                 let effects = navigation::open(model, open);
-                remaining.extend(opened(model, effects));
+                remaining.extend(open_pages(model, effects));
             }
             other => remaining.push(other),
         }
@@ -46,9 +46,9 @@ fn opened(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
 }
 
 /// The user's view of the run, for the recording.
-fn looked(model: &Model) -> Option<Looked> {
+fn recorded_view(model: &Model) -> Option<Looked> {
     let by_hand = model.page == PageId::ByHand;
-    let page = if by_hand { model.pages.by_hand.from } else { model.page };
+    let page = if by_hand { model.pages.by_hand.return_to } else { model.page };
     let guided = match page {
         PageId::Run => false,
         PageId::Guided => true,
@@ -64,8 +64,8 @@ fn looked(model: &Model) -> Option<Looked> {
     Some(Looked { node: node.plan.name.clone(), step, guided, by_hand })
 }
 
-fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    let msg = match replay::inside::meanwhile(model, msg) {
+fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
+    let msg = match replay::inside::forward_to_parent(model, msg) {
         ControlFlow::Continue(msg) => msg,
         ControlFlow::Break(effects) => return effects,
     };
@@ -77,71 +77,75 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
             effects.extend(live::tick(&mut model.cx));
             return effects;
         }
-        Msg::Sought(seek) => return replay::wound(model, *seek),
-        Msg::Grown { timeline, chapters, goes_on: running, notes } => {
-            model.said = Some(notes).filter(|notes| !notes.is_empty()).or(model.said.take());
-            return replay::grown(model, timeline, chapters, running);
+        Msg::SeekDone(seek) => return replay::on_seek_done(model, *seek),
+        Msg::LogExtended { timeline, chapters, running, notes } => {
+            model.notice = Some(notes).filter(|notes| !notes.is_empty()).or(model.notice.take());
+            return replay::on_log_extended(model, timeline, chapters, running);
         }
-        Msg::Opened(Ok(opened)) => replay::inside::open(model, *opened),
-        Msg::Opened(Err(message)) => model.said = Some(message),
-        Msg::Refreshed(status) => return pages.cluster.refreshed(cx, *status),
-        Msg::Damaged(result) => live::damaged(&mut model.cx, result),
-        Msg::Reported(result) => pages::cluster::reported(cx, result),
+        Msg::ReplayLoaded(Ok(opened)) => replay::inside::open(model, *opened),
+        Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
+        Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
+        Msg::FaultInjected(result) => live::on_fault_injected(&mut model.cx, result),
+        Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return paste(model, &text),
-        Msg::Tried { address, tried: login } => return access::tried(cx, address, login),
-        Msg::KeySeen(presented) => return access::saw(cx, &presented),
-        Msg::Building { percent, doing: task } => pages.building.told(cx, percent, task),
-        Msg::Built(result) => pages.building.on_finished(result),
-        Msg::Known(known) => pages.welcome.known(cx, known),
-        Msg::Sorted { wanted: request, how: result } => {
-            certificates::sorted(cx, *request, result.map(|contents| *contents));
+        Msg::LoginFinished { address, login } => {
+            return access::on_login_result(cx, address, login);
         }
-        Msg::Completed { so_far: prefix, how: completion } => {
+        Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
+        Msg::BuildProgress { percent, task } => pages.building.set_progress(cx, percent, task),
+        Msg::BuildFinished(result) => pages.building.on_finished(result),
+        Msg::ClusterFound(known) => pages.welcome.known(cx, known),
+        Msg::FolderRead { request, result } => {
+            certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
+        }
+        Msg::PathCompleted { prefix, completion } => {
             if pages
                 .get(cx.page)
                 .form(cx)
-                .is_some_and(|form| form.complete(&prefix, &completion.more))
+                .is_some_and(|form| form.complete(&prefix, &completion.suffix))
             {
-                cx.said = completion.says;
+                cx.notice = completion.message;
             }
         }
-        Msg::Requested(result) => certificates::requested(cx, result),
-        Msg::Saved(result) => return etcd::saved(cx, result),
-        Msg::Checked(checks) => return pages.welcome.checked(cx, checks),
-        Msg::Found { name, way: route } => return nodes::found(cx, name, route),
-        Msg::Run(stamped) => return run_events::happened(model, &stamped),
-        Msg::RunGone => return gone(model),
-        Msg::Asked { id, ask: prompt } if cx.page == PageId::Access => {
-            return access::asked(cx, id, prompt);
+        Msg::CsrsWritten(result) => certificates::on_csrs_written(cx, result),
+        Msg::Saved(result) => return etcd::on_saved(cx, result),
+        Msg::HostChecked(checks) => return pages.welcome.on_host_checked(cx, checks),
+        Msg::RouteResolved { name, route } => return nodes::on_route_resolved(cx, name, route),
+        Msg::Run(stamped) => return run_events::apply(model, &stamped),
+        Msg::EngineExited => return on_engine_exited(model),
+        Msg::Prompt { id, prompt } if cx.page == PageId::Access => {
+            return access::on_prompt(cx, id, prompt);
         }
-        Msg::Asked { .. } if cx.page == PageId::Nodes => {
+        Msg::Prompt { .. } if cx.page == PageId::Nodes => {
             // The prompt was sent just before the user left the Access page.
-            return vec![Effect::BeAsked(false)];
+            return vec![Effect::AcceptPrompts(false)];
         }
-        Msg::Asked { id, ask: prompt } => cx.dialogs.push_back(Dialog::ask(id, prompt)),
+        Msg::Prompt { id, prompt } => cx.dialogs.push_back(Dialog::prompt(id, prompt)),
         Msg::Resized(columns, rows) => {
             cx.window = (columns, rows);
-            return pages.by_hand.fit(cx);
+            return pages.by_hand.resize(cx);
         }
-        Msg::Kept { keep: Keep::Ticket { .. }, how: result } => {
+        Msg::ArtifactSaved { artifact: Artifact::Plan { .. }, result } => {
             return pages.review.on_saved(cx, result);
         }
-        Msg::Kept { keep: Keep::Kubernetes, how: result } => pages.cluster.connected(cx, result),
-        Msg::Kept { keep: Keep::Certificates, how: result } => {
-            return pages::cluster::renewed(cx, result);
+        Msg::ArtifactSaved { artifact: Artifact::Kubernetes, result } => {
+            pages.cluster.on_kubernetes_saved(cx, result)
         }
-        Msg::Kept { keep: Keep::Bundle, how: result } => {
-            pages::cluster::failure::bundled(cx, result)
+        Msg::ArtifactSaved { artifact: Artifact::Certificates, result } => {
+            return pages::cluster::on_renewed(cx, result);
         }
-        Msg::Shell(bytes) => pages.by_hand.said(&bytes),
-        Msg::Overheard(finding) => return pages::by_hand::overheard(cx, finding),
+        Msg::ArtifactSaved { artifact: Artifact::Bundle, result } => {
+            pages::cluster::failure::on_bundle_saved(cx, result)
+        }
+        Msg::Shell(bytes) => pages.by_hand.on_output(&bytes),
+        Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, finding),
         Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
         Msg::Redraw => return vec![Effect::Redraw],
         Msg::Suspend => return vec![Effect::Suspend],
         Msg::Interrupt => return on_command(model, Command::Interrupt),
         Msg::Terminate => {
-            let stop = Effect::Order(Order::Stop { at_once: false });
+            let stop = Effect::Send(RunCommand::Stop { at_once: false });
             return vec![stop, Effect::Exit(Exit::Terminated)];
         }
     }
@@ -149,28 +153,28 @@ fn take(model: &mut Model, msg: Msg) -> Vec<Effect> {
 }
 
 /// The run's threads have ended, with or without a last event.
-fn gone(model: &mut Model) -> Vec<Effect> {
-    model.run_gone = true;
+fn on_engine_exited(model: &mut Model) -> Vec<Effect> {
+    model.engine_exited = true;
     if model.page == PageId::ByHand && model.run.ended.is_none() {
-        model.pages.by_hand.from = PageId::Cluster;
+        model.pages.by_hand.return_to = PageId::Cluster;
         return Vec::new();
     }
     if matches!(model.page, PageId::Cluster | PageId::Drill) || model.run.ended.is_some() {
         return Vec::new();
     }
     model.dialogs.clear();
-    vec![Effect::Open(Open::Page(PageId::Cluster))]
+    vec![Effect::Open(Destination::Page(PageId::Cluster))]
 }
 
 fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     if key.kind == KeyEventKind::Release {
         return Vec::new();
     }
-    model.said = None;
-    if model.shell_has_keys() && !matches!(key.code, KeyCode::F(2 | 3)) {
+    model.notice = None;
+    if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2 | 3)) {
         let application = model.pages.by_hand.shell.screen().application_cursor();
-        let bytes = pages::by_hand::bytes_of(key, application);
-        return model.pages.by_hand.typed(&model.cx, bytes);
+        let bytes = pages::by_hand::encode_key(key, application);
+        return model.pages.by_hand.send_input(&model.cx, bytes);
     }
     let typing = model.typing();
     let command = command_for(key, typing);
@@ -178,7 +182,7 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return on_typed(model, key, command);
     }
     // A letter that does something elsewhere can be text here.
-    let is_bound = command.is_some_and(|command| model.has(command));
+    let is_bound = command.is_some_and(|command| model.accepts(command));
     if !is_bound && key.kind == KeyEventKind::Press && begin_typing(model, key) {
         return Vec::new();
     }
@@ -186,7 +190,7 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
         return on_command(model, command);
     }
     if key.kind == KeyEventKind::Press {
-        model.said = Some(status_line::idle(model, None));
+        model.notice = Some(status_line::unbound_key_message(model, None));
     }
     Vec::new()
 }
@@ -197,7 +201,7 @@ fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
     let Some(request @ InputRequest::InsertChar(_)) = edit(key).filter(|_| !covered) else {
         return false;
     };
-    let (page, cx) = model.front_mut();
+    let (page, cx) = model.current_page_mut();
     page.begin_typing(cx, request)
 }
 
@@ -228,23 +232,23 @@ fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<
     if !model.dialogs.is_empty() || matches!(command, Command::Interrupt | Command::Suspend) {
         return on_command(model, command);
     }
-    let (page, cx) = model.front_mut();
+    let (page, cx) = model.current_page_mut();
     let Some(form) = page.form(cx) else { return on_command(model, command) };
-    if let (Command::Next, Some(prefix)) = (command, form.path_so_far()) {
-        model.said = Some("Looking for matching folders.".to_owned());
-        return vec![Effect::Complete { so_far: prefix }];
+    if let (Command::Next, Some(prefix)) = (command, form.path_prefix()) {
+        model.notice = Some("Looking for matching folders.".to_owned());
+        return vec![Effect::CompletePath { prefix: prefix }];
     }
     if command == Command::Back {
         form.undo();
         return Vec::new();
     }
-    let (index, before) = (form.at, form.before.clone().unwrap_or_default());
+    let (index, before) = (form.focus, form.original.clone().unwrap_or_default());
     let changed = form.end();
     if !single_field {
-        form.go(command);
+        form.move_focus(command);
     }
     if changed {
-        page.edited(cx, index, &before)
+        page.on_edit(cx, index, &before)
     } else if single_field && command != Command::Enter {
         on_command(model, command)
     } else {
@@ -255,7 +259,7 @@ fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<
 /// Types into the field being edited, or into the dialog above the page.
 fn type_in(model: &mut Model, request: InputRequest) {
     if model.dialogs.is_empty() {
-        let (page, cx) = model.front_mut();
+        let (page, cx) = model.current_page_mut();
         page.type_in(cx, request);
     } else {
         dialog::edit(model, request);
@@ -269,8 +273,8 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
     if command == Command::Interrupt && model.run.stopping && model.running() {
         return dialog::stop(model);
     }
-    if !model.has(command) {
-        model.said = Some(status_line::idle(model, Some(command)));
+    if !model.accepts(command) {
+        model.notice = Some(status_line::unbound_key_message(model, Some(command)));
         return Vec::new();
     }
     if !model.dialogs.is_empty() {
@@ -283,13 +287,13 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Help, _) => toggle_overlay(model, Overlay::Help),
         (Command::Why, _) => toggle_overlay(model, Overlay::Why),
         (Command::Log, _) | (Command::Enter, PageId::Run) => toggle_overlay(model, Overlay::Log),
-        (Command::Enter, PageId::Guided) if model.pages.guided.ways(model).is_empty() => {
+        (Command::Enter, PageId::Guided) if model.pages.guided.choices(model).is_empty() => {
             toggle_overlay(model, Overlay::Log);
         }
         (Command::Table, _) => toggle_overlay(model, Overlay::Table),
-        (Command::Mark, _) => model.dialogs.push_front(Dialog::bookmark()),
+        (Command::Bookmark, _) => model.dialogs.push_front(Dialog::bookmark()),
         (Command::Diffs, PageId::Review) if model.pages.review.is_short(model) => {
-            let (page, cx) = model.front_mut();
+            let (page, cx) = model.current_page_mut();
             return page.handle_command(cx, command);
         }
         (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
@@ -297,7 +301,7 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
         (Command::Checks, _) => toggle_overlay(model, Overlay::Checks),
         (_, _) if model.replay.is_some() => return replay::handle_command(model, command),
         _ => {
-            let (page, cx) = model.front_mut();
+            let (page, cx) = model.current_page_mut();
             return page.handle_command(cx, command);
         }
     }
@@ -307,24 +311,24 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
 /// Shows an overlay, or hides it if it is already shown.
 fn toggle_overlay(model: &mut Model, overlay: Overlay) {
     model.overlay = if model.overlay == Some(overlay) { None } else { Some(overlay) };
-    (model.scrolled, model.lesson) = (0, None);
+    (model.scroll_offset, model.lesson) = (0, None);
 }
 
 /// Handles a command while there is an overlay; false if it is for the page.
 fn handle_overlay(model: &mut Model, command: Command) -> bool {
     // The log begins at its end, everything else at its start.
     let from_end = model.overlay == Some(Overlay::Log);
-    let scrolled = model.scrolled;
+    let scrolled = model.scroll_offset;
     let (more, less) = (|by: usize| scrolled.saturating_add(by), |by| scrolled.saturating_sub(by));
     match command {
         Command::Back | Command::Enter => model.overlay = None,
-        Command::Up => model.scrolled = if from_end { more(1) } else { less(1) },
-        Command::Down => model.scrolled = if from_end { less(1) } else { more(1) },
+        Command::Up => model.scroll_offset = if from_end { more(1) } else { less(1) },
+        Command::Down => model.scroll_offset = if from_end { less(1) } else { more(1) },
         Command::PageUp => {
-            model.scrolled = if from_end { more(PAGE_LINES) } else { less(PAGE_LINES) }
+            model.scroll_offset = if from_end { more(PAGE_LINES) } else { less(PAGE_LINES) }
         }
         Command::PageDown => {
-            model.scrolled = if from_end { less(PAGE_LINES) } else { more(PAGE_LINES) }
+            model.scroll_offset = if from_end { less(PAGE_LINES) } else { more(PAGE_LINES) }
         }
         Command::Left | Command::Right if model.overlay == Some(Overlay::Why) => {
             let Some(current) = model.lesson() else { return false };
@@ -332,30 +336,30 @@ fn handle_overlay(model: &mut Model, command: Command) -> bool {
                 Step::BOOTSTRAP.iter().position(|step| *step == current).unwrap_or_default();
             let to = if command == Command::Left { index.saturating_sub(1) } else { index + 1 };
             model.lesson = Step::BOOTSTRAP.get(to).copied().or(Some(current));
-            model.scrolled = 0;
+            model.scroll_offset = 0;
         }
         Command::Left => model.select_previous_node(),
         Command::Right => model.select_next_node(),
         _ => return false,
     }
     // Nothing is longer than a node's log, so there is nothing to see beyond that.
-    model.scrolled = model.scrolled.min(NodeState::LOG_LINES);
+    model.scroll_offset = model.scroll_offset.min(NodeState::LOG_LINES);
     true
 }
 
 fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
-    model.said = None;
-    if model.shell_has_keys() {
+    model.notice = None;
+    if model.shell_has_focus() {
         let bracketed = model.pages.by_hand.shell.screen().bracketed_paste();
-        let bytes = pages::by_hand::pasted(text, bracketed);
-        return model.pages.by_hand.typed(&model.cx, bytes);
+        let bytes = pages::by_hand::encode_paste(text, bracketed);
+        return model.pages.by_hand.send_input(&model.cx, bytes);
     }
     // Terminals send a carriage return for each line end of pasted text.
     let text = &text.replace("\r\n", "\n").replace('\r', "\n");
     // Pasted host keys are compared, whatever is selected.
     if model.page == PageId::Access {
-        let (page, cx) = model.front_mut();
-        if let Some(effects) = page.pasted(cx, text) {
+        let (page, cx) = model.current_page_mut();
+        if let Some(effects) = page.on_paste(cx, text) {
             return effects;
         }
     }
@@ -367,16 +371,16 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
         return Vec::new();
     }
     if let Some(message) = dialog::compare(model, text) {
-        model.said = Some(message);
+        model.notice = Some(message);
         return Vec::new();
     }
     if model.dialogs.is_empty() {
-        let (page, cx) = model.front_mut();
-        if let Some(effects) = page.pasted(cx, text) {
+        let (page, cx) = model.current_page_mut();
+        if let Some(effects) = page.on_paste(cx, text) {
             return effects;
         }
     }
-    model.said = Some("Nothing here takes pasted text.".to_owned());
+    model.notice = Some("Nothing here takes pasted text.".to_owned());
     Vec::new()
 }
 

@@ -18,31 +18,31 @@ use super::{
 
 pub fn view(model: &Model, frame: &mut Frame<'_>) {
     let area = frame.area();
-    let theme = Theme::new(model.look.colour);
+    let theme = Theme::new(model.appearance.color);
     if layout::too_small(area) {
-        let text = layout::too_small_words(area);
-        RowWriter::new(area, frame.buffer_mut()).words(&text);
+        let text = layout::too_small_message(area);
+        RowWriter::new(area, frame.buffer_mut()).paragraph(&text);
     } else {
-        whole(model, &theme, area, frame);
+        draw_screen(model, &theme, area, frame);
     }
-    if model.look.ascii {
-        ascii::make(frame.buffer_mut());
+    if model.appearance.ascii {
+        ascii::convert(frame.buffer_mut());
     }
 }
 
-fn whole(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
-    let bottom_pane = model.front().bottom_pane(model).filter(|_| model.overlay.is_none());
-    let parts = Parts::of(area, bottom_pane.is_some());
+fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
+    let bottom_pane = model.current_page().bottom_pane(model).filter(|_| model.overlay.is_none());
+    let parts = Parts::new(area, bottom_pane.is_some());
     let buf = frame.buffer_mut();
     header::draw(model, theme, &parts, buf);
     match model.overlay {
         Some(Overlay::Help) => help::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Why) if parts.side.is_none() => {
+        Some(Overlay::Why) if parts.sidebar.is_none() => {
             sidebar::draw(model, theme, RowWriter::new(parts.body, buf), true);
         }
         Some(Overlay::Log) => log::draw(model, theme, RowWriter::new(parts.body, buf)),
         Some(Overlay::Diffs) => diffs::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Checks) => pages::by_hand::view::checks(
+        Some(Overlay::Checks) => pages::by_hand::view::draw_checks(
             &model.pages.by_hand,
             model,
             theme,
@@ -57,9 +57,9 @@ fn whole(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) {
             );
         }
         Some(Overlay::Table) => member_table::draw(model, theme, RowWriter::new(parts.body, buf)),
-        Some(Overlay::Why) | None => model.front().draw(model, theme, &parts, buf),
+        Some(Overlay::Why) | None => model.current_page().draw(model, theme, &parts, buf),
     }
-    if let Some(area) = parts.side {
+    if let Some(area) = parts.sidebar {
         match model.replay.as_ref().filter(|_| model.overlay != Some(Overlay::Why)) {
             Some(replay) => replay::chapters(replay, theme, RowWriter::new(area, buf)),
             None => sidebar::draw(model, theme, RowWriter::new(area, buf), false),

@@ -19,8 +19,8 @@ use zeroize::Zeroizing;
 
 use self::answers::{AbortReason, PromptKind, Responder};
 use super::{
-    connect::{ConnectError, With},
-    keys::{KeyFile, Keys},
+    connect::{AuthMethod, ConnectError},
+    keys::{KeyCache, KeyFile},
     prompt::{Prompt, Prompter, Reply},
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
@@ -41,16 +41,16 @@ pub(super) struct Authenticator<'a> {
     pub(super) session: &'a SshSession,
     pub(super) settings: &'a Settings,
     /// Whether the server is a jump host.
-    pub(super) hop: bool,
+    pub(super) is_jump_host: bool,
     /// The key that the user configured, if any; it must be usable.
-    pub(super) configured: Option<&'a Path>,
-    pub(super) keys: &'a Keys,
+    pub(super) configured_key: Option<&'a Path>,
+    pub(super) keys: &'a KeyCache,
     pub(super) prompter: &'a dyn Prompter,
     /// A password that worked before, or was entered for a connection that has since closed.
     pub(super) password: &'a mut Option<Secret>,
     pub(super) tried: Vec<String>,
     /// The method that has succeeded so far.
-    pub(super) with: With,
+    pub(super) auth_method: AuthMethod,
 }
 
 /// A key to offer.
@@ -61,12 +61,14 @@ enum Offer {
 }
 
 impl Offer {
-    fn method(&self) -> With {
+    fn method(&self) -> AuthMethod {
         match self {
-            Self::File(key) => With::Key { file: key.path.clone(), passphrase: key.encrypted },
+            Self::File(key) => {
+                AuthMethod::Key { file: key.path.clone(), passphrase: key.encrypted }
+            }
             Self::Agent(key, file) => {
                 let comment = sanitize::line(key.comment().as_bytes());
-                With::Agent { file: file.clone(), comment }
+                AuthMethod::Agent { file: file.clone(), comment }
             }
         }
     }
@@ -82,8 +84,8 @@ enum AuthResult {
 
 impl Authenticator<'_> {
     /// Logs in, and returns the method.
-    pub(super) fn run(mut self) -> Result<With, ConnectError> {
-        let Some(mut methods) = self.methods()? else { return Ok(self.with) };
+    pub(super) fn run(mut self) -> Result<AuthMethod, ConnectError> {
+        let Some(mut methods) = self.methods()? else { return Ok(self.auth_method) };
         if methods.contains("publickey") {
             let agent = self.agent()?.map(Arc::new);
             for offer in self.offers(agent.as_deref())? {
@@ -91,8 +93,8 @@ impl Authenticator<'_> {
                     AuthResult::Success => return Ok(offer.method()),
                     AuthResult::Refused => {}
                     AuthResult::Partial => {
-                        self.with = offer.method();
-                        let Some(rest) = self.methods()? else { return Ok(self.with) };
+                        self.auth_method = offer.method();
+                        let Some(rest) = self.methods()? else { return Ok(self.auth_method) };
                         methods = rest;
                         if !methods.contains("publickey") {
                             break;
@@ -103,14 +105,16 @@ impl Authenticator<'_> {
         }
         for _ in 0..MAX_AUTH_ROUNDS {
             let (outcome, with) = self.try_prompts(&methods)?;
-            if self.with == With::Nothing && !matches!(outcome, AuthResult::Refused) {
-                self.with = with;
+            if self.auth_method == AuthMethod::NotRequired
+                && !matches!(outcome, AuthResult::Refused)
+            {
+                self.auth_method = with;
             }
             match outcome {
-                AuthResult::Success => return Ok(self.with),
+                AuthResult::Success => return Ok(self.auth_method),
                 AuthResult::Refused => return Err(self.refused(&methods)),
                 AuthResult::Partial => match self.methods()? {
-                    None => return Ok(self.with),
+                    None => return Ok(self.auth_method),
                     Some(same) if same == methods => return Err(self.refused(&methods)),
                     Some(rest) => methods = rest,
                 },
@@ -123,7 +127,12 @@ impl Authenticator<'_> {
         let tried =
             if self.tried.is_empty() { "nothing".to_owned() } else { self.tried.join(", ") };
         let (user, host) = (self.settings.user.clone(), self.settings.host.clone());
-        ConnectError::LoginRefused { user, host, tried, wants: sanitize::line(wants.as_bytes()) }
+        ConnectError::LoginRefused {
+            user,
+            host,
+            tried,
+            accepted_methods: sanitize::line(wants.as_bytes()),
+        }
     }
 
     /// The methods that the server accepts next; `None` if already authenticated.
@@ -145,7 +154,7 @@ impl Authenticator<'_> {
             Some(agent_keys.swap_remove(agent_keys.iter().position(|key| key.blob() == blob)?))
         };
         let mut first = Vec::new();
-        if let Some(path) = self.configured {
+        if let Some(path) = self.configured_key {
             let unusable = |reason| ConnectError::Key { file: path.to_owned(), reason };
             let file = KeyFile::read(path).map_err(|e| unusable(e.to_string()))?;
             first.push(match take(&file) {
@@ -153,8 +162,11 @@ impl Authenticator<'_> {
                 None => Offer::File(file),
             });
         }
-        let others =
-            self.settings.identities.iter().filter(|path| Some(path.as_path()) != self.configured);
+        let others = self
+            .settings
+            .identities
+            .iter()
+            .filter(|path| Some(path.as_path()) != self.configured_key);
         let (mut plain, mut locked) = (Vec::new(), Vec::new());
         for file in others.filter_map(|path| KeyFile::read(path).ok()) {
             match take(&file) {
@@ -175,8 +187,10 @@ impl Authenticator<'_> {
         let Some(socket) = self.settings.agent.clone() else { return Ok(None) };
         let (cancel, path) = (&self.session.cancel, socket.clone());
         let no_response = format!("the agent at {} (does not answer)", socket.display());
-        if !matches!(cancel.alone("agent", AGENT_TIMEOUT, move || ping_agent(&path)), Some(Ok(())))
-        {
+        if !matches!(
+            cancel.run_detached("agent", AGENT_TIMEOUT, move || ping_agent(&path)),
+            Some(Ok(()))
+        ) {
             self.tried.push(no_response);
             return if cancel.is_cancelled() { Err(ConnectError::Cancelled) } else { Ok(None) };
         }
@@ -184,7 +198,7 @@ impl Authenticator<'_> {
         if agent.set_identity_path(&socket).is_err() {
             return Ok(None);
         }
-        let listed = cancel.alone("agent", AGENT_TIMEOUT, move || {
+        let listed = cancel.run_detached("agent", AGENT_TIMEOUT, move || {
             let listed = agent.connect().and_then(|()| agent.list_identities());
             listed.map(|()| agent)
         });
@@ -218,7 +232,7 @@ impl Authenticator<'_> {
             let (agent, key) = (Arc::clone(agent), Arc::clone(key));
             let user = self.settings.user.clone();
             let sign = move || agent.userauth(&user, &key);
-            self.session.cancel.alone("agent", SIGNING_TIMEOUT, sign).unwrap_or_else(|| {
+            self.session.cancel.run_detached("agent", SIGNING_TIMEOUT, sign).unwrap_or_else(|| {
                 abandoned = true;
                 Err(ssh2::Error::unknown())
             })
@@ -287,21 +301,24 @@ impl Authenticator<'_> {
 
     /// Tries keyboard-interactive before password authentication, as ssh does. Both can use PAM,
     /// but only the former can answer a second PAM prompt.
-    fn try_prompts(&mut self, methods: &str) -> Result<(AuthResult, With), ConnectError> {
+    fn try_prompts(&mut self, methods: &str) -> Result<(AuthResult, AuthMethod), ConnectError> {
         let accepts = |method: &str| methods.split(',').any(|m| m == method);
         if accepts("keyboard-interactive") {
             let (outcome, prompted) = self.try_keyboard_interactive()?;
-            let with =
-                if prompted == PromptKind::Password { With::Password } else { With::Answers };
+            let with = if prompted == PromptKind::Password {
+                AuthMethod::Password
+            } else {
+                AuthMethod::KeyboardInteractive
+            };
             // If the server sent no prompts, password authentication may still work.
             if prompted != PromptKind::Nothing || !matches!(outcome, AuthResult::Refused) {
                 return Ok((outcome, with));
             }
         }
         if accepts("password") {
-            return Ok((self.try_password()?, With::Password));
+            return Ok((self.try_password()?, AuthMethod::Password));
         }
-        Ok((AuthResult::Refused, With::Nothing))
+        Ok((AuthResult::Refused, AuthMethod::NotRequired))
     }
 
     fn try_password(&mut self) -> Result<AuthResult, ConnectError> {
@@ -311,7 +328,12 @@ impl Authenticator<'_> {
                 secret
             } else {
                 let (user, host) = (user.clone(), host.clone());
-                let prompt = Prompt::Password { user, host, hop: self.hop, again: attempt > 0 };
+                let prompt = Prompt::Password {
+                    user,
+                    host,
+                    is_jump_host: self.is_jump_host,
+                    is_retry: attempt > 0,
+                };
                 match self.prompter.ask(&prompt) {
                     Some(Reply::Secret(secret)) => secret,
                     Some(_) => return Err(ConnectError::Declined),
@@ -345,12 +367,12 @@ impl Authenticator<'_> {
         for attempt in 0..MAX_PASSWORD_ATTEMPTS {
             let mut responder = Responder {
                 settings: self.settings,
-                hop: self.hop,
+                is_jump_host: self.is_jump_host,
                 prompter: self.prompter,
                 password: self.password.take(),
                 password_reused: false,
                 prompted,
-                again: attempt > 0,
+                is_retry: attempt > 0,
                 session: self.session,
                 aborted: None,
             };
@@ -397,9 +419,9 @@ impl Authenticator<'_> {
         match stop {
             WaitError::Cancelled => ConnectError::Cancelled,
             WaitError::TimedOut(after) => {
-                ConnectError::TimedOut { at: self.settings.host.clone(), after }
+                ConnectError::TimedOut { endpoint: self.settings.host.clone(), after }
             }
-            WaitError::Flooded => ConnectError::Flooded { at: self.settings.host.clone() },
+            WaitError::Flooded => ConnectError::Flooded { endpoint: self.settings.host.clone() },
             WaitError::Failed(e) if e.code() == DISCONNECTED && !self.tried.is_empty() => {
                 self.refused("no more attempts (MaxAuthTries); set the right key as identity")
             }

@@ -29,7 +29,7 @@ impl Cancel {
 
     /// Runs uninterruptible work, such as a DNS lookup, on its own thread. On cancellation or
     /// timeout, returns `None` and leaves the thread detached.
-    pub(crate) fn alone<T: Send + 'static>(
+    pub(crate) fn run_detached<T: Send + 'static>(
         &self,
         name: &str,
         timeout: Duration,
@@ -74,14 +74,14 @@ mod tests {
             started_rx.recv().unwrap();
             stop.cancel();
         });
-        let result = cancel.alone("hangs", Duration::from_hours(1), move || {
+        let result = cancel.run_detached("hangs", Duration::from_hours(1), move || {
             started_tx.send(()).unwrap();
             hangs.recv()
         });
         assert!(result.is_none());
         let cancel = Cancel::default();
-        assert_eq!(cancel.alone("quick", Duration::from_hours(1), || 7), Some(7));
+        assert_eq!(cancel.run_detached("quick", Duration::from_hours(1), || 7), Some(7));
         let (_never, hangs) = mpsc::channel::<()>();
-        assert!(cancel.alone("hangs", Duration::ZERO, move || hangs.recv()).is_none());
+        assert!(cancel.run_detached("hangs", Duration::ZERO, move || hangs.recv()).is_none());
     }
 }

@@ -11,7 +11,7 @@ use std::{
 use ssh2::{BlockDirections, Channel};
 
 use super::{
-    Answer, HostError, Stream,
+    HostError, ScriptOutput, Stream,
     session::{SshSession, WaitError},
 };
 use crate::sanitize;
@@ -118,7 +118,7 @@ impl Lines {
         }
         self.partial.clear();
         on_line(&text);
-        if self.captured.len() + text.len() < Answer::KEPT {
+        if self.captured.len() + text.len() < ScriptOutput::MAX_CAPTURED_BYTES {
             self.captured.push_str(&text);
             self.captured.push('\n');
         }
@@ -167,6 +167,6 @@ mod tests {
         let (seen, _) = lines(&[&vec![b'x'; 100_000], b"\nnext\n"]);
         assert_eq!(seen.iter().map(String::len).collect::<Vec<_>>(), [MAX_LINE_BYTES + 6, 4]);
         let (seen, captured) = lines(&[b"0123456789abcde\n".repeat(20_000).as_slice()]);
-        assert_eq!((seen.len(), captured.len()), (20_000, Answer::KEPT));
+        assert_eq!((seen.len(), captured.len()), (20_000, ScriptOutput::MAX_CAPTURED_BYTES));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
-use super::{HostError, host_keys::Place, ssh_config::ConfigError, sudo::SudoError};
+use super::{HostError, host_keys::EntryLocation, ssh_config::ConfigError, sudo::SudoError};
 use crate::cluster::{Login, Member, MemberName};
 
 /// A node, as configured. `None` leaves a setting to `~/.ssh/config` and its defaults.
@@ -27,7 +27,7 @@ impl HostSpec {
     /// Builds the spec for a member's node, with the cluster's `login` as the default. New host
     /// keys need confirmation.
     #[must_use]
-    pub fn of(login: &Login, member: &Member) -> Self {
+    pub fn for_member(login: &Login, member: &Member) -> Self {
         let login = member.login.or(login);
         Self {
             name: member.name.clone(),
@@ -44,26 +44,26 @@ impl HostSpec {
 
 /// Details of an established connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Connected {
+pub struct ConnectionInfo {
     pub user: String,
     /// The authentication method. If the server required several, this is the key.
-    pub with: With,
+    pub auth_method: AuthMethod,
     /// The server's address; `None` behind a proxy.
     pub address: Option<SocketAddr>,
     /// For example `ssh-ed25519`.
     pub key_type: String,
     /// The host key's fingerprint, as `ssh-keygen -l` prints it.
     pub fingerprint: String,
-    pub root: RootBy,
+    pub root: RootAccess,
     /// The time to connect, including prompts.
-    pub took: Duration,
+    pub duration: Duration,
 }
 
 /// The authentication method that succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum With {
+pub enum AuthMethod {
     /// The server required no authentication.
-    Nothing,
+    NotRequired,
     /// A key from the SSH agent.
     Agent {
         /// The matching identity file, if any.
@@ -79,12 +79,12 @@ pub enum With {
     },
     Password,
     /// Keyboard-interactive authentication.
-    Answers,
+    KeyboardInteractive,
 }
 
 /// How scripts get root access on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RootBy {
+pub enum RootAccess {
     /// The login user is root.
     Login,
     /// Passwordless sudo.
@@ -107,34 +107,34 @@ pub enum ConnectError {
     /// The machine is up, but nothing listens on the port.
     #[error("{address} refused the connection; make sure that sshd runs on that port")]
     Refused { address: SocketAddr },
-    #[error("{at} did not answer within {} s; is the machine on, and is the address right?", after.as_secs())]
-    TimedOut { at: String, after: Duration },
+    #[error("{endpoint} did not answer within {} s; is the machine on, and is the address right?", after.as_secs())]
+    TimedOut { endpoint: String, after: Duration },
     #[error("{address} cannot be reached: {reason}")]
     Unreachable {
         address: SocketAddr,
         /// The operating system's error message.
         reason: String,
     },
-    #[error("{at} is not an SSH server; it answered {said:?}")]
+    #[error("{endpoint} is not an SSH server; it answered {banner:?}")]
     NotSsh {
-        at: String,
+        endpoint: String,
         /// The server's first line, sanitized.
-        said: String,
+        banner: String,
     },
     /// The server is temporarily refusing logins.
-    #[error("{at} is refusing logins for the moment: {said:?}")]
+    #[error("{endpoint} is refusing logins for the moment: {message:?}")]
     Busy {
-        at: String,
+        endpoint: String,
         /// The server's message.
-        said: String,
+        message: String,
     },
     /// The server keeps sending unsolicited data.
-    #[error("{at} keeps sending data that quorate did not ask for; is it the right machine?")]
-    Flooded { at: String },
+    #[error("{endpoint} keeps sending data that quorate did not ask for; is it the right machine?")]
+    Flooded { endpoint: String },
     /// The SSH protocol negotiation failed.
-    #[error("cannot open an SSH session with {at}: {reason}")]
+    #[error("cannot open an SSH session with {endpoint}: {reason}")]
     Handshake {
-        at: String,
+        endpoint: String,
         /// libssh2's error message.
         reason: String,
     },
@@ -150,7 +150,7 @@ pub enum ConnectError {
     },
     /// `known_hosts` has a different key for the host.
     #[error(
-        "the host key of {host} has changed: {at} has {known}, but the machine now has {key_type} \
+        "the host key of {host} has changed: {location} has {known}, but the machine now has {key_type} \
          {fingerprint}. It was reinstalled, or someone is intercepting the connection; if you \
          know why, remove that line"
     )]
@@ -158,7 +158,7 @@ pub enum ConnectError {
         /// The host name in `known_hosts` format.
         host: String,
         /// The location of the known key.
-        at: Place,
+        location: EntryLocation,
         /// The fingerprint of the known key.
         known: Box<str>,
         /// For example `ssh-ed25519`.
@@ -166,12 +166,12 @@ pub enum ConnectError {
         /// The fingerprint of the presented key.
         fingerprint: String,
     },
-    #[error("the host key of {host} is marked as revoked in {at}")]
+    #[error("the host key of {host} is marked as revoked in {location}")]
     HostKeyRevoked {
         /// The host name in `known_hosts` format.
         host: String,
         /// The location of the `@revoked` entry.
-        at: Place,
+        location: EntryLocation,
     },
     /// A `known_hosts` file cannot be read or written.
     #[error("the host key of {host} cannot be checked: {reason}")]
@@ -180,14 +180,16 @@ pub enum ConnectError {
         host: String,
         reason: String,
     },
-    #[error("{host} rejected the login as {user}: tried {tried}; the server accepts {wants}")]
+    #[error(
+        "{host} rejected the login as {user}: tried {tried}; the server accepts {accepted_methods}"
+    )]
     LoginRefused {
         user: String,
         host: String,
         /// A description of the credentials that were tried.
         tried: String,
         /// The methods that the server accepts.
-        wants: String,
+        accepted_methods: String,
     },
     /// The configured private key cannot be used.
     #[error("the private key {} cannot be used: {reason}", file.display())]
@@ -219,7 +221,7 @@ impl ConnectError {
     /// Whether a retry may help: the server did not respond, or the connection was lost, even after
     /// the login.
     #[must_use]
-    pub fn may_pass(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         match self {
             Self::Refused { .. }
             | Self::TimedOut { .. }
@@ -230,7 +232,7 @@ impl ConnectError {
             Self::NoShell(error) | Self::Sudo(SudoError::Host(error)) => {
                 matches!(error, HostError::Lost { .. } | HostError::TimedOut { .. })
             }
-            Self::Jump { error, .. } => error.may_pass(),
+            Self::Jump { error, .. } => error.is_transient(),
             _ => false,
         }
     }

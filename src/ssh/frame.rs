@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 /// script truncated in transfer does nothing.
 ///
 /// Without `secure_path`, sudo keeps the user's `PATH`, which may lack root's programs.
-pub const BEFORE: &str = "\
+pub const PROLOGUE: &str = "\
 set -u; export LC_ALL=C; umask 077
 export PATH=\"${PATH:+$PATH:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\"
 printf '\\036MARK begin\\n'; printf '\\036MARK begin\\n' >&2
@@ -21,7 +21,7 @@ run() { :
 ";
 
 /// Follows the script, and runs it in a subshell that cannot read the next script from stdin.
-pub const AFTER: &str = "
+pub const EPILOGUE: &str = "
 }
 ( run ) </dev/null
 set -- $?; printf '\\036MARK end %s\\n' \"$1\"; printf '\\036MARK end %s\\n' \"$1\" >&2
@@ -31,7 +31,7 @@ set -- $?; printf '\\036MARK end %s\\n' \"$1\"; printf '\\036MARK end %s\\n' \"$
 #[must_use]
 pub fn wrap(script: &[u8], delimiter: &Delimiter) -> Zeroizing<Vec<u8>> {
     let (before, after) =
-        (BEFORE.replace("MARK", &delimiter.0), AFTER.replace("MARK", &delimiter.0));
+        (PROLOGUE.replace("MARK", &delimiter.0), EPILOGUE.replace("MARK", &delimiter.0));
     // Allocate once: a reallocation could leave copies of a private key in memory.
     let mut framed = Zeroizing::new(Vec::with_capacity(before.len() + script.len() + after.len()));
     framed.extend_from_slice(before.as_bytes());
@@ -268,7 +268,7 @@ mod tests {
             file.display()
         );
         let whole = frames(&[&text]);
-        let end_of_script = whole.len() - AFTER.replace("MARK", "n0-0").len();
+        let end_of_script = whole.len() - EPILOGUE.replace("MARK", "n0-0").len();
         for at in 0..end_of_script {
             sh(whole.get(..at).unwrap());
             assert!(!file.exists(), "cut at {at} ran a part of it");

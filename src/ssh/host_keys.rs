@@ -21,13 +21,13 @@ use ssh_key::{
 
 /// The location of an entry, displayed as `file:line`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct EntryLocation {
     pub file: PathBuf,
     /// The 1-based line number.
     pub line: usize,
 }
 
-impl std::fmt::Display for Place {
+impl std::fmt::Display for EntryLocation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}:{}", self.file.display(), self.line)
     }
@@ -37,20 +37,20 @@ impl std::fmt::Display for Place {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// The key matches this entry.
-    Known(Place),
+    Known(EntryLocation),
     /// The host has no entry.
     Unknown,
     /// The host has a different key on record, with this fingerprint: the machine was replaced, or
     /// the connection is intercepted. As in ssh, a key of another type counts as different (OpenSSH
     /// `hostfile.c`).
-    Changed(Place, String),
+    Changed(EntryLocation, String),
     /// This entry revokes the key.
-    Revoked(Place),
+    Revoked(EntryLocation),
 }
 
 /// The lines of all `known_hosts` files, the user's own first.
 #[derive(Debug)]
-pub struct KnownHosts(Vec<(Place, Entry)>);
+pub struct KnownHosts(Vec<(EntryLocation, Entry)>);
 
 /// A `known_hosts` file exists but cannot be read, so no key can be verified.
 #[derive(Debug, thiserror::Error)]
@@ -143,7 +143,8 @@ impl KnownHosts {
             return Verdict::Known(location.clone());
         }
         // Prefer to report an entry of the same key type.
-        let same_type = |(_, e): &&(Place, Entry)| e.public_key().algorithm() == key.algorithm();
+        let same_type =
+            |(_, e): &&(EntryLocation, Entry)| e.public_key().algorithm() == key.algorithm();
         match unmarked().find(same_type).or_else(|| unmarked().next()) {
             Some((location, entry)) => {
                 Verdict::Changed(location.clone(), fingerprint(entry.public_key()))
@@ -160,13 +161,16 @@ impl KnownHosts {
     }
 }
 
-fn entries<'a>(file: &'a Path, bytes: &'a [u8]) -> impl Iterator<Item = (Place, Entry)> + 'a {
+fn entries<'a>(
+    file: &'a Path,
+    bytes: &'a [u8],
+) -> impl Iterator<Item = (EntryLocation, Entry)> + 'a {
     bytes.split(|&b| b == b'\n').zip(1..).filter_map(move |(line, number)| {
         // Any number of spaces and tabs can separate fields, and a comment can contain any bytes.
         let text = String::from_utf8_lossy(line);
         let text = text.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
         let entry = text.parse().ok().filter(|_| !text.starts_with('#'))?;
-        Some((Place { file: file.to_owned(), line: number }, entry))
+        Some((EntryLocation { file: file.to_owned(), line: number }, entry))
     })
 }
 

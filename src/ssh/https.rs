@@ -1,4 +1,4 @@
-//! Sends HTTPS requests to etcd over any [`Wire`], using mutual TLS with the cluster's CA only.
+//! Sends HTTPS requests to etcd over any [`ByteStream`], using mutual TLS with the cluster's CA only.
 //!
 //! This minimal HTTP/1.1 client covers etcd's JSON gateway, `/version`, `/health` and `/metrics`.
 //! In TLS 1.3, the handshake completes before the server checks the client certificate, so only a
@@ -16,7 +16,7 @@ use openssl::{
     x509::{X509, X509VerifyResult, store::X509StoreBuilder, verify::X509VerifyFlags},
 };
 
-use super::Wire;
+use super::ByteStream;
 use crate::cluster::Secret;
 
 /// For comparison, etcd's `/metrics` is about 100 KiB.
@@ -46,7 +46,7 @@ pub struct Response {
 
 /// A failed request. The message follows a prefix such as "no path from n1 to n2: ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PathError {
+pub enum HttpsError {
     /// One side does not accept the other's certificate, or they share no cipher.
     #[error("{}", fault.with_reason(*from_peer, reason))]
     Tls {
@@ -162,8 +162,8 @@ impl TlsClient {
     ///
     /// # Errors
     /// If the TLS handshake fails.
-    pub fn open<W: Wire>(&self, wire: W, ip: IpAddr) -> Result<Connection<W>, PathError> {
-        self.greet(wire, ip)?.open()
+    pub fn open<W: ByteStream>(&self, wire: W, ip: IpAddr) -> Result<Connection<W>, HttpsError> {
+        self.start_handshake(wire, ip)?.finish()
     }
 
     /// Starts the TLS handshake without waiting for the server, so that several handshakes can
@@ -171,8 +171,12 @@ impl TlsClient {
     ///
     /// # Errors
     /// If the first handshake message cannot be sent.
-    pub fn greet<W: Wire>(&self, wire: W, ip: IpAddr) -> Result<PendingHandshake<W>, PathError> {
-        let tls = |e: &ErrorStack| PathError::Tls {
+    pub fn start_handshake<W: ByteStream>(
+        &self,
+        wire: W,
+        ip: IpAddr,
+    ) -> Result<PendingHandshake<W>, HttpsError> {
+        let tls = |e: &ErrorStack| HttpsError::Tls {
             reason: root_cause(e),
             from_peer: false,
             fault: TlsFault::Other,
@@ -191,12 +195,12 @@ impl TlsClient {
     ///
     /// # Errors
     /// If no valid response arrives.
-    pub fn send<W: Wire>(
+    pub fn send<W: ByteStream>(
         &self,
         wire: W,
         ip: IpAddr,
         request: &Request,
-    ) -> Result<Response, PathError> {
+    ) -> Result<Response, HttpsError> {
         self.open(wire, ip)?.send(request)
     }
 }
@@ -224,17 +228,17 @@ impl<W: Write> Write for GatedWire<W> {
 }
 
 /// A connection whose TLS handshake has started but not finished.
-pub struct PendingHandshake<W: Wire> {
+pub struct PendingHandshake<W: ByteStream> {
     stream: SslStream<GatedWire<W>>,
     host: IpAddr,
 }
 
-impl<W: Wire> PendingHandshake<W> {
+impl<W: ByteStream> PendingHandshake<W> {
     /// Completes the handshake.
     ///
     /// # Errors
     /// If the TLS handshake fails.
-    pub fn open(self) -> Result<Connection<W>, PathError> {
+    pub fn finish(self) -> Result<Connection<W>, HttpsError> {
         let Self { mut stream, host } = self;
         stream.get_mut().reads_enabled = true;
         if let Err(error) = stream.connect() {
@@ -242,7 +246,7 @@ impl<W: Wire> PendingHandshake<W> {
             if verdict != X509VerifyResult::OK {
                 let reason = verdict.error_string().to_owned();
                 let fault = TlsFault::from_verification(verdict);
-                return Err(PathError::Tls { reason, from_peer: false, fault });
+                return Err(HttpsError::Tls { reason, from_peer: false, fault });
             }
             return Err(map_ssl_error(&error));
         }
@@ -251,19 +255,19 @@ impl<W: Wire> PendingHandshake<W> {
 }
 
 /// An open connection that can be reused for several requests.
-pub struct Connection<W: Wire> {
+pub struct Connection<W: ByteStream> {
     stream: BufReader<SslStream<GatedWire<W>>>,
     host: IpAddr,
 }
 
-impl<W: Wire> Connection<W> {
+impl<W: ByteStream> Connection<W> {
     /// Sends a request and reads its response.
     ///
     /// # Errors
     /// If no valid response arrives. The connection is then unusable.
-    pub fn send(&mut self, request: &Request) -> Result<Response, PathError> {
-        self.ask(request)?;
-        self.answer()
+    pub fn send(&mut self, request: &Request) -> Result<Response, HttpsError> {
+        self.write_request(request)?;
+        self.read_response()
     }
 
     /// Sends a request without reading the response. Pipelined requests are answered in order, and
@@ -271,7 +275,7 @@ impl<W: Wire> Connection<W> {
     ///
     /// # Errors
     /// If the request cannot be sent. The connection is then unusable.
-    pub fn ask(&mut self, request: &Request) -> Result<(), PathError> {
+    pub fn write_request(&mut self, request: &Request) -> Result<(), HttpsError> {
         let body = request.body.as_deref().unwrap_or_default();
         let host = match self.host {
             IpAddr::V4(ip) => ip.to_string(),
@@ -296,13 +300,13 @@ impl<W: Wire> Connection<W> {
     ///
     /// # Errors
     /// If no valid response arrives. The connection is then unusable.
-    pub fn answer(&mut self) -> Result<Response, PathError> {
+    pub fn read_response(&mut self) -> Result<Response, HttpsError> {
         read_response(&mut self.stream)
     }
 }
 
 /// Reads exactly one response, leaving later bytes in `reader`.
-fn read_response(reader: &mut impl BufRead) -> Result<Response, PathError> {
+fn read_response(reader: &mut impl BufRead) -> Result<Response, HttpsError> {
     loop {
         let status = parse_status(&read_line(reader)?)?;
         let headers = read_headers(reader)?;
@@ -318,7 +322,7 @@ fn read_response(reader: &mut impl BufRead) -> Result<Response, PathError> {
             (_, false, Some(length)) => {
                 let length: usize = length
                     .parse()
-                    .map_err(|_| PathError::Http(format!("a length of {length:?}")))?;
+                    .map_err(|_| HttpsError::Http(format!("a length of {length:?}")))?;
                 read_bytes(reader, check_body_size(length)?)?
             }
             (_, false, None) => {
@@ -332,14 +336,14 @@ fn read_response(reader: &mut impl BufRead) -> Result<Response, PathError> {
     }
 }
 
-fn parse_status(line: &str) -> Result<u16, PathError> {
+fn parse_status(line: &str) -> Result<u16, HttpsError> {
     let code = line.strip_prefix("HTTP/1.").and_then(|rest| rest.split(' ').nth(1));
     code.and_then(|code| code.parse().ok()).ok_or_else(|| {
-        PathError::Http(format!("it begins with {:?}", crate::sanitize::line(line.as_bytes())))
+        HttpsError::Http(format!("it begins with {:?}", crate::sanitize::line(line.as_bytes())))
     })
 }
 
-fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, PathError> {
+fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, HttpsError> {
     let mut headers = Vec::new();
     loop {
         let line = read_line(reader)?;
@@ -347,7 +351,7 @@ fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, Path
             return Ok(headers);
         }
         if headers.len() >= MAX_HEADERS {
-            return Err(PathError::Http(format!("more than {MAX_HEADERS} headers")));
+            return Err(HttpsError::Http(format!("more than {MAX_HEADERS} headers")));
         }
         if let Some((name, value)) = line.split_once(':') {
             headers.push((name.trim().to_owned(), value.trim().to_owned()));
@@ -355,13 +359,13 @@ fn read_headers(reader: &mut impl BufRead) -> Result<Vec<(String, String)>, Path
     }
 }
 
-fn read_chunked_body(reader: &mut impl BufRead) -> Result<Vec<u8>, PathError> {
+fn read_chunked_body(reader: &mut impl BufRead) -> Result<Vec<u8>, HttpsError> {
     let mut body = Vec::new();
     loop {
         let line = read_line(reader)?;
         let digits = line.split(';').next().unwrap_or_default().trim();
         let size = usize::from_str_radix(digits, 16)
-            .map_err(|_| PathError::Http(format!("a chunk of {digits:?} bytes")))?;
+            .map_err(|_| HttpsError::Http(format!("a chunk of {digits:?} bytes")))?;
         if size == 0 {
             read_headers(reader)?;
             return Ok(body);
@@ -372,21 +376,21 @@ fn read_chunked_body(reader: &mut impl BufRead) -> Result<Vec<u8>, PathError> {
     }
 }
 
-fn check_body_size(size: usize) -> Result<usize, PathError> {
+fn check_body_size(size: usize) -> Result<usize, HttpsError> {
     if size > MAX_BODY_BYTES {
-        Err(PathError::Http(format!("a body of {size} bytes")))
+        Err(HttpsError::Http(format!("a body of {size} bytes")))
     } else {
         Ok(size)
     }
 }
 
-fn read_bytes(reader: &mut impl BufRead, size: usize) -> Result<Vec<u8>, PathError> {
+fn read_bytes(reader: &mut impl BufRead, size: usize) -> Result<Vec<u8>, HttpsError> {
     let mut bytes = vec![0; size];
     reader.read_exact(&mut bytes).map_err(|e| map_io_error(&e))?;
     Ok(bytes)
 }
 
-fn read_line(reader: &mut impl BufRead) -> Result<String, PathError> {
+fn read_line(reader: &mut impl BufRead) -> Result<String, HttpsError> {
     let mut bytes = Vec::new();
     reader
         .by_ref()
@@ -398,8 +402,8 @@ fn read_line(reader: &mut impl BufRead) -> Result<String, PathError> {
             let line = line.strip_suffix(b"\r").unwrap_or(line);
             Ok(String::from_utf8_lossy(line).into_owned())
         }
-        None if bytes.is_empty() => Err(PathError::Closed),
-        None => Err(PathError::Http("a line without an end".to_owned())),
+        None if bytes.is_empty() => Err(HttpsError::Closed),
+        None => Err(HttpsError::Http("a line without an end".to_owned())),
     }
 }
 
@@ -409,23 +413,23 @@ fn root_cause(errors: &ErrorStack) -> String {
     first.and_then(openssl::error::Error::reason).map_or_else(|| errors.to_string(), str::to_owned)
 }
 
-fn map_ssl_error(error: &openssl::ssl::Error) -> PathError {
+fn map_ssl_error(error: &openssl::ssl::Error) -> HttpsError {
     if let Some(errors) = error.ssl_error() {
         // ssl(7): an alert that was received has the reason SSL_AD_REASON_OFFSET + its number.
         let alert = errors.errors().iter().map(|e| e.reason_code() - 1000).find(|n| *n >= 0);
         let fault = alert.map_or(TlsFault::Other, TlsFault::from_alert);
-        return PathError::Tls { reason: root_cause(errors), from_peer: alert.is_some(), fault };
+        return HttpsError::Tls { reason: root_cause(errors), from_peer: alert.is_some(), fault };
     }
-    error.io_error().map_or(PathError::Closed, map_io_error)
+    error.io_error().map_or(HttpsError::Closed, map_io_error)
 }
 
-fn map_io_error(error: &io::Error) -> PathError {
+fn map_io_error(error: &io::Error) -> HttpsError {
     if let Some(ssl) = error.get_ref().and_then(|e| e.downcast_ref::<openssl::ssl::Error>()) {
         return map_ssl_error(ssl);
     }
     match error.kind() {
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => PathError::TimedOut,
-        _ => PathError::Closed,
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => HttpsError::TimedOut,
+        _ => HttpsError::Closed,
     }
 }
 
@@ -433,7 +437,7 @@ fn map_io_error(error: &io::Error) -> PathError {
 mod tests {
     use super::*;
 
-    fn parse(text: &str) -> Result<(u16, String), PathError> {
+    fn parse(text: &str) -> Result<(u16, String), HttpsError> {
         // Deliver one byte at a time, like a slow network.
         let mut bytes = BufReader::with_capacity(1, text.as_bytes());
         read_response(&mut bytes).map(|r| (r.status, String::from_utf8(r.body).unwrap()))
@@ -455,13 +459,13 @@ mod tests {
                 ok(200, "x"),
             ),
             ("HTTP/1.0 200 OK\n\nto the end", ok(200, "to the end")),
-            ("", Err(PathError::Closed)),
-            ("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhi", Err(PathError::Closed)),
-            ("\u{15}\u{3}", Err(PathError::Http("a line without an end".to_owned()))),
-            ("SSH-2.0-x\r\n", Err(PathError::Http("it begins with \"SSH-2.0-x\"".to_owned()))),
+            ("", Err(HttpsError::Closed)),
+            ("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhi", Err(HttpsError::Closed)),
+            ("\u{15}\u{3}", Err(HttpsError::Http("a line without an end".to_owned()))),
+            ("SSH-2.0-x\r\n", Err(HttpsError::Http("it begins with \"SSH-2.0-x\"".to_owned()))),
             (
                 "HTTP/1.1 200 OK\r\nContent-Length: 99999999999\r\n\r\n",
-                Err(PathError::Http("a body of 99999999999 bytes".to_owned())),
+                Err(HttpsError::Http("a body of 99999999999 bytes".to_owned())),
             ),
         ] {
             assert_eq!(parse(text), want, "{text}");

@@ -18,9 +18,9 @@ const MAX_PASSPHRASE_ATTEMPTS: usize = 3;
 
 /// A cache of decrypted keys. Clones share the cache; pass the same one to every host.
 #[derive(Clone, Default)]
-pub struct Keys(Arc<Mutex<HashMap<PathBuf, Option<Secret>>>>);
+pub struct KeyCache(Arc<Mutex<HashMap<PathBuf, Option<Secret>>>>);
 
-impl fmt::Debug for Keys {
+impl fmt::Debug for KeyCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Keys")
     }
@@ -68,7 +68,7 @@ impl KeyFile {
     }
 }
 
-impl Keys {
+impl KeyCache {
     /// Returns the decrypted key. Concurrent callers wait for a single prompt. Returns `None` if
     /// prompting is unavailable, or no correct passphrase was entered.
     pub(super) fn open(&self, file: &KeyFile, prompter: &dyn Prompter) -> Option<Secret> {
@@ -80,7 +80,8 @@ impl Keys {
             return cached.clone();
         }
         for attempt in 0..MAX_PASSPHRASE_ATTEMPTS {
-            match prompter.ask(&Prompt::Passphrase { file: file.path.clone(), again: attempt > 0 })
+            match prompter
+                .ask(&Prompt::Passphrase { file: file.path.clone(), is_retry: attempt > 0 })
             {
                 Some(Reply::Secret(passphrase)) => {
                     if let Some(key) = file.decrypt(&passphrase) {

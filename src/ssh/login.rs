@@ -15,22 +15,22 @@ use ssh2::{MethodType, Session};
 use super::{
     Cancel,
     auth::Authenticator,
-    connect::{ConnectError, HostSpec, With},
+    connect::{AuthMethod, ConnectError, HostSpec},
     host_keys::{self, KnownHosts, Verdict},
-    keys::Keys,
+    keys::KeyCache,
     metered::MeteredSocket,
-    prompt::{PresentedHostKey, Prompt, Prompter, Reply, Standing},
+    prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
     socket::{self, Proxy},
-    ssh_config::{self, Settings, UserBy},
+    ssh_config::{self, Settings, UserSource},
     tunnel,
 };
 use crate::{cluster::Secret, sanitize};
 
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The limit on chained jump hosts; a longer chain is treated as a loop.
-const HOPS: usize = 8;
+const MAX_JUMP_HOSTS: usize = 8;
 /// The limit on reconnects after a connection was lost during a prompt.
 const MAX_RECONNECTS: usize = 4;
 /// Delays before retrying a busy server, which limits concurrent logins.
@@ -42,7 +42,7 @@ pub(super) struct AuthenticatedSession {
     pub(super) session: SshSession,
     pub(super) proxy: Option<Proxy>,
     pub(super) user: String,
-    pub(super) with: With,
+    pub(super) auth_method: AuthMethod,
     pub(super) address: Option<SocketAddr>,
     pub(super) key: PublicKey,
 }
@@ -50,7 +50,7 @@ pub(super) struct AuthenticatedSession {
 /// Logs in to a node.
 pub(super) fn log_in(
     spec: &HostSpec,
-    keys: &Keys,
+    keys: &KeyCache,
     prompter: &dyn Prompter,
     cancel: &Cancel,
 ) -> Result<AuthenticatedSession, ConnectError> {
@@ -73,7 +73,7 @@ fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, Connec
     };
     if let Some(user) = &spec.user {
         settings.user.clone_from(user);
-        settings.user_by = UserBy::Cluster;
+        settings.user_source = UserSource::Cluster;
     }
     settings.port = spec.port.unwrap_or(settings.port);
     if let Some(file) = &spec.known_hosts {
@@ -84,7 +84,7 @@ fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, Connec
 
 /// The settings shared by every connection on the route to a node.
 struct SshRoute<'a> {
-    keys: &'a Keys,
+    keys: &'a KeyCache,
     prompter: &'a dyn Prompter,
     cancel: &'a Cancel,
     /// The `known_hosts` path from the cluster file.
@@ -106,8 +106,8 @@ impl Prompter for PromptTracker<'_> {
         self.prompter.ask(prompt)
     }
 
-    fn saw(&self, key: &PresentedHostKey) {
-        self.prompter.saw(key);
+    fn report_host_key(&self, key: &PresentedHostKey) {
+        self.prompter.report_host_key(key);
     }
 }
 
@@ -167,27 +167,27 @@ impl SshRoute<'_> {
         let link = self.handshake(socket, &known.preference(&name), &at)?;
         let key = link.inner.host_key().and_then(|(blob, _)| PublicKey::from_bytes(blob).ok());
         let key = key.ok_or_else(|| ConnectError::Handshake {
-            at,
+            endpoint: at,
             reason: "its host key cannot be read".to_owned(),
         })?;
         self.check_host_key(&known, &name, address, &key, settings)?;
         let login = Authenticator {
             session: &link,
             settings,
-            hop: depth > 0,
-            configured: identity,
+            is_jump_host: depth > 0,
+            configured_key: identity,
             keys: self.keys,
             prompter: self.prompter,
             password,
             tried: Vec::new(),
-            with: With::Nothing,
+            auth_method: AuthMethod::NotRequired,
         };
         let with = login.run()?;
         Ok(AuthenticatedSession {
             session: link,
             proxy,
             user: settings.user.clone(),
-            with,
+            auth_method: with,
             address,
             key,
         })
@@ -220,8 +220,10 @@ impl SshRoute<'_> {
         earlier_hops: &[String],
         depth: usize,
     ) -> Result<(OwnedFd, Option<SocketAddr>, Option<Proxy>), ConnectError> {
-        if depth >= HOPS {
-            return Err(ConnectError::Local(format!("go through more than {HOPS} jump hosts")));
+        if depth >= MAX_JUMP_HOSTS {
+            return Err(ConnectError::Local(format!(
+                "go through more than {MAX_JUMP_HOSTS} jump hosts"
+            )));
         }
         let (user, host, port) = parse_hop(hop);
         let mut hop_settings = Settings::resolve(host, user, port, self.cancel)?;
@@ -237,8 +239,10 @@ impl SshRoute<'_> {
         let channel = tunnel::open(&jump_host.session, to.0, to.1, REQUEST_TIMEOUT).map_err(
             |stop| match stop {
                 WaitError::Cancelled => ConnectError::Cancelled,
-                WaitError::TimedOut(after) => ConnectError::TimedOut { at: to.0.to_owned(), after },
-                WaitError::Flooded => ConnectError::Flooded { at: hop.to_owned() },
+                WaitError::TimedOut(after) => {
+                    ConnectError::TimedOut { endpoint: to.0.to_owned(), after }
+                }
+                WaitError::Flooded => ConnectError::Flooded { endpoint: hop.to_owned() },
                 WaitError::Failed(e) => {
                     ConnectError::Lost { reason: format!("no way to {}: {}", to.0, reason(&e)) }
                 }
@@ -254,8 +258,10 @@ impl SshRoute<'_> {
         host_key_algorithms: &str,
         at: &str,
     ) -> Result<SshSession, ConnectError> {
-        let failed =
-            |e: &ssh2::Error| ConnectError::Handshake { at: at.to_owned(), reason: reason(e) };
+        let failed = |e: &ssh2::Error| ConnectError::Handshake {
+            endpoint: at.to_owned(),
+            reason: reason(e),
+        };
         let mut session = Session::new().map_err(|e| failed(&e))?;
         session.method_pref(MethodType::HostKey, host_key_algorithms).map_err(|e| failed(&e))?;
         for direction in [MethodType::CryptCs, MethodType::CryptSc] {
@@ -283,13 +289,13 @@ impl SshRoute<'_> {
                 let said = sanitize::line(banner.split(|&b| b == b'\n').next().unwrap_or_default());
                 let at = at.to_owned();
                 if BUSY_MESSAGES.iter().any(|busy| said.contains(busy)) {
-                    ConnectError::Busy { at, said }
+                    ConnectError::Busy { endpoint: at, message: said }
                 } else {
-                    ConnectError::NotSsh { at, said }
+                    ConnectError::NotSsh { endpoint: at, banner: said }
                 }
             }
-            WaitError::Flooded => ConnectError::Flooded { at: at.to_owned() },
-            WaitError::TimedOut(after) => ConnectError::TimedOut { at: at.to_owned(), after },
+            WaitError::Flooded => ConnectError::Flooded { endpoint: at.to_owned() },
+            WaitError::TimedOut(after) => ConnectError::TimedOut { endpoint: at.to_owned(), after },
             WaitError::Failed(e) => failed(&e),
         })?;
         Ok(link)
@@ -310,39 +316,39 @@ impl SshRoute<'_> {
         let report_key = |standing| {
             let (key_type, fingerprint) = (key_type.clone(), fingerprint.clone());
             let host = host.clone();
-            let user = Some((settings.user.clone(), settings.user_by.clone()));
-            self.prompter.saw(&PresentedHostKey {
+            let user = Some((settings.user.clone(), settings.user_source.clone()));
+            self.prompter.report_host_key(&PresentedHostKey {
                 host,
                 address,
                 key_type,
                 fingerprint,
-                standing,
+                status: standing,
                 user,
             });
         };
         let replaces = match known.verdict(name, key) {
             Verdict::Known(at) => {
-                report_key(Standing::Known(at));
+                report_key(HostKeyStatus::Known(at));
                 return Ok(());
             }
             Verdict::Changed(_, known) if self.replaced => Some(known),
             Verdict::Changed(at, known) => {
-                report_key(Standing::Changed { at: at.clone(), known: known.clone() });
+                report_key(HostKeyStatus::Changed { location: at.clone(), known: known.clone() });
                 return Err(ConnectError::HostKeyChanged {
                     host,
-                    at,
+                    location: at,
                     known: known.into(),
                     key_type,
                     fingerprint,
                 });
             }
             Verdict::Revoked(at) => {
-                report_key(Standing::Revoked(at.clone()));
-                return Err(ConnectError::HostKeyRevoked { host, at });
+                report_key(HostKeyStatus::Revoked(at.clone()));
+                return Err(ConnectError::HostKeyRevoked { host, location: at });
             }
             Verdict::Unknown => None,
         };
-        report_key(Standing::New);
+        report_key(HostKeyStatus::New);
         if !self.accept_new {
             let prompt = Prompt::HostKey {
                 host: host.clone(),

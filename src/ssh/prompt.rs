@@ -5,7 +5,7 @@
 
 use std::{net::IpAddr, path::PathBuf};
 
-use super::{host_keys::Place, ssh_config::UserBy};
+use super::{host_keys::EntryLocation, ssh_config::UserSource};
 use crate::cluster::Secret;
 
 /// A question that only the user can answer.
@@ -28,34 +28,34 @@ pub enum Prompt {
     Passphrase {
         file: PathBuf,
         /// The last answer was wrong.
-        again: bool,
+        is_retry: bool,
     },
     /// A user's password on a node.
     Password {
         user: String,
         host: String,
         /// Whether `host` is a jump host, which has its own passwords.
-        hop: bool,
+        is_jump_host: bool,
         /// The last answer was wrong.
-        again: bool,
+        is_retry: bool,
     },
     /// A keyboard-interactive prompt, for example for a one-time code.
     Interactive {
         host: String,
         /// Whether `host` is a jump host.
-        hop: bool,
+        is_jump_host: bool,
         /// The server's prompt, sanitized.
         prompt: String,
         /// Whether to show the answer while it is typed.
         echo: bool,
         /// The last answer was wrong.
-        again: bool,
+        is_retry: bool,
     },
     SudoPassword {
         user: String,
         host: String,
         /// The last answer was wrong.
-        again: bool,
+        is_retry: bool,
     },
 }
 
@@ -80,27 +80,27 @@ pub struct PresentedHostKey {
     pub key_type: String,
     /// `SHA256:` and base64, as `ssh-keygen -l` prints it.
     pub fingerprint: String,
-    pub standing: Standing,
+    pub status: HostKeyStatus,
     /// The login user and the source of that setting; `None` if only the key is being confirmed.
-    pub user: Option<(String, UserBy)>,
+    pub user: Option<(String, UserSource)>,
 }
 
 /// The status of a presented host key in `known_hosts`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum HostKeyStatus {
     /// The host has no entry.
     New,
     /// The key matches this entry.
-    Known(Place),
+    Known(EntryLocation),
     /// The key differs from the known one.
     Changed {
         /// The location of the known key.
-        at: Place,
+        location: EntryLocation,
         /// The fingerprint of the known key.
         known: String,
     },
     /// This entry revokes the key.
-    Revoked(Place),
+    Revoked(EntryLocation),
 }
 
 /// Asks the user. Shared by all threads; `ask` blocks until there is an answer.
@@ -109,14 +109,14 @@ pub trait Prompter: Send + Sync {
     fn ask(&self, prompt: &Prompt) -> Option<Reply>;
 
     /// Reports a presented host key, without prompting.
-    fn saw(&self, _: &PresentedHostKey) {}
+    fn report_host_key(&self, _: &PresentedHostKey) {}
 }
 
 /// A prompter for non-interactive use: any login that needs input fails.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Nobody;
+pub struct NoPrompter;
 
-impl Prompter for Nobody {
+impl Prompter for NoPrompter {
     fn ask(&self, _: &Prompt) -> Option<Reply> {
         None
     }

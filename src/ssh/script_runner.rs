@@ -9,7 +9,7 @@ use ssh2::Channel;
 use zeroize::Zeroizing;
 
 use super::{
-    Answer, Call, HostError, Stream,
+    Call, HostError, ScriptOutput, Stream,
     channel_io::{self, Lines},
     frame::{self, Delimiter, Piece, Reader},
     session::SshSession,
@@ -84,11 +84,11 @@ impl ScriptRunner {
         calls: &[Call<'_>],
         first_index: usize,
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
+    ) -> Result<Vec<ScriptOutput>, HostError> {
         let base = self.readers[0].index();
         let frames: Vec<Zeroizing<Vec<u8>>> = (base..)
             .zip(calls)
-            .map(|(index, call)| frame::wrap(call.text, &Delimiter::new(&self.nonce, index)))
+            .map(|(index, call)| frame::wrap(call.script, &Delimiter::new(&self.nonce, index)))
             .collect();
         let mut unsent = frames.iter();
         let mut input: &[u8] = &[];
@@ -101,7 +101,7 @@ impl ScriptRunner {
                 let Some(frame) = unsent.next() else { break };
                 input = frame;
             }
-            let deadline = call_start + call.limit;
+            let deadline = call_start + call.timeout;
             let eof = channel_io::pump(
                 session,
                 &mut self.channel,
@@ -134,17 +134,18 @@ impl ScriptRunner {
                     reason: self.exit_reason(states.into_iter().nth(done)),
                 });
             }
-            let seconds = usize::try_from(call.limit.as_secs()).unwrap_or(usize::MAX);
+            let seconds = usize::try_from(call.timeout.as_secs()).unwrap_or(usize::MAX);
             if output_bytes
                 > MAX_OUTPUT_BYTES.saturating_add(MAX_OUTPUT_BYTES_PER_SEC.saturating_mul(seconds))
             {
                 return Err(HostError::Flooded);
             }
-            if let Some(late) = calls.get(done).filter(|call| call_start.elapsed() >= call.limit) {
-                return Err(HostError::TimedOut { after: late.limit });
+            if let Some(late) = calls.get(done).filter(|call| call_start.elapsed() >= call.timeout)
+            {
+                return Err(HostError::TimedOut { after: late.timeout });
             }
         }
-        Ok(states.into_iter().map(CallState::into_answer).collect())
+        Ok(states.into_iter().map(CallState::into_output).collect())
     }
 
     /// Explains why the shell exited, quoting its output if there is any.
@@ -192,11 +193,11 @@ impl CallState {
         }
     }
 
-    fn into_answer(self) -> Answer {
+    fn into_output(self) -> ScriptOutput {
         let [stdout, stderr] = self.lines.map(Lines::into_captured);
         let took =
             self.started_at.zip(self.ended_at).map(|(started_at, ended_at)| ended_at - started_at);
         let status = self.status.into_iter().flatten().next().unwrap_or(-1);
-        Answer { status, stdout, stderr, took: took.unwrap_or_default() }
+        ScriptOutput { status, stdout, stderr, duration: took.unwrap_or_default() }
     }
 }

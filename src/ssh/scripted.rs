@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, net::SocketAddr, time::Duration};
 
-use super::{Answer, Call, Host, HostError, Stream, Wire};
+use super::{ByteStream, Call, Host, HostError, ScriptOutput, Stream};
 
 /// Replies in order, and fails the test on an unexpected call or an unused reply.
 #[derive(Debug, Default)]
@@ -14,7 +14,7 @@ pub struct ScriptedHost {
 struct Reply {
     /// A substring that identifies the expected script.
     expected: String,
-    answer: Answer,
+    output: ScriptOutput,
 }
 
 impl ScriptedHost {
@@ -22,8 +22,8 @@ impl ScriptedHost {
     #[must_use]
     pub fn expect(mut self, part: &str, status: i32, stdout: &str) -> Self {
         let (stdout, stderr) = (stdout.to_owned(), String::new());
-        let answer = Answer { status, stdout, stderr, took: Duration::ZERO };
-        self.replies.push_back(Reply { expected: part.to_owned(), answer });
+        let answer = ScriptOutput { status, stdout, stderr, duration: Duration::ZERO };
+        self.replies.push_back(Reply { expected: part.to_owned(), output: answer });
         self
     }
 }
@@ -34,19 +34,19 @@ impl Host for ScriptedHost {
         &mut self,
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
+    ) -> Result<Vec<ScriptOutput>, HostError> {
         let mut answers = Vec::new();
         for (index, call) in calls.iter().enumerate() {
-            let text = String::from_utf8_lossy(call.text);
+            let text = String::from_utf8_lossy(call.script);
             let Some(reply) = self.replies.pop_front() else { panic!("unscripted: {text}") };
             assert!(text.contains(&reply.expected), "expected {:?}, got: {text}", reply.expected);
-            reply.answer.stdout.lines().for_each(|line| sink(index, Stream::Out, line));
-            answers.push(reply.answer);
+            reply.output.stdout.lines().for_each(|line| sink(index, Stream::Out, line));
+            answers.push(reply.output);
         }
         Ok(answers)
     }
 
-    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn Wire + '_>, HostError> {
+    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
         Err(HostError::Unreachable { to, reason: "scripted".to_owned() })
     }
 }

@@ -72,7 +72,7 @@ impl SshHost {
     /// If the server refuses the PTY or the shell.
     pub fn open_shell(mut self, size: Size) -> Result<Shell, HostError> {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-        let root = self.connected.user == "root";
+        let root = self.connection_info.user == "root";
         let sudo = if root { None } else { Some(SudoPromptFilter::new()?) };
         let session = &self.session;
         let mut channel = session.with_retry(REQUEST_TIMEOUT, ssh2::Session::channel_session)?;

@@ -34,7 +34,7 @@ pub(super) fn connect_host(
     } else {
         let name = (bare.to_owned(), port);
         let look_up = move || name.to_socket_addrs().map(Vec::from_iter);
-        match cancel.alone("name", DNS_TIMEOUT, look_up) {
+        match cancel.run_detached("name", DNS_TIMEOUT, look_up) {
             Some(found) => found.map_err(|e| not_resolved(e.to_string()))?,
             None if cancel.is_cancelled() => return Err(ConnectError::Cancelled),
             None => return Err(not_resolved("the name service does not answer".to_owned())),
@@ -55,7 +55,7 @@ fn connect(address: SocketAddr, cancel: &Cancel) -> Result<OwnedFd, ConnectError
     let connect_error = |e: io::Error| match e.kind() {
         ErrorKind::ConnectionRefused => ConnectError::Refused { address },
         ErrorKind::TimedOut => {
-            ConnectError::TimedOut { at: address.to_string(), after: CONNECT_TIMEOUT }
+            ConnectError::TimedOut { endpoint: address.to_string(), after: CONNECT_TIMEOUT }
         }
         _ => ConnectError::Unreachable { address, reason: e.to_string() },
     };

@@ -25,7 +25,7 @@ pub struct Settings {
     pub host: String,
     pub port: u16,
     pub user: String,
-    pub user_by: UserBy,
+    pub user_source: UserSource,
     /// Private key files, some of which may not exist.
     pub identities: Vec<PathBuf>,
     /// Use only the agent's keys that are also in `identities`.
@@ -46,9 +46,9 @@ pub struct Settings {
 
 /// The source of the login user name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum UserBy {
+pub enum UserSource {
     /// The user's name on this computer.
-    Computer,
+    LocalUser,
     /// An ssh configuration file.
     Config(PathBuf),
     /// The cluster file or the wizard.
@@ -57,10 +57,10 @@ pub enum UserBy {
 
 /// `ssh -G` failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`ssh -G {host}` fails, so ~/.ssh/config cannot be followed: {said}")]
+#[error("`ssh -G {host}` fails, so ~/.ssh/config cannot be followed: {message}")]
 pub struct ConfigError {
     host: String,
-    said: String,
+    message: String,
 }
 
 /// The supported options. `ssh -G` runs only if a configuration file uses one of them.
@@ -89,7 +89,7 @@ impl Settings {
             host: host.to_owned(),
             port: 22,
             user: local_user(),
-            user_by: UserBy::Computer,
+            user_source: UserSource::LocalUser,
             identities: ["id_rsa", "id_ecdsa", "id_ed25519"].iter().map(|f| ssh.join(f)).collect(),
             identities_only: false,
             agent: agent_from_env(),
@@ -108,7 +108,11 @@ impl Settings {
     ///
     /// # Errors
     /// If ssh cannot read its own configuration.
-    pub fn of(host: &str, user: Option<&str>, port: Option<u16>) -> Result<Self, ConfigError> {
+    pub fn for_host(
+        host: &str,
+        user: Option<&str>,
+        port: Option<u16>,
+    ) -> Result<Self, ConfigError> {
         Self::resolve(host, user, port, &Cancel::default())
     }
 
@@ -133,7 +137,8 @@ impl Settings {
         // read first.
         if settings.user != local_user() {
             let by_global = !may_set(&user_config, &["user"]) && may_set(&system_config, &["user"]);
-            settings.user_by = UserBy::Config(if by_global { system_config } else { user_config });
+            settings.user_source =
+                UserSource::Config(if by_global { system_config } else { user_config });
         }
         settings.user = user.map_or(settings.user, str::to_owned);
         settings.port = port.unwrap_or(settings.port);
@@ -145,13 +150,13 @@ impl Settings {
     ///
     /// # Errors
     /// If ssh cannot read its own configuration.
-    pub fn named(host: &str) -> Result<Option<Self>, ConfigError> {
-        let settings = Self::of(host, None, None)?;
+    pub fn for_alias(host: &str) -> Result<Option<Self>, ConfigError> {
+        let settings = Self::for_host(host, None, None)?;
         if settings.host != host {
             return Ok(Some(settings));
         }
         // A reserved name (RFC 2606) shows which settings come from `Host *`.
-        let wildcard = Self::of("nobody.invalid", None, None)?;
+        let wildcard = Self::for_host("nobody.invalid", None, None)?;
         let has_own_route =
             settings.jump != wildcard.jump || settings.proxy_command != wildcard.proxy_command;
         Ok(has_own_route.then_some(settings))
@@ -188,11 +193,12 @@ fn query_ssh(
     if let Some(port) = port {
         ssh.arg("-p").arg(port.to_string());
     }
-    let failed = |said: String| ConfigError { host: host.to_owned(), said };
+    let failed = |said: String| ConfigError { host: host.to_owned(), message: said };
     ssh.arg("--").arg(host).stdout(Stdio::piped()).stderr(Stdio::piped());
     let Ok(child) = ssh.spawn() else { return Ok(None) };
     let pid = Pid::from_child(&child);
-    let output = cancel.alone("ssh-config", SSH_CONFIG_TIMEOUT, move || child.wait_with_output());
+    let output =
+        cancel.run_detached("ssh-config", SSH_CONFIG_TIMEOUT, move || child.wait_with_output());
     let Some(output) = output else {
         // Killing the process also ends the thread that waits for it.
         let _ = kill_process(pid, Signal::KILL);
@@ -223,7 +229,7 @@ fn parse(original_host: &str, output: &str) -> Settings {
             _ => {}
         }
     }
-    let tokens = Tokens::of(original_host, &settings);
+    let tokens = Tokens::new(original_host, &settings);
     for (keyword, value) in lines() {
         let path = || tokens.path(value);
         let paths = || match value {
@@ -267,7 +273,7 @@ struct Tokens<'a> {
 }
 
 impl<'a> Tokens<'a> {
-    fn of(original_host: &'a str, settings: &Settings) -> Self {
+    fn new(original_host: &'a str, settings: &Settings) -> Self {
         Self {
             original_host,
             host: settings.host.clone(),
@@ -317,13 +323,13 @@ impl<'a> Tokens<'a> {
     }
 
     fn path(&self, text: &str) -> PathBuf {
-        in_home(&self.expand(text))
+        expand_tilde(&self.expand(text))
     }
 }
 
 /// Replaces `~` by the user's home directory.
 #[must_use]
-pub fn in_home(path: &str) -> PathBuf {
+pub fn expand_tilde(path: &str) -> PathBuf {
     let path = if path == "~" { "~/" } else { path };
     path.strip_prefix("~/").map_or_else(|| path.into(), |rest| home().join(rest))
 }
@@ -383,7 +389,7 @@ mod tests {
             host: "n1.lab".to_owned(),
             port: 2201,
             user: "etcd".to_owned(),
-            user_by: UserBy::Computer,
+            user_source: UserSource::LocalUser,
             identities: vec![home().join(".ssh/etcd@n1.lab"), "/k%1".into()],
             identities_only: true,
             agent: None,

@@ -8,12 +8,12 @@ use std::{
 };
 
 use super::{
-    Answer, Call, Cancel, Host, HostError, Stream, Upload, Wire,
-    connect::{ConnectError, Connected, HostSpec, RootBy},
+    ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, Upload,
+    connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
     host_keys,
-    keys::Keys,
+    keys::KeyCache,
     login,
-    prompt::{Nobody, Prompter},
+    prompt::{NoPrompter, Prompter},
     script_runner::{REQUEST_TIMEOUT, ScriptRunner},
     session::{SshSession, WaitError},
     socket::Proxy,
@@ -41,7 +41,7 @@ pub struct SshHost {
     _proxy: Option<Proxy>,
     spec: HostSpec,
     pub(super) sudo_password: Option<Secret>,
-    pub connected: Connected,
+    pub connection_info: ConnectionInfo,
 }
 
 impl SshHost {
@@ -52,7 +52,7 @@ impl SshHost {
     /// A [`ConnectError`] that names the failed stage and suggests a fix.
     pub fn connect(
         spec: &HostSpec,
-        keys: &Keys,
+        keys: &KeyCache,
         prompter: &dyn Prompter,
         cancel: &Cancel,
     ) -> Result<Self, ConnectError> {
@@ -67,29 +67,30 @@ impl SshHost {
             _proxy: logged_in.proxy,
             spec: spec.clone(),
             sudo_password: None,
-            connected: Connected {
+            connection_info: ConnectionInfo {
                 user: logged_in.user,
-                with: logged_in.with,
+                auth_method: logged_in.auth_method,
                 address: logged_in.address,
                 key_type: logged_in.key.algorithm().to_string(),
                 fingerprint: host_keys::fingerprint(&logged_in.key),
-                root: RootBy::Login,
-                took: Duration::ZERO,
+                root: RootAccess::Login,
+                duration: Duration::ZERO,
             },
         };
-        if ssh.connected.user != "root" {
+        if ssh.connection_info.user != "root" {
             ssh.sudo_runner = Some(ssh.open_sudo(prompter)?);
             let has_password = ssh.sudo_password.is_some();
-            ssh.connected.root = if has_password { RootBy::SudoPassword } else { RootBy::Sudo };
+            ssh.connection_info.root =
+                if has_password { RootAccess::SudoPassword } else { RootAccess::Sudo };
         }
         ssh.probe()?;
-        ssh.connected.took = started_at.elapsed();
+        ssh.connection_info.duration = started_at.elapsed();
         Ok(ssh)
     }
 
     /// Checks that scripts run on the node as root.
     fn probe(&mut self) -> Result<(), ConnectError> {
-        let call = Call { text: b"id -u", root: true, limit: REQUEST_TIMEOUT };
+        let call = Call { script: b"id -u", as_root: true, timeout: REQUEST_TIMEOUT };
         let answers = self.run(&[call], &mut |_, _, _| {}).map_err(|e| match e {
             HostError::Cancelled => ConnectError::Cancelled,
             other => ConnectError::NoShell(other),
@@ -98,20 +99,20 @@ impl SshHost {
             return Ok(());
         }
         let said = answers.first().map(|a| a.stdout.trim().to_owned()).unwrap_or_default();
-        let user = self.connected.user.clone();
-        Err(SudoError::Refused { user, said: format!("the user ID there is {said:?}, not 0") }
+        let user = self.connection_info.user.clone();
+        Err(SudoError::Refused { user, message: format!("the user ID there is {said:?}, not 0") }
             .into())
     }
 
     fn open_sudo(&mut self, prompter: &dyn Prompter) -> Result<ScriptRunner, SudoError> {
-        let (user, host) = (&self.connected.user, &self.spec.host);
+        let (user, host) = (&self.connection_info.user, &self.spec.host);
         sudo::open(&self.session, user, host, &mut self.sudo_password, prompter)
     }
 
     /// Opens another root shell with the cached password, to avoid prompting during a run.
     fn reopen_sudo(&mut self) -> Result<ScriptRunner, HostError> {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-        self.open_sudo(&Nobody).map_err(|error| match error {
+        self.open_sudo(&NoPrompter).map_err(|error| match error {
             SudoError::Host(error) => error,
             other => HostError::NoRoot(other.to_string()),
         })
@@ -140,8 +141,9 @@ impl SshHost {
         calls: &[Call<'_>],
         first_index: usize,
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
-        let needs_sudo = calls.iter().any(|call| call.root) && self.connected.user != "root";
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        let needs_sudo =
+            calls.iter().any(|call| call.as_root) && self.connection_info.user != "root";
         let cached = if needs_sudo { self.sudo_runner.take() } else { self.user_runner.take() };
         let mut runner = match cached {
             Some(runner) => runner,
@@ -170,14 +172,14 @@ impl Host for SshHost {
         &mut self,
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
+    ) -> Result<Vec<ScriptOutput>, HostError> {
         if self.session.half_sent.get() {
             let reason = "something was given up halfway to the machine".to_owned();
             return Err(HostError::Lost { reason });
         }
-        let root = self.connected.user == "root";
+        let root = self.connection_info.user == "root";
         let mut answers = Vec::with_capacity(calls.len());
-        for group in calls.chunk_by(|a, b| a.root == b.root || root) {
+        for group in calls.chunk_by(|a, b| a.as_root == b.as_root || root) {
             answers.extend(self.run_batch(group, answers.len(), sink)?);
         }
         Ok(answers)
@@ -189,7 +191,7 @@ impl Host for SshHost {
 
     fn upload(&mut self, file: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
-        let root = self.connected.user == "root";
+        let root = self.connection_info.user == "root";
         let receiver = if root { ScriptRunner::open(&self.session)? } else { self.reopen_sudo()? };
         let mut channel = receiver.into_channel();
         let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
@@ -198,7 +200,7 @@ impl Host for SshHost {
             let Some(mut runner) = cached.take() else { return Ok(()) };
             runner.run(
                 session,
-                &[Call { text: b"", root: true, limit: HEARTBEAT_TIMEOUT }],
+                &[Call { script: b"", as_root: true, timeout: HEARTBEAT_TIMEOUT }],
                 0,
                 &mut |_, _, _| (),
             )?;
@@ -209,7 +211,11 @@ impl Host for SshHost {
         result
     }
 
-    fn dial(&mut self, to: SocketAddr, timeout: Duration) -> Result<Box<dyn Wire + '_>, HostError> {
+    fn dial(
+        &mut self,
+        to: SocketAddr,
+        timeout: Duration,
+    ) -> Result<Box<dyn ByteStream + '_>, HostError> {
         let reason = "no address was given".to_owned();
         self.dial_all(&[to], timeout).pop().unwrap_or(Err(HostError::Unreachable { to, reason }))
     }
@@ -218,13 +224,14 @@ impl Host for SshHost {
         &mut self,
         to: &[SocketAddr],
         timeout: Duration,
-    ) -> Vec<Result<Box<dyn Wire + '_>, HostError>> {
+    ) -> Vec<Result<Box<dyn ByteStream + '_>, HostError>> {
         if let Err(error) = self.finish_pending_tunnel(timeout) {
             return vec![Err(error)];
         }
         let Self { session, pending_tunnel, no_forwarding, .. } = self;
         let session: &SshSession = session;
-        let mut dialed: Vec<Result<Box<dyn Wire + '_>, HostError>> = Vec::with_capacity(to.len());
+        let mut dialed: Vec<Result<Box<dyn ByteStream + '_>, HostError>> =
+            Vec::with_capacity(to.len());
         for &to in to {
             if !*no_forwarding {
                 match tunnel::open(session, &to.ip().to_string(), to.port(), timeout) {
@@ -238,7 +245,7 @@ impl Host for SshHost {
                         dialed.push(Err(HostError::Unreachable { to, reason }));
                         return dialed;
                     }
-                    Err(stop) => match tunnel::refused(stop, to) {
+                    Err(stop) => match tunnel::classify_open_error(stop, to) {
                         HostError::NoForwarding { .. } => *no_forwarding = true,
                         other => {
                             dialed.push(Err(other));
@@ -248,7 +255,7 @@ impl Host for SshHost {
                 }
             }
             let wire = tunnel::through_bash(session, to, timeout);
-            dialed.push(wire.map(|wire| Box::new(wire) as Box<dyn Wire>));
+            dialed.push(wire.map(|wire| Box::new(wire) as Box<dyn ByteStream>));
         }
         dialed
     }

@@ -25,26 +25,26 @@ pub enum SudoError {
     /// `requiretty` is set.
     #[error("sudo needs a terminal (requiretty); log in as root, or turn that off in sudoers")]
     NeedsTty,
-    #[error("sudo refuses {user}: {said}")]
+    #[error("sudo refuses {user}: {message}")]
     Refused {
         user: String,
         /// sudo's error message.
-        said: String,
+        message: String,
     },
     /// A password is needed, but prompting is unavailable.
     #[error(
         "sudo needs {user}'s password, and there is no terminal to ask for it; log in as root, or \
          give {user} NOPASSWD"
     )]
-    NobodyToAsk { user: String },
+    PasswordRequired { user: String },
     /// Three different wrong passwords.
     #[error("sudo rejected {user}'s password")]
-    Wrong { user: String },
+    WrongPassword { user: String },
     /// The server ran another program instead of the requested command (`ForceCommand`).
-    #[error("neither sudo nor a shell answers there; it says {said:?} and closes the connection")]
+    #[error("neither sudo nor a shell answers there; it says {output:?} and closes the connection")]
     NoShell {
         /// The program's first output line, sanitized.
-        said: String,
+        output: String,
     },
     /// The user declined to answer.
     #[error("no password was given for sudo")]
@@ -86,7 +86,7 @@ pub(super) fn open(
             }
         }
     }
-    Err(SudoError::Wrong { user: user.to_owned() })
+    Err(SudoError::WrongPassword { user: user.to_owned() })
 }
 
 /// The result of one sudo invocation.
@@ -196,10 +196,10 @@ fn password_line(
         secret
     } else {
         let (user, host) = (user.to_owned(), host.to_owned());
-        match prompter.ask(&Prompt::SudoPassword { user: user.clone(), host, again }) {
+        match prompter.ask(&Prompt::SudoPassword { user: user.clone(), host, is_retry: again }) {
             Some(Reply::Secret(secret)) => secret,
             Some(_) => return Err(SudoError::Declined),
-            None => return Err(SudoError::NobodyToAsk { user }),
+            None => return Err(SudoError::PasswordRequired { user }),
         }
     };
     let mut answer = Zeroizing::new(Vec::with_capacity(secret.reveal().len() + 1));
@@ -221,10 +221,10 @@ fn classify_failure(user: &str, status: Option<i32>, stderr: &[u8], stdout: &[u8
     }
     if status == Some(0) {
         let first = stdout.split(|&b| b == b'\n').next().unwrap_or_default();
-        return SudoError::NoShell { said: sanitize::line(first) };
+        return SudoError::NoShell { output: sanitize::line(first) };
     }
     let said = if last.is_empty() { "it says nothing".to_owned() } else { last };
-    SudoError::Refused { user: user.to_owned(), said }
+    SudoError::Refused { user: user.to_owned(), message: said }
 }
 
 #[cfg(test)]
@@ -234,7 +234,7 @@ mod tests {
     #[test]
     fn classifies_sudo_failures() {
         let refused =
-            |said: &str| SudoError::Refused { user: "eve".to_owned(), said: said.to_owned() };
+            |said: &str| SudoError::Refused { user: "eve".to_owned(), message: said.to_owned() };
         for (status, said, want) in [
             (Some(127), "env: 'sudo': No such file or directory\n", SudoError::Missing),
             (Some(1), "sudo: sorry, you must have a tty to run sudo\n", SudoError::NeedsTty),
@@ -244,7 +244,7 @@ mod tests {
                 refused("eve is not in the sudoers file."),
             ),
             (None, "", refused("it says nothing")),
-            (Some(0), "", SudoError::NoShell { said: "hello".to_owned() }),
+            (Some(0), "", SudoError::NoShell { output: "hello".to_owned() }),
         ] {
             assert_eq!(classify_failure("eve", status, said.as_bytes(), b"hello\n"), want);
         }

@@ -1,7 +1,7 @@
 //! Transfers files as base64 in scripts and their output. Using the node's existing shell makes
 //! root access, jump hosts and cancellation work as for any script.
 
-use super::{Answer, Call, Host, HostError, Stream};
+use super::{Call, Host, HostError, ScriptOutput, Stream};
 
 /// Base64 characters per line; an output line is limited to 4096 bytes.
 const LINE_WIDTH: usize = 4000;
@@ -20,7 +20,7 @@ pub fn fetch(
     call: Call<'_>,
     max_bytes: usize,
     sink: &mut dyn FnMut(usize),
-) -> Result<(Answer, Vec<Vec<u8>>), HostError> {
+) -> Result<(ScriptOutput, Vec<Vec<u8>>), HostError> {
     let (mut files, mut current, mut received) = (Vec::new(), String::new(), 0);
     let mut answers = host.run(&[call], &mut |_, stream, line| {
         if stream == Stream::Err {
@@ -29,7 +29,7 @@ pub fn fetch(
         if line == END_MARKER {
             // An endless stream of empty files would also exhaust memory.
             if files.len() < MAX_FILES_PER_SCRIPT {
-                files.push(decoded(&std::mem::take(&mut current)));
+                files.push(decode_base64(&std::mem::take(&mut current)));
             }
         } else if received <= max_bytes {
             received += line.len() / 4 * 3;
@@ -45,7 +45,7 @@ pub fn fetch(
 
 /// Encodes `bytes` as lines of base64, for a here-document.
 #[must_use]
-pub fn encoded(bytes: &[u8]) -> String {
+pub fn encode_base64(bytes: &[u8]) -> String {
     let all = openssl::base64::encode_block(bytes);
     let mut lines = String::with_capacity(all.len() + all.len() / LINE_WIDTH + 1);
     for line in all.as_bytes().chunks(LINE_WIDTH) {
@@ -57,7 +57,7 @@ pub fn encoded(bytes: &[u8]) -> String {
 
 /// Decodes base64 that has no line breaks; `None` if it is invalid.
 #[must_use]
-pub fn decoded(text: &str) -> Option<Vec<u8>> {
+pub fn decode_base64(text: &str) -> Option<Vec<u8>> {
     openssl::base64::decode_block(text).ok()
 }
 
@@ -69,13 +69,13 @@ mod tests {
     use crate::ssh::scripted::ScriptedHost;
 
     fn call() -> Call<'static> {
-        Call { text: b"give", root: true, limit: Duration::from_secs(1) }
+        Call { script: b"give", as_root: true, timeout: Duration::from_secs(1) }
     }
 
     #[test]
     fn binary_files_round_trip() {
         let bytes: Vec<u8> = (0..=255).cycle().take(9001).collect();
-        let output = format!("{}.\n{}.\n.\n!!\n.\n", encoded(&bytes), encoded(b"a"));
+        let output = format!("{}.\n{}.\n.\n!!\n.\n", encode_base64(&bytes), encode_base64(b"a"));
         assert!(output.lines().all(|line| line.len() <= LINE_WIDTH));
         let mut host = ScriptedHost::default().expect("give", 0, &output);
         let mut received = 0;
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn output_over_the_limit_is_dropped() {
-        let output = format!("{}.\n", encoded(&vec![7; 60_000]));
+        let output = format!("{}.\n", encode_base64(&vec![7; 60_000]));
         let mut host = ScriptedHost::default().expect("give", 0, &output);
         let (_, files) = fetch(&mut host, call(), 9000, &mut |_| ()).unwrap();
         assert!(files[0].len() < 9000 + LINE_WIDTH, "{}", files[0].len());

@@ -31,7 +31,7 @@ pub(super) fn open(
 }
 
 /// Classifies a failure to open a tunnel.
-pub(super) fn refused(stop: WaitError, to: SocketAddr) -> HostError {
+pub(super) fn classify_open_error(stop: WaitError, to: SocketAddr) -> HostError {
     match stop {
         WaitError::Failed(e) if e.message().contains("prohibited") => {
             HostError::NoForwarding { reason: reason(&e) }
@@ -47,7 +47,7 @@ pub(super) fn refused(stop: WaitError, to: SocketAddr) -> HostError {
 
 /// Connects to host $0 on port $1, prints $2, and relays bytes both ways. When either side closes,
 /// so does the other, and no process is left behind.
-const BASH: &str = "exec 3<>\"/dev/tcp/$0/$1\" || exit; printf %s \"$2\"; cat <&3 2>/dev/null & \
+const BASH_RELAY_SCRIPT: &str = "exec 3<>\"/dev/tcp/$0/$1\" || exit; printf %s \"$2\"; cat <&3 2>/dev/null & \
                     exec >&- 2>&-; cat >&3; kill %1";
 
 /// The limit on login output before the connection is established.
@@ -60,7 +60,7 @@ pub(super) fn through_bash(
     timeout: Duration,
 ) -> Result<Tunnel<'_>, HostError> {
     let (nonce, deadline) = (script_runner::nonce()?, Instant::now() + timeout);
-    let command = format!("exec bash -c '{BASH}' {} {} {nonce}", to.ip(), to.port());
+    let command = format!("exec bash -c '{BASH_RELAY_SCRIPT}' {} {} {nonce}", to.ip(), to.port());
     let mut channel = script_runner::exec(session, &command)?;
     // Unread data on stderr would hide the EOF.
     session.with_retry(timeout, |_| channel.handle_extended_data(ExtendedData::Merge))?;

@@ -70,7 +70,7 @@ pub(super) fn send(
     keep_lock: &mut dyn FnMut() -> Result<(), HostError>,
 ) -> Result<(), HostError> {
     let read_error = |error: io::Error| {
-        HostError::NotUploaded(format!("{} cannot be read: {error}", upload.from.display()))
+        HostError::UploadFailed(format!("{} cannot be read: {error}", upload.from.display()))
     };
     let mut file = File::open(upload.from).map_err(read_error)?;
     let marker = script_runner::nonce()?;
@@ -211,7 +211,7 @@ impl Receiver<'_> {
         let messages = stderr.split_once(&self.marker).map(|(_, messages)| messages.lines());
         let line = messages.and_then(|lines| lines.rev().find(|line| !line.trim().is_empty()));
         match line.map(|line| sanitize::line(line.as_bytes())) {
-            Some(line) => HostError::NotUploaded(line),
+            Some(line) => HostError::UploadFailed(line),
             None => HostError::Lost { reason: "the file was cut off on its way".to_owned() },
         }
     }

@@ -42,7 +42,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks =
         vec![directory, public_file(step, "ca", "Copy ca.pem", CA, &node.files.ca, node.facts)];
     if node.facts.etcd_runs() && node.facts.installed.is_some() && !node.facts.is_foreign() {
-        tasks.push(pair(node));
+        tasks.push(replace_pair(node));
     } else {
         tasks.extend([
             public_file(
@@ -75,29 +75,29 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 
 /// A task that replaces certificate and key at once. A running etcd reads both for each new connection, and
 /// refuses it if they do not match.
-fn pair(node: &NodeContext<'_>) -> Task {
-    let probe = same_content(CERT, &Digest::of(node.files.cert.as_bytes()))
-        + &open_to_all(CERT)
-        + &same_content(KEY, &node.files.key.digest)
-        + &closed_to_others(KEY);
+fn replace_pair(node: &NodeContext<'_>) -> Task {
+    let probe = probe_content(CERT, &Digest::of(node.files.cert.as_bytes()))
+        + &probe_world_readable(CERT)
+        + &probe_content(KEY, &node.files.key.digest)
+        + &probe_private(KEY);
     let key = format!("{}\n", node.files.key.placeholder());
     let change = format!(
         "set -e\n{}{}{}{}mv -f {} {CERT}\nmv -f {} {KEY}\n",
-        prepared(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)),
-        prepared(KEY, "root:etcd", "0640", |temp| cat(&key, temp)),
-        kept(CERT, node.facts),
-        kept(KEY, node.facts),
-        beside(CERT),
-        beside(KEY),
+        write_temp_file(CERT, "root:root", "0644", |temp| cat(&node.files.cert, temp)),
+        write_temp_file(KEY, "root:etcd", "0640", |temp| cat(&key, temp)),
+        back_up_existing(CERT, node.facts),
+        back_up_existing(KEY, node.facts),
+        temp_path(CERT),
+        temp_path(KEY),
     );
     Task::new(
         Step::Certificates,
         "certificate",
         "Replace kubernetes.pem and its key",
         Script::new(probe),
-        Script::new(change).with(node.files.key.clone()),
+        Script::new(change).with_inline_file(node.files.key.clone()),
     )
-    .undone_by(move_aside::take_away(CERT) + &move_aside::take_away(KEY))
+    .with_undo(move_aside::rename(CERT) + &move_aside::rename(KEY))
 }
 
 /// A task that copies a key, which only root can read.
@@ -107,11 +107,11 @@ fn private_file(step: Step, name: &str, path: &str, key: &LocalFile, facts: &Fac
         step,
         name,
         &format!("Copy {}, readable only by root", key.name),
-        Script::new(same_content(path, &key.digest) + &closed_to_others(path)),
-        Script::new(written(path, "root:root", "0600", facts, |temp| cat(&line, temp)))
-            .with(key.clone()),
+        Script::new(probe_content(path, &key.digest) + &probe_private(path)),
+        Script::new(write_atomically(path, "root:root", "0600", facts, |temp| cat(&line, temp)))
+            .with_inline_file(key.clone()),
     )
-    .undone_by(move_aside::take_away(path))
+    .with_undo(move_aside::rename(path))
 }
 
 /// A task that writes a world-readable file.
@@ -124,28 +124,34 @@ pub fn public_file(
     content: &str,
     facts: &Facts,
 ) -> Task {
-    let probe = same_content(path, &Digest::of(content.as_bytes())) + &open_to_all(path);
-    let change = written(path, "root:root", "0644", facts, |temp| cat(content, temp));
+    let probe = probe_content(path, &Digest::of(content.as_bytes())) + &probe_world_readable(path);
+    let change = write_atomically(path, "root:root", "0644", facts, |temp| cat(content, temp));
     Task::new(step, name, title, Script::new(probe), Script::new(change))
-        .undone_by(move_aside::take_away(path))
+        .with_undo(move_aside::rename(path))
 }
 
 /// Returns a script that writes a file atomically. The commands from `create` write a temporary
 /// file, which gets its final owner and mode, is synced, and is then renamed.
 #[must_use]
-pub fn written(
+pub fn write_atomically(
     path: &str,
     owner: &str,
     mode: &str,
     facts: &Facts,
     create: impl FnOnce(&str) -> String,
 ) -> String {
-    let (prepared, kept) = (prepared(path, owner, mode, create), kept(path, facts));
-    format!("set -e\n{prepared}{kept}mv -f {} {path}\n", beside(path))
+    let (prepared, kept) =
+        (write_temp_file(path, owner, mode, create), back_up_existing(path, facts));
+    format!("set -e\n{prepared}{kept}mv -f {} {path}\n", temp_path(path))
 }
 
-fn prepared(path: &str, owner: &str, mode: &str, create: impl FnOnce(&str) -> String) -> String {
-    let temp = beside(path);
+fn write_temp_file(
+    path: &str,
+    owner: &str,
+    mode: &str,
+    create: impl FnOnce(&str) -> String,
+) -> String {
+    let temp = temp_path(path);
     format!(
         "for old in {any}*; do [ -d \"/proc/${{old##*.}}\" ] || rm -f \"$old\"; done\n\
          {commands}\
@@ -157,14 +163,14 @@ fn prepared(path: &str, owner: &str, mode: &str, create: impl FnOnce(&str) -> St
     )
 }
 
-fn kept(path: &str, facts: &Facts) -> String {
-    if facts.has_file(path) { move_aside::keep_numbered(path) } else { String::new() }
+fn back_up_existing(path: &str, facts: &Facts) -> String {
+    if facts.has_file(path) { move_aside::back_up_numbered(path) } else { String::new() }
 }
 
 /// The temporary name of a file. It contains the shell's process ID, so that no two writers share it,
 /// and a file left by a killed writer can be recognized.
 #[must_use]
-pub fn beside(path: &str) -> String {
+pub fn temp_path(path: &str) -> String {
     let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
     format!("{dir}/.{name}.new.$$")
 }
@@ -175,7 +181,7 @@ fn cat(content: &str, temp: &str) -> String {
 
 /// Returns a probe that exits with 1 unless the file's SHA-256 is `digest`.
 #[must_use]
-pub fn same_content(path: &str, digest: &Digest) -> String {
+pub fn probe_content(path: &str, digest: &Digest) -> String {
     format!(
         "[ -f {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n\
          sum=$(sha256sum <{path})\n\
@@ -183,14 +189,14 @@ pub fn same_content(path: &str, digest: &Digest) -> String {
     )
 }
 
-fn closed_to_others(path: &str) -> String {
+fn probe_private(path: &str) -> String {
     format!(
         "mode=$(stat -c %a {path})\n\
          case $mode in *0) ;; *) echo \"{path} can be read by anyone: mode $mode\"; exit 1 ;; esac\n"
     )
 }
 
-pub(super) fn open_to_all(path: &str) -> String {
+pub(super) fn probe_world_readable(path: &str) -> String {
     format!(
         "mode=$(stat -c %a {path})\n\
          case $mode in *[4567]) ;; *) echo \"{path} cannot be read by etcd: mode $mode\"; exit 1 ;; esac\n"

@@ -6,7 +6,7 @@ pub mod etcdctl_profile;
 
 use super::{
     Facts, NodeContext, Script, Task,
-    certificates::{CA, CERT, CLIENT_KEY, KEY, written},
+    certificates::{CA, CERT, CLIENT_KEY, KEY, write_atomically},
     survey::facts::Data,
     task::script::fill,
 };
@@ -18,26 +18,26 @@ const STEP: Step = Step::Configure;
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
-    data_aside(node).into_iter().chain(permissions(node)).chain(files).collect()
+    move_foreign_data(node).into_iter().chain(permissions(node)).chain(files).collect()
 }
 
 pub(super) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {
-    [data_dir::made(node.cluster), key(node.facts)]
+    [data_dir::create(node.cluster), key_permissions(node.facts)]
 }
 
-pub(super) fn data_aside(node: &NodeContext<'_>) -> Option<Task> {
+pub(super) fn move_foreign_data(node: &NodeContext<'_>) -> Option<Task> {
     node.facts.foreign_data(node.cluster).map(|data| {
         let removed = match data {
-            Data::Of(member, cluster) if cluster == node.facts.cluster(node.cluster) => {
+            Data::Member(member, cluster) if cluster == node.facts.cluster(node.cluster) => {
                 Some(member)
             }
             _ => None,
         };
-        data_dir::aside(node.cluster, node.facts.cluster(node.cluster), removed)
+        data_dir::move_aside(node.cluster, node.facts.cluster(node.cluster), removed)
     })
 }
 
-fn key(facts: &Facts) -> Task {
+fn key_permissions(facts: &Facts) -> Task {
     let keys =
         if facts.etcd.client_ca.is_some() { format!("{KEY} {CLIENT_KEY}") } else { KEY.to_owned() };
     let probe = fill(
@@ -46,18 +46,20 @@ fn key(facts: &Facts) -> Task {
     );
     let change = format!("set -e\nchown root:etcd {keys}\nchmod 0640 {keys}\n");
     Task::new(STEP, "key", "Let etcd read its key", Script::new(probe), Script::new(change))
-        .undone_by(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
+        .with_undo(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 
 pub(super) fn settings(node: &NodeContext<'_>) -> Task {
     let path = env_file::PATH;
     let probe = format!(
         "[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n{read} {path} | {compared}",
-        read = env_file::READ,
-        compared = env_file::compared(node, "is:        ", &[]),
+        read = env_file::READ_COMMAND,
+        compared = env_file::compare_command(node, "is:        ", &[]),
     );
-    let change = env_file::note_removed(node.facts)
-        + &written(path, "root:root", "0644", node.facts, |temp| env_file::written(node, temp));
+    let change = env_file::record_removed_keys(node.facts)
+        + &write_atomically(path, "root:root", "0644", node.facts, |temp| {
+            env_file::write_script(node, temp)
+        });
     Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(probe), Script::new(change))
-        .undone_by(format!("[ -e {path} ] || exit 0\n{}", env_file::taken_back(node.facts)))
+        .with_undo(format!("[ -e {path} ] || exit 0\n{}", env_file::remove_managed(node.facts)))
 }

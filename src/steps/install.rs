@@ -8,8 +8,8 @@ pub mod tarball;
 
 use std::time::Duration;
 
-pub use self::apt::progress;
-use self::peer_copy::Donation;
+pub use self::apt::parse_progress;
+use self::peer_copy::PeerCopy;
 use super::{NodeContext, Script, Task, preflight::obstacles, task::move_aside};
 use crate::event::Step;
 
@@ -17,55 +17,55 @@ use crate::event::Step;
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
-    tasks.extend(node.facts.donated.iter().filter_map(peer_copy::file));
+    tasks.extend(node.facts.peer_copies.iter().filter_map(peer_copy::copy_file));
     // The unit of a running member is replaced only during its guarded restart.
     let is_serving = node.is_member() && node.facts.running.is_some();
-    if obstacles::unit_in_the_way(node.cluster, node.facts) && !is_serving {
-        tasks.push(own_unit_aside());
+    if obstacles::has_conflicting_unit(node.cluster, node.facts) && !is_serving {
+        tasks.push(move_user_unit_aside());
     }
     if let Some(version) = node.facts.release(node.cluster) {
-        tasks.extend(node.facts.dpkg_broken.then(apt::mended));
+        tasks.extend(node.facts.dpkg_broken.then(apt::repair_dpkg));
         tasks.extend(tarball::tasks(node, version));
         return tasks;
     }
     tasks.push(drop_in::task(node));
     // Masked first, because finishing an interrupted installation starts etcd, too.
-    tasks.push(apt::held_back());
+    tasks.push(apt::mask_unit());
     if node.facts.dpkg_broken {
-        tasks.push(apt::mended());
+        tasks.push(apt::repair_dpkg());
     }
-    let copy_tasks = node.facts.donated.iter().find_map(|copy| match copy {
-        Donation::Packages { from, debs } => Some(peer_copy::packages(from, debs)),
-        Donation::File { .. } => None,
+    let copy_tasks = node.facts.peer_copies.iter().find_map(|copy| match copy {
+        PeerCopy::Packages { from, debs } => Some(peer_copy::receive_packages(from, debs)),
+        PeerCopy::File { .. } => None,
     });
     if let Some(copy_tasks) = copy_tasks {
         tasks.extend(copy_tasks);
     } else {
-        if node.facts.installed.is_none() && !node.facts.has_lists {
-            tasks.push(apt::lists());
+        if node.facts.installed.is_none() && !node.facts.has_apt_lists {
+            tasks.push(apt::update_lists());
         }
-        tasks.push(apt::packages(node.facts));
+        tasks.push(apt::install_packages(node.facts));
     }
-    tasks.push(apt::released(Step::Install));
+    tasks.push(apt::unmask_unit(Step::Install));
     tasks
 }
 
 /// Moves the user's own `etcd.service` aside, if they agreed.
-fn own_unit_aside() -> Task {
-    let path = obstacles::UNIT;
+fn move_user_unit_aside() -> Task {
+    let path = obstacles::LOCAL_UNIT_PATH;
     let probe = format!(
         "[ ! -e {path} ] || [ {path} -ef /dev/null ] || {{ echo '{path} is there'; exit 1; }}\n"
     );
     let change = format!(
         "systemctl stop etcd\nsystemctl disable etcd 2>/dev/null\nset -e\n{}systemctl daemon-reload\n",
-        move_aside::take_away(path)
+        move_aside::rename(path)
     );
     Task::new(
         Step::Install,
         "unit-aside",
         "Move the other etcd.service aside",
         Script::new(probe),
-        Script::new(change).within(Duration::from_mins(2)),
+        Script::new(change).with_timeout(Duration::from_mins(2)),
     )
-    .and_learns()
+    .with_resurvey()
 }

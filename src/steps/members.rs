@@ -29,7 +29,7 @@ pub struct Host<'a> {
 
 impl Host<'_> {
     /// Defines `$own`, the member's client URL, and `$members`, the output of `member list`.
-    fn members(&self) -> String {
+    fn preamble(&self) -> String {
         format!(
             "{}own={}\nmembers=$(ctl $own member list) || exit 1\n",
             quorum_check::functions(self.cluster, self.facts),
@@ -38,7 +38,7 @@ impl Host<'_> {
     }
 
     fn task(&self, name: &str, title: &str, probe: &str, change: &str) -> Task {
-        let script = |script: &str| Script::new(self.members() + script).within(TIMEOUT);
+        let script = |script: &str| Script::new(self.preamble() + script).with_timeout(TIMEOUT);
         Task::new(Step::Members, name, title, script(probe), script(change))
     }
 }
@@ -132,14 +132,14 @@ up=$(answering {id})
 /// Updates a member's peer URL. The others cannot reach the member until it listens on the new URL,
 /// so they need a quorum without it.
 #[must_use]
-pub fn update(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> Task {
+pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> Task {
     let probe = format!(
         "echo \"$members\" | awk -F', ' '$1 == \"{id}\" && $4 == \"{url}\" {{ found = 1 }} END {{ exit !found }}' ||\n\
          \x20 {{ echo 'member {id} has another peer URL'; exit 1; }}\n"
     );
     let address = Address::in_url(url);
-    let listens =
-        address.map_or("false".to_owned(), |address| quorum_check::listens(address, PEER_PORT));
+    let listens = address
+        .map_or("false".to_owned(), |address| quorum_check::is_listening(address, PEER_PORT));
     let change = format!(
         r#"{COUNT_HEALTHY_VOTERS}all=$(voters | wc -l)
 if [ "$all" -gt 2 ] && ! {listens}; then
@@ -265,19 +265,19 @@ esac
         let host = host(&cluster, &facts);
         let dir = tempfile::tempdir().unwrap();
         let task = promote(&host, MemberId(3), "c");
-        assert_eq!(run(dir.path(), &task.holds.text).0, 0, "it votes");
+        assert_eq!(run(dir.path(), &task.probe.text).0, 0, "it votes");
         fs::write(dir.path().join("etcdctl.learner"), "").unwrap();
-        assert_eq!(run(dir.path(), &task.holds.text).0, 1);
+        assert_eq!(run(dir.path(), &task.probe.text).0, 1);
         assert_eq!(run(dir.path(), &task.change.text).2, "member promote 3");
         // The probe of `add` passes once the peer URL is in the member list.
         let mut new = cluster.members[1].clone();
         new.address = "10.0.0.3".parse().unwrap();
-        assert_eq!(run(dir.path(), &add(&host, &new).holds.text).0, 0);
+        assert_eq!(run(dir.path(), &add(&host, &new).probe.text).0, 0);
         new.address = "10.0.0.4".parse().unwrap();
-        assert_eq!(run(dir.path(), &add(&host, &new).holds.text).0, 1);
+        assert_eq!(run(dir.path(), &add(&host, &new).probe.text).0, 1);
         assert!(add(&host, &new).change.text.contains("--learner"));
         let probe_status =
-            |url| run(dir.path(), &update(&host, MemberId(3), "c", url).holds.text).0;
+            |url| run(dir.path(), &update_peer_url(&host, MemberId(3), "c", url).probe.text).0;
         assert_eq!(
             (probe_status("https://10.0.0.3:2380"), probe_status("https://10.0.0.4:2380")),
             (0, 1)

@@ -31,16 +31,16 @@ pub struct NodeLock {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
     /// The holder's connection is gone, but its last script is still running.
-    pub ends: bool,
+    pub disconnected: bool,
     /// Measured by the node's clock.
-    pub since: Duration,
-    pub by: NodeLock,
+    pub held_for: Duration,
+    pub owner: NodeLock,
 }
 
 impl NodeLock {
     /// Returns a script that locks the node, or prints the current holder and fails.
     #[must_use]
-    pub fn take(&self) -> Script {
+    pub fn acquire(&self) -> Script {
         self.render(LOCK_SCRIPT, LOCK_FILE)
     }
 
@@ -52,13 +52,14 @@ impl NodeLock {
     }
 
     fn render(&self, text: &str, file: &str) -> Script {
-        let identity = [self.user.as_str(), &self.host, self.cluster.as_str()].map(word).join(" ");
+        let identity =
+            [self.user.as_str(), &self.host, self.cluster.as_str()].map(sanitize_field).join(" ");
         let text = fill(
             text,
             &[
                 ("FILE", &quote(file)),
                 ("QUIET", &IDLE_TIMEOUT_SECS),
-                ("RUN", &quote(&word(&self.run))),
+                ("RUN", &quote(&sanitize_field(&self.run))),
                 ("WHO", &quote(&identity)),
             ],
         );
@@ -67,15 +68,15 @@ impl NodeLock {
 }
 
 /// Makes a value safe to use as a field of the space-separated lock file.
-fn word(text: &str) -> String {
+fn sanitize_field(text: &str) -> String {
     let sanitize = |c: char| if c.is_alphanumeric() || ".-_@\\".contains(c) { c } else { '_' };
     let word: String = text.chars().take(64).map(sanitize).collect();
     if word.is_empty() { "unknown".to_owned() } else { word }
 }
 
-/// Parses the lock's holder from the output of [`NodeLock::take`].
+/// Parses the lock's holder from the output of [`NodeLock::acquire`].
 #[must_use]
-pub fn holder(output: &str) -> Option<Holder> {
+pub fn parse_holder(output: &str) -> Option<Holder> {
     let fields: Vec<_> = output.lines().next_back()?.split_whitespace().collect();
     let [state, run, since, identity @ ..] = fields.as_slice() else { return None };
     let (user, host, cluster) = match identity {
@@ -85,9 +86,9 @@ pub fn holder(output: &str) -> Option<Holder> {
     };
     let (run, user, host) = ((*run).to_owned(), user.to_owned(), host.to_owned());
     Some(Holder {
-        ends: *state == "ends",
-        since: Duration::from_secs(since.parse().unwrap_or_default()),
-        by: NodeLock { run, user, host, cluster },
+        disconnected: *state == "ends",
+        held_for: Duration::from_secs(since.parse().unwrap_or_default()),
+        owner: NodeLock { run, user, host, cluster },
     })
 }
 
@@ -151,9 +152,9 @@ mod tests {
         assert_eq!(first.run(&take(&ours)), "0.\n", "a run may take what it has");
         let mut second = Connection::new();
         let output = second.run(&take(&theirs));
-        let holder = holder(output.strip_suffix("1.\n").unwrap()).unwrap();
-        assert!(!holder.ends);
-        assert_eq!(holder.by, NodeLock { host: "lap_top".to_owned(), ..ours.clone() });
+        let holder = parse_holder(output.strip_suffix("1.\n").unwrap()).unwrap();
+        assert!(!holder.disconnected);
+        assert_eq!(holder.owner, NodeLock { host: "lap_top".to_owned(), ..ours.clone() });
 
         // The run reconnects before the node notices that the first connection is lost.
         let mut reconnected = Connection::new();

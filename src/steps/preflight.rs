@@ -11,7 +11,7 @@ use super::{
     configure::{env_file, etcdctl_profile},
     install::apt_cache,
     reconcile::Role,
-    survey::facts::{Data, Reach},
+    survey::facts::{Data, PortState},
 };
 use crate::{
     cluster::{Digest, EtcdVersion, Member},
@@ -20,42 +20,42 @@ use crate::{
 };
 
 /// The free space needed to install and start etcd.
-pub(super) const DISK_LEAST: u64 = 300 << 10;
+pub(super) const MIN_FREE_KIB: u64 = 300 << 10;
 /// Less free space gets a warning, because etcd's default quota is 2 GB.
-const DISK_LITTLE: u64 = 2 << 20;
+const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 
 /// Runs all preflight checks for one node.
 #[must_use]
-pub fn node(node: &NodeContext<'_>) -> Vec<Finding> {
+pub fn check_node(node: &NodeContext<'_>) -> Vec<Finding> {
     let checks = [
-        system(node),
-        name(node),
-        address(node),
-        disk(node),
-        lock(node),
-        candidate(node),
-        client_ca(node),
-        reach(node),
+        check_os(node),
+        check_hostname(node),
+        check_address(node),
+        check_disk(node),
+        check_apt_lock(node),
+        check_apt_candidate(node),
+        check_client_ca(node),
+        check_peer_ports(node),
         foreign_data(node),
         foreign_files(node),
         data_elsewhere(node),
     ];
     let obstacles = obstacles::findings(node);
-    checks.into_iter().flatten().chain(obstacles).chain(ports(node)).collect()
+    checks.into_iter().flatten().chain(obstacles).chain(check_ports(node)).collect()
 }
 
 fn node_finding(node: &NodeContext<'_>, key: &str, values: &[(&str, &dyn Display)]) -> Finding {
     found(key, Some(&node.member.name), values)
 }
 
-fn system(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_os(node: &NodeContext<'_>) -> Option<Finding> {
     if matches!(node.facts.os.as_str(), "debian" | "ubuntu") {
         return None;
     }
     Some(node_finding(node, "no-debian", &[("system", &node.facts.system())]))
 }
 
-fn name(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_hostname(node: &NodeContext<'_>) -> Option<Finding> {
     if node.facts.hostname == node.member.name.as_str() {
         return None;
     }
@@ -72,7 +72,7 @@ fn name(node: &NodeContext<'_>) -> Option<Finding> {
     Some(node_finding(node, "other-hostname", &[("hostname", &node.facts.hostname)]))
 }
 
-fn address(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_address(node: &NodeContext<'_>) -> Option<Finding> {
     if node.facts.addresses.is_empty() || node.facts.addresses.contains(&node.member.address.ip()) {
         return None;
     }
@@ -84,17 +84,17 @@ fn address(node: &NodeContext<'_>) -> Option<Finding> {
     ))
 }
 
-fn disk(node: &NodeContext<'_>) -> Option<Finding> {
-    let (free, _) = node.facts.disk.as_ref().filter(|(free, _)| *free < DISK_LITTLE)?;
+fn check_disk(node: &NodeContext<'_>) -> Option<Finding> {
+    let (free, _) = node.facts.disk.as_ref().filter(|(free, _)| *free < RECOMMENDED_FREE_KIB)?;
     let space = match free >> 10 {
         0 => "no disk space left".to_owned(),
         free => format!("only {free} MB free"),
     };
     Some(if apt_cache::cleaning_helps(node.facts) {
-        let cache_mb = node.facts.apt_cache >> 10;
+        let cache_mb = node.facts.apt_cache_kib >> 10;
         node_finding(node, "apt-cache-full", &[("space", &space), ("cache_mb", &cache_mb)])
-    } else if *free < DISK_LEAST {
-        let largest = node.facts.largest.iter();
+    } else if *free < MIN_FREE_KIB {
+        let largest = node.facts.largest_dirs.iter();
         let dir = node.cluster.data_dir.display();
         Finding {
             evidence: largest.map(|(kib, path)| format!("{} MB in {path}", kib >> 10)).collect(),
@@ -105,12 +105,12 @@ fn disk(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
-fn lock(node: &NodeContext<'_>) -> Option<Finding> {
-    let (pid, name) = node.facts.lock.as_ref()?;
+fn check_apt_lock(node: &NodeContext<'_>) -> Option<Finding> {
+    let (pid, name) = node.facts.apt_lock.as_ref()?;
     Some(node_finding(node, "apt-locked", &[("program", name), ("pid", pid)]))
 }
 
-fn ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
+fn check_ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
     let main_pid = node.facts.unit.get("MainPID");
     let member = node.facts.process.as_ref().filter(|_| node.is_member());
     let others = node.facts.listeners.iter().filter(move |(pid, _)| {
@@ -119,8 +119,8 @@ fn ports(node: &NodeContext<'_>) -> impl Iterator<Item = Finding> {
     others.map(|(pid, name)| node_finding(node, "port-taken", &[("program", name), ("pid", pid)]))
 }
 
-fn candidate(node: &NodeContext<'_>) -> Option<Finding> {
-    if node.facts.installed.is_some() || node.facts.offered.is_some() || !node.facts.has_lists {
+fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Finding> {
+    if node.facts.installed.is_some() || node.facts.offered.is_some() || !node.facts.has_apt_lists {
         return None;
     }
     Some(match node.facts.obstacles.pinned.first() {
@@ -130,17 +130,18 @@ fn candidate(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
-fn client_ca(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_client_ca(node: &NodeContext<'_>) -> Option<Finding> {
     let version = node.facts.installed.or(node.facts.offered)?;
     let is_unsupported = node.facts.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
     is_unsupported.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
 }
 
-fn reach(node: &NodeContext<'_>) -> Option<Finding> {
-    let is_blocked = |result: &Reach| matches!(result, Reach::Timeout | Reach::Unreachable);
+fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
+    let is_blocked =
+        |result: &PortState| matches!(result, PortState::Timeout | PortState::Unreachable);
     let blocked: Vec<_> = node
         .facts
-        .reach
+        .peer_ports
         .iter()
         .filter(|(_, result)| is_blocked(result))
         .map(|(to, _)| to.to_string())
@@ -165,9 +166,9 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
     let data = node
         .facts
         .foreign_data(node.cluster)
-        .filter(|_| !node.facts.aside_agreed && !harmless && !in_cluster)?;
+        .filter(|_| !node.facts.may_move_aside && !harmless && !in_cluster)?;
     let owner = match data {
-        Data::Of(member, cluster) => format!("member {member} of cluster {cluster}"),
+        Data::Member(member, cluster) => format!("member {member} of cluster {cluster}"),
         Data::Unknown => "an unknown cluster".to_owned(),
     };
     let (key, state) = if node.facts.etcd_runs() {
@@ -193,14 +194,14 @@ fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
-    let others = other_files(node);
+    let others = conflicting_files(node);
     let existing = node.facts.existing.as_ref();
     // Never suggest moving aside the files of an etcd that is in use.
     if others.is_empty()
-        || node.facts.aside_agreed
+        || node.facts.may_move_aside
         || node.is_member() && node.facts.is_foreign()
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
-        || node.facts.others_etcd(node.cluster).is_some()
+        || node.facts.foreign_etcd(node.cluster).is_some()
     {
         return None;
     }
@@ -210,17 +211,17 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
 
 /// Returns the paths that `--move-aside` would rename, the data directory first.
 #[must_use]
-pub fn in_the_way(node: &NodeContext<'_>) -> Vec<String> {
+pub fn conflicting_paths(node: &NodeContext<'_>) -> Vec<String> {
     let data =
         node.facts.foreign_data(node.cluster).map(|_| node.cluster.data_dir.display().to_string());
-    let unit =
-        obstacles::unit_in_the_way(node.cluster, node.facts).then(|| obstacles::UNIT.to_owned());
-    data.into_iter().chain(unit).chain(other_files(node)).collect()
+    let unit = obstacles::has_conflicting_unit(node.cluster, node.facts)
+        .then(|| obstacles::LOCAL_UNIT_PATH.to_owned());
+    data.into_iter().chain(unit).chain(conflicting_files(node)).collect()
 }
 
 /// Returns the expected digests of the files that are replaced as a whole. The env file is compared
 /// setting by setting instead.
-pub(super) fn whole_files(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)> {
+pub(super) fn expected_digests(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)> {
     let mut files = vec![
         (CA, Digest::of(node.files.ca.as_bytes())),
         (CERT, Digest::of(node.files.cert.as_bytes())),
@@ -239,11 +240,11 @@ pub(super) fn whole_files(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)>
 
 /// Returns the existing files whose content differs from the plan, except those that quorate wrote
 /// and can replace without asking.
-fn other_files(node: &NodeContext<'_>) -> Vec<String> {
-    let wanted = whole_files(node);
+fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
+    let wanted = expected_digests(node);
     let differs = |(path, sum): &&(&str, Digest)| {
         node.facts.files.get(*path).is_some_and(|actual| actual != sum.as_str())
-            && !node.facts.ours.contains(*path)
+            && !node.facts.managed_files.contains(*path)
     };
     // A member's old certificates belong to this cluster, so replacing them is a renewal.
     let role = node.facts.existing.as_ref().map(|existing| existing.role(&node.member.name));
@@ -265,7 +266,7 @@ fn other_files(node: &NodeContext<'_>) -> Vec<String> {
 
 /// Summarizes the survey for display. A pinned upstream release counts as the offered version.
 #[must_use]
-pub fn seen(node: &NodeContext<'_>) -> NodeSeen {
+pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let release = node.files.etcd.version;
     let mut present = Vec::new();
     present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
@@ -273,7 +274,7 @@ pub fn seen(node: &NodeContext<'_>) -> NodeSeen {
     present.extend(node.facts.data.map(|data| {
         match (node.facts.foreign_data(node.cluster), data) {
             (None, _) => "this cluster's data".to_owned(),
-            (Some(_), Data::Of(_, cluster)) => format!("data of cluster {cluster}"),
+            (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
             (Some(_), Data::Unknown) => "unknown data".to_owned(),
         }
     }));

@@ -18,11 +18,11 @@ mod tasks;
 use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::{
-    describe::{COSTS, costs, describe, summary},
-    existing::{Existing, Role},
+    describe::{COST_FINDING_IDS, costs, describe, summary},
+    existing::{ExistingCluster, Role},
     file_version::FileVersion,
     findings::{LocalNames, findings, reason},
-    observe::addresses_to_ask,
+    observe::addresses_to_query,
     preflight::{findings as preflight, ignored_settings},
     restart_member::{explain_failure, reset},
     round::{Stage, stages},
@@ -64,7 +64,7 @@ pub struct Inputs<'a> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assessment {
     /// `None`: no node belongs to the file's cluster.
-    pub existing: Option<Arc<Existing>>,
+    pub existing: Option<Arc<ExistingCluster>>,
     pub observed: Observed,
     pub request: plan::Request,
     pub rules: Rules,
@@ -78,17 +78,18 @@ impl Assessment {
     /// Also adds the existing cluster to each node's facts, as its tasks depend on that.
     pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, Facts>) -> Self {
         let locked = inputs.known.map(|known| known.cluster);
-        let existing = Existing::of(inputs.cluster, all, locked).map(Arc::new);
+        let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
         for facts in all.values_mut() {
             facts.existing.clone_from(&existing);
         }
-        let observer = observe::Observer { inputs, all, existing: existing.as_deref() };
-        let serving = existing.as_ref().and_then(|existing| existing::serving(all, existing.id));
+        let observer = observe::Observer { inputs, facts: all, existing: existing.as_deref() };
+        let serving =
+            existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));
         let known = serving.map(|etcd| KnownCluster {
             cluster: etcd.cluster,
             members: etcd.members.clone(),
             index: Some(etcd.index),
-            file: Some(FileVersion::seen(inputs.digest, all)),
+            file: Some(FileVersion::with_newest_serial(inputs.digest, all)),
         });
         let file = FileVersion::next(inputs.digest, all);
         Self {

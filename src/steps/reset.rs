@@ -18,33 +18,38 @@ const STEP: Step = Step::Reset;
 /// an interrupted reset would look like a member that has lost its data.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
-    let unmask = apt::released(STEP).and_learns();
-    let mut tasks =
-        vec![stopped(), unmask, disabled(), etcdctl_profile::reset(), settings(node.facts)];
+    let unmask = apt::unmask_unit(STEP).with_resurvey();
+    let mut tasks = vec![
+        stop_etcd(),
+        unmask,
+        disable_etcd(),
+        etcdctl_profile::reset(),
+        remove_settings(node.facts),
+    ];
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
     let files = [("key", KEY), ("certificate", CERT), ("ca", CA)];
-    tasks.extend(files.map(|(name, path)| file(name, path)));
+    tasks.extend(files.map(|(name, path)| move_file_aside(name, path)));
     let clients =
         [("client-key", CLIENT_KEY), ("client-cert", CLIENT_CERT), ("client-ca", CLIENT_CA)];
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
-    tasks.extend(clients.map(|(name, path)| file(name, path)));
+    tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
     tasks.extend(tarball::reset(node.cluster, node.facts));
     tasks.extend(node.facts.has_state_dir.then(super::reconcile::reset));
-    if node.facts.request.packages {
-        tasks.push(packages());
+    if node.facts.request.remove_packages {
+        tasks.push(remove_packages());
     }
     tasks
 }
 
-fn stopped() -> Task {
+fn stop_etcd() -> Task {
     let probe = "state=$(systemctl is-active etcd)\n\
                  case $state in inactive|failed|unknown) ;; *) echo \"etcd is $state\"; exit 1 ;; esac\n";
     Task::new(STEP, "stopped", "Stop etcd", Script::new(probe), {
-        Script::new("systemctl stop etcd\n").within(Duration::from_secs(100))
+        Script::new("systemctl stop etcd\n").with_timeout(Duration::from_secs(100))
     })
 }
 
-fn disabled() -> Task {
+fn disable_etcd() -> Task {
     let probe = "[ \"$(systemctl is-enabled etcd 2>/dev/null)\" != enabled ] || \
                  { echo 'etcd starts at boot'; exit 1; }\n";
     Task::new(
@@ -56,24 +61,24 @@ fn disabled() -> Task {
     )
 }
 
-fn settings(facts: &Facts) -> Task {
-    let change = Script::new(env_file::taken_back(facts));
-    let probe = Script::new(env_file::has_none_of_ours(facts));
+fn remove_settings(facts: &Facts) -> Task {
+    let change = Script::new(env_file::remove_managed(facts));
+    let probe = Script::new(env_file::probe_unconfigured(facts));
     Task::new(STEP, "settings", "Move the settings aside", probe, change)
 }
 
-fn file(name: &str, path: &str) -> Task {
+fn move_file_aside(name: &str, path: &str) -> Task {
     Task::new(
         STEP,
         name,
         &format!("Move {path} aside"),
         Script::new(format!("[ ! -e {path} ] || {{ echo '{path} is there'; exit 1; }}\n")),
-        Script::new(move_aside::take_away(path)),
+        Script::new(move_aside::rename(path)),
     )
 }
 
-fn packages() -> Task {
-    let names = apt::REMOVED;
+fn remove_packages() -> Task {
+    let names = apt::PACKAGES;
     let probe = format!(
         "for p in {names}; do\n\
          \x20 [ \"$(dpkg-query -W -f '${{db:Status-Status}}' $p 2>/dev/null)\" != installed ] || \
@@ -81,6 +86,6 @@ fn packages() -> Task {
          done\n"
     );
     Task::new(STEP, "packages", "Remove the packages", Script::new(probe), {
-        Script::new(apt::removed()).within(Duration::from_mins(5))
+        Script::new(apt::remove_script()).with_timeout(Duration::from_mins(5))
     })
 }

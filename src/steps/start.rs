@@ -18,9 +18,9 @@ use super::{
     configure::{data_dir, env_file},
     install::{drop_in, tarball},
     task::script::fill,
-    verify::{DENIALS, Question},
+    verify::{DENIALS, Query},
 };
-use crate::{event::Step, plan::Kind};
+use crate::{event::Step, plan::ChangeKind};
 
 /// Sets `$ActiveState` and `$MainPID` with a single call to systemd.
 const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
@@ -30,10 +30,10 @@ const READ_RELEASE_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,Sub
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// The name of the task whose probe detects whether etcd needs a start or a restart.
-pub const STARTED: &str = "started";
+pub const START_TASK: &str = "started";
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
-/// machine, the probe of [`STARTED`] can run in between.
+/// machine, the probe of [`START_TASK`] can run in between.
 #[must_use]
 pub fn await_environment() -> Script {
     Script::new(format!(
@@ -45,10 +45,10 @@ pub fn await_environment() -> Script {
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     // Enabling the unit is slow, so it overlaps with the leader election.
-    vec![loaded(), started(node), enabled(), ready(node)]
+    vec![reload_units(), start_etcd(node), enable_etcd(), await_quorum(node)]
 }
 
-pub(super) fn loaded() -> Task {
+pub(super) fn reload_units() -> Task {
     // systemd does not notice the first drop-in of a unit by itself.
     let probe = format!(
         "case $(systemctl show etcd -p NeedDaemonReload,DropInPaths) in\n\
@@ -74,8 +74,8 @@ pub(super) fn loaded() -> Task {
 ///
 /// A normal start comes first, to detect that there is a quorum after all or the member was
 /// removed.
-pub(super) fn alone(node: &NodeContext<'_>) -> Task {
-    let read = Question::Read.etcdctl(node.member.address, client_pair(&node.facts.etcd));
+pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
+    let read = Query::Read.etcdctl(node.member.address, client_pair(&node.facts.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
     let probe = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
@@ -92,11 +92,11 @@ pub(super) fn alone(node: &NodeContext<'_>) -> Task {
         "alone",
         "Let it forget the other members",
         Script::new(probe),
-        Script::new(change).within(restart_guard::LIMIT),
+        Script::new(change).with_timeout(restart_guard::TIMEOUT),
     )
 }
 
-pub(super) fn enabled() -> Task {
+pub(super) fn enable_etcd() -> Task {
     let probe = "state=$(systemctl is-enabled etcd 2>/dev/null)\n\
                  [ \"$state\" = enabled ] || \
                  { echo \"etcd is ${state:-unknown} at boot, should be enabled\"; exit 1; }\n";
@@ -109,14 +109,14 @@ pub(super) fn enabled() -> Task {
         // reloads. With `--no-reload`, `systemctl status` would still print "disabled".
         Script::new("SYSTEMCTL_SKIP_SYSV=1 systemctl enable etcd\n"),
     )
-    .undone_by("systemctl disable etcd\n")
+    .with_undo("systemctl disable etcd\n")
 }
 
 /// The probe compares the process's environment with the plan, because a unit started before its
 /// settings were written is active but misconfigured. etcd also reads the CA file only at startup.
 ///
 /// Settings overridden by another environment file are skipped, since no restart would change them.
-pub(super) fn started(node: &NodeContext<'_>) -> Task {
+pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
     let (is_release, executable) =
@@ -154,8 +154,8 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
         &[
             ("READ_UNIT", &READ_UNIT),
             ("CHECK_EXECUTABLE", &executable_check),
-            ("COMPARE_SETTINGS", &env_file::compared(node, "runs with: ", &overridden)),
-            ("CHECK_REMOVED_SETTINGS", &env_file::runs_with_removed()),
+            ("COMPARE_SETTINGS", &env_file::compare_command(node, "runs with: ", &overridden)),
+            ("CHECK_REMOVED_SETTINGS", &env_file::probe_removed_keys()),
             ("CHECK_CAS", &ca_checks),
             ("CHECK_RESTARTED", &restart_check),
         ],
@@ -164,16 +164,14 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
     let first = node.cluster.asked_first().map(|first| &first.name);
     let wal_check = if first == Some(&node.member.name) {
         // etcd responds to peers once it has queried them itself, and then creates its WAL.
-        format!(" &&\n    {}", data_dir::has_log(node.cluster))
+        format!(" &&\n    {}", data_dir::has_wal(node.cluster))
     } else {
         String::new()
     };
     // A member may have come up since it was observed, unless there is no quorum that it could be part of.
-    let may_be_serving = node
-        .facts
-        .stage
-        .as_ref()
-        .is_none_or(|stage| !matches!(stage.kind, Kind::StartQuorum | Kind::BringBackAddress));
+    let may_be_serving = node.facts.stage.as_ref().is_none_or(|stage| {
+        !matches!(stage.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
+    });
     let not_restarting = if is_release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
     let is_running = format!(r#"[ "$(readlink "/proc/$MainPID/exe")" = {executable} ]{wal_check}"#);
     // The script uses `restart`, because `start` would leave a running etcd with its old settings.
@@ -184,29 +182,33 @@ pub(super) fn started(node: &NodeContext<'_>) -> Task {
             ("READ_UNIT", &if is_release { READ_RELEASE_UNIT } else { READ_UNIT }),
             (
                 "RESTART_IF_SERVING",
-                &if may_be_serving { restart_guard::if_serving(node) } else { String::new() },
+                &if may_be_serving {
+                    restart_guard::restart_if_serving(node)
+                } else {
+                    String::new()
+                },
             ),
-            ("AWAIT_OLD_PROCESS", &restart_guard::old_one_ends(node.facts)),
+            ("AWAIT_OLD_PROCESS", &restart_guard::await_old_process(node.facts)),
             ("NOT_FAILED", &format!("[ \"$ActiveState\" != failed ]{not_restarting}")),
             ("IS_RUNNING", &is_running),
         ],
     );
     Task::new(
         Step::Start,
-        STARTED,
+        START_TASK,
         "Start etcd, without waiting",
         Script::new(probe),
-        Script::new(change).within(restart_guard::LIMIT),
+        Script::new(change).with_timeout(restart_guard::TIMEOUT),
     )
-    .undone_by("systemctl stop etcd\n")
+    .with_undo("systemctl stop etcd\n")
     .after(first.filter(|first| **first != node.member.name).cloned())
 }
 
-fn ready(node: &NodeContext<'_>) -> Task {
+fn await_quorum(node: &NodeContext<'_>) -> Task {
     let probe = format!(
         "state=$(systemctl is-active etcd)\n\
          [ \"$state\" = active ] || {{ echo \"etcd is $state\"; exit 1; }}\n{}",
-        env_file::says_joined(node.member)
+        env_file::probe_joined(node.member)
     );
     // `systemctl start` joins the pending start job, and returns once etcd is ready.
     // An upstream release's unit has no start timeout of its own.
@@ -215,12 +217,12 @@ fn ready(node: &NodeContext<'_>) -> Task {
     } else {
         "systemctl start etcd || exit 1\n"
     };
-    let change = format!("{start}{}", env_file::say_joined(node.member));
+    let change = format!("{start}{}", env_file::mark_joined(node.member));
     Task::new(
         Step::Start,
         "ready",
         "Wait for a quorum",
         Script::new(probe),
-        Script::new(change).within(READY_TIMEOUT),
+        Script::new(change).with_timeout(READY_TIMEOUT),
     )
 }

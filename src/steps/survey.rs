@@ -10,13 +10,13 @@ use super::{
     Script,
     configure::{data_dir, env_file, etcdctl_profile},
     install::tarball,
-    preflight::DISK_LEAST,
+    preflight::MIN_FREE_KIB,
     reconcile::STATE_DIR,
     task::script::{fill, quote},
 };
 use crate::cluster::{Cluster, Member};
 
-const TEXT: &str = include_str!("survey.sh");
+const TEMPLATE: &str = include_str!("survey.sh");
 
 /// Builds the survey script for `member`. Its output parses into [`super::Facts`].
 #[must_use]
@@ -29,19 +29,19 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         .collect();
     let dir = quote(&cluster.data_dir.to_string_lossy()).into_owned();
     let text = fill(
-        TEXT,
+        TEMPLATE,
         &[
             ("PEERS", &peers.join(" ")),
-            ("NOBODYS", &wal::nobodys(&dir)),
+            ("NOBODYS", &wal::no_data_condition(&dir)),
             ("DATA", &dir),
-            ("KNOWN", &data_dir::KNOWN),
-            ("EFFECTIVE", &format!("{} {}", env_file::READ, env_file::PATH)),
-            ("READ", &env_file::READ),
-            ("LEAST", &DISK_LEAST),
+            ("KNOWN", &data_dir::ALLOWED_ENTRIES),
+            ("EFFECTIVE", &format!("{} {}", env_file::READ_COMMAND, env_file::PATH)),
+            ("READ", &env_file::READ_COMMAND),
+            ("LEAST", &MIN_FREE_KIB),
             ("STATE", &STATE_DIR),
-            ("MARK", &env_file::MARK),
-            ("UNIT", &tarball::BEGINS),
-            ("OURS", &etcdctl_profile::is_ours()),
+            ("MARK", &env_file::KEY_LIST_PREFIX),
+            ("UNIT", &tarball::UNIT_HEADER),
+            ("OURS", &etcdctl_profile::profile_is_managed()),
         ],
     );
     Script::new(text)

@@ -21,7 +21,7 @@ pub const OUTDATED: i32 = 10;
 
 /// Whether a probe's exit status means that the node needs no repair.
 #[must_use]
-pub fn works(status: i32) -> bool {
+pub fn probe_passed(status: i32) -> bool {
     matches!(status, 0 | OUTDATED)
 }
 
@@ -33,11 +33,11 @@ pub struct Task {
     pub title: String,
     /// A read-only script that exits with 0 if the task is done, and otherwise prints the
     /// difference. See also [`OUTDATED`].
-    pub holds: Script,
+    pub probe: Script,
     pub change: Script,
     pub undo: Option<Script>,
     /// Whether to survey the node again after the change, because later tasks depend on the result.
-    pub learns: bool,
+    pub resurvey: bool,
     /// The member that begins the same task first.
     pub after: Option<MemberName>,
 }
@@ -48,20 +48,20 @@ impl Task {
     pub fn new(step: Step, name: &str, title: &str, probe: Script, change: Script) -> Self {
         let id = TaskId::new(step, name);
         let title = title.to_owned();
-        Self { id, title, holds: probe, change, undo: None, learns: false, after: None }
+        Self { id, title, probe, change, undo: None, resurvey: false, after: None }
     }
 
     /// Adds an undo script.
     #[must_use]
-    pub fn undone_by(mut self, undo: impl Into<String>) -> Self {
+    pub fn with_undo(mut self, undo: impl Into<String>) -> Self {
         self.undo = Some(Script::new(undo));
         self
     }
 
     /// Requests a new survey of the node after the change.
     #[must_use]
-    pub fn and_learns(mut self) -> Self {
-        self.learns = true;
+    pub fn with_resurvey(mut self) -> Self {
+        self.resurvey = true;
         self
     }
 
@@ -78,7 +78,7 @@ impl Task {
         TaskPlan {
             id: self.id.clone(),
             title: self.title.clone(),
-            holds: self.holds.text.clone(),
+            holds: self.probe.text.clone(),
             change: self.change.text.clone(),
             undo: self.undo.as_ref().map(|u| u.text.clone()),
         }
@@ -88,7 +88,7 @@ impl Task {
 /// The files to copy to a node. Certificates are public and embedded in the scripts. Keys are
 /// represented only by their path, size and digest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Material {
+pub struct NodeFiles {
     /// The CA certificate, as it is written on the node.
     pub ca: String,
     /// The member's certificate, as it is written on the node.
@@ -100,12 +100,12 @@ pub struct Material {
     /// The release archives to upload, by architecture (such as `amd64`).
     pub archives: Arc<BTreeMap<String, LocalFile>>,
     /// Present if clients have a separate CA.
-    pub client: Option<ClientMaterial>,
+    pub client: Option<ClientFiles>,
 }
 
 /// The files that a node needs to connect to etcd when clients have a separate CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClientMaterial {
+pub struct ClientFiles {
     /// The clients' CA certificate.
     pub ca: String,
     /// The client certificate that the node itself uses.
@@ -113,13 +113,13 @@ pub struct ClientMaterial {
     pub key: LocalFile,
 }
 
-impl Material {
+impl NodeFiles {
     /// Returns placeholders, for a `plan` that has no certificates to read yet.
     #[must_use]
-    pub fn assumed(path: PathBuf, etcd: Arc<Etcd>) -> Self {
+    pub fn placeholder(path: PathBuf, etcd: Arc<Etcd>) -> Self {
         let name = "kubernetes-key.pem".to_owned();
         let key = LocalFile { path, name, bytes: 0, digest: Digest::of(b"") };
-        let client = etcd.client_ca.is_some().then(|| ClientMaterial {
+        let client = etcd.client_ca.is_some().then(|| ClientFiles {
             ca: "(client-ca.pem)\n".to_owned(),
             cert: "(client.pem)\n".to_owned(),
             key: LocalFile { name: "client-key.pem".to_owned(), ..key.clone() },
@@ -137,12 +137,12 @@ impl Material {
 
 /// Returns the tasks for a user who performs the step by hand, in order.
 #[must_use]
-pub fn by_hand(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+pub fn manual_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     if step == Step::Verify {
-        return vec![verify::by_hand()];
+        return vec![verify::manual_task()];
     }
     // No lesson asks for the drop-in; the next `up` adds it.
-    tasks(step, node).into_iter().filter(|task| task.id.name != drop_in::TASK).collect()
+    tasks(step, node).into_iter().filter(|task| task.id.name != drop_in::TASK_NAME).collect()
 }
 
 /// Returns a step's tasks for a node, in order. Preflight and verify have none.

@@ -15,16 +15,16 @@ use super::{Script, Task, configure::etcdctl_profile::PROFILE};
 use crate::{cluster::EtcdVersion, event::Step};
 
 pub use self::{
-    findings::{findings, may_drill, sees_all},
+    findings::{findings, has_key_access, may_drill},
     paths::PathFault,
-    question::{Question, larger_than_a_packet},
+    question::{Query, pad_beyond_mtu},
 };
 
 /// The key used for the test write.
 pub const KEY: &str = "quorate/proof";
 /// A marker in `MemberSeen::errors`: etcd's authentication denies the member's certificate access
 /// to the test key.
-pub const USERS: &str = "authentication is enabled";
+pub const AUTH_ENABLED: &str = "authentication is enabled";
 /// A marker in `MemberSeen::errors`: only `etcdctl` works. That is healthy, but rules out a
 /// drill.
 pub const NO_GATEWAY: &str = "the JSON gateway is not available";
@@ -35,7 +35,7 @@ pub const OLD_CA: &str = "the cluster still uses another CA";
 /// The manual version of this step: the user writes a value, which needs a quorum. It does not
 /// check the other members, so automatic runs never use it.
 #[must_use]
-pub fn by_hand() -> Task {
+pub fn manual_task() -> Task {
     let probe = format!(
         ". {PROFILE}\n\
          value=$(etcdctl get {KEY} --print-value-only) || exit 1\n\
@@ -99,7 +99,7 @@ pub fn status_has_alarms(version: EtcdVersion) -> bool {
     clippy::cast_sign_loss,
     reason = "small and non-negative"
 )]
-pub fn fsync(metrics: &str) -> Option<(u64, u64)> {
+pub fn fsync_p99(metrics: &str) -> Option<(u64, u64)> {
     const BUCKET: &str = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"";
     // Counts are floats, printed like 1.234567e+06 from a million up.
     let buckets: Vec<(f64, f64)> = metrics

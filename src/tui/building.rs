@@ -12,7 +12,7 @@ use crate::screen::{Exit, Model, Msg, PageId, view};
 ///
 /// # Errors
 /// If the terminal cannot be set up or written to.
-pub fn while_building(
+pub fn show_build_progress(
     session: &mut Session,
     mut model: Model,
     work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
@@ -23,9 +23,9 @@ pub fn while_building(
         thread::Builder::new().name("build".to_owned()).spawn(move || {
             let result = work(&mut |percent, doing| {
                 // The send fails once the screen is closed.
-                drop(messages.send(Msg::Building { percent, doing }));
+                drop(messages.send(Msg::BuildProgress { percent, task: doing }));
             });
-            drop(messages.send(Msg::Built(result)));
+            drop(messages.send(Msg::BuildFinished(result)));
         })?;
         Ok(())
     };

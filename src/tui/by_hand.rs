@@ -23,7 +23,7 @@ const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 pub struct ShellOpener {
     /// The cluster as planned.
     pub cluster: Arc<Cluster>,
-    pub connect: Arc<SshConnector>,
+    pub connector: Arc<SshConnector>,
 }
 
 /// An open shell; dropping it ends the shell.
@@ -37,20 +37,20 @@ impl OpenShell {
         messages: &SyncSender<Msg>,
     ) -> io::Result<Self> {
         let member = opener.cluster.member(node).ok_or(io::ErrorKind::NotFound)?.clone();
-        let connect = Arc::clone(&opener.connect);
+        let connect = Arc::clone(&opener.connector);
         let size = Size { cols, rows };
-        let (mut diagnosis, mut last_seen) = (ShellDiagnosis::of(node.clone()), BTreeMap::new());
+        let (mut diagnosis, mut last_seen) = (ShellDiagnosis::new(node.clone()), BTreeMap::new());
         let sender = messages.clone();
         let emit = move |event| match event {
             ShellEvent::Opened => true,
             ShellEvent::Output(bytes) => {
-                let findings = diagnosis.read(&bytes);
+                let findings = diagnosis.feed(&bytes);
                 let fresh = findings.into_iter().filter(|f| {
                     let last = last_seen.insert(f.id.clone(), Instant::now());
                     last.is_none_or(|seen_at| seen_at.elapsed() > DEDUP_WINDOW)
                 });
                 // Show the output first, then the explanation.
-                let all = std::iter::once(Msg::Shell(bytes)).chain(fresh.map(Msg::Overheard));
+                let all = std::iter::once(Msg::Shell(bytes)).chain(fresh.map(Msg::ShellFinding));
                 all.into_iter().all(|msg| sender.send(msg).is_ok())
             }
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),

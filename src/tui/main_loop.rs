@@ -40,7 +40,7 @@ pub(crate) fn run<B: Backend>(
             (dirty, has_input, last_draw) = (false, false, Some(Instant::now()));
             continue;
         }
-        let first = match (dirty, model.still_for()) {
+        let first = match (dirty, model.redraw_after()) {
             (true, _) => inbox.recv_timeout(wait),
             (false, Some(timeout)) => inbox.recv_timeout(timeout),
             (false, None) => inbox.recv().map_err(RecvTimeoutError::from),

@@ -43,7 +43,7 @@ impl Prompter for ScreenPrompter {
         reply.recv().ok()
     }
 
-    fn saw(&self, key: &PresentedHostKey) {
+    fn report_host_key(&self, key: &PresentedHostKey) {
         // The send fails once the screen is closed.
         drop(self.0.send(Question(Request::HostKey(key.clone()))));
     }
@@ -56,7 +56,7 @@ pub struct PrompterSlot(Mutex<Option<Arc<dyn Prompter>>>);
 
 impl PrompterSlot {
     /// Replaces the prompter that receives questions.
-    pub fn to(&self, prompter: Option<Arc<dyn Prompter>>) {
+    pub fn set(&self, prompter: Option<Arc<dyn Prompter>>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = prompter;
     }
 }
@@ -68,10 +68,10 @@ impl Prompter for PrompterSlot {
         current?.ask(prompt)
     }
 
-    fn saw(&self, key: &PresentedHostKey) {
+    fn report_host_key(&self, key: &PresentedHostKey) {
         let current = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(current) = current {
-            current.saw(key);
+            current.report_host_key(key);
         }
     }
 }
@@ -96,16 +96,16 @@ impl Prompter for GatedPrompter {
         self.enabled.load(Ordering::SeqCst).then(|| self.screen.ask(prompt))?
     }
 
-    fn saw(&self, key: &PresentedHostKey) {
-        self.screen.saw(key);
+    fn report_host_key(&self, key: &PresentedHostKey) {
+        self.screen.report_host_key(key);
     }
 }
 
 /// The questions on the screen that have no answer yet.
 #[derive(Clone, Default)]
-pub(crate) struct Pending(Arc<Mutex<BTreeMap<u64, SyncSender<Reply>>>>);
+pub(crate) struct PendingPrompts(Arc<Mutex<BTreeMap<u64, SyncSender<Reply>>>>);
 
-impl Pending {
+impl PendingPrompts {
     pub(crate) fn answer(&self, id: u64, reply: Reply) {
         let waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&id);
         // The thread that asked may have given up.
@@ -127,16 +127,16 @@ impl Pending {
 /// Forwards questions to the main loop, on its own thread.
 pub(crate) fn forward(
     questions: Receiver<Question>,
-    pending: Pending,
+    pending: PendingPrompts,
     messages: SyncSender<Msg>,
 ) -> io::Result<()> {
     thread::Builder::new().name("questions".to_owned()).spawn(move || {
         for (id, question) in (0..).zip(questions) {
             let msg = match question.0 {
-                Request::HostKey(key) => Msg::KeySeen(key),
+                Request::HostKey(key) => Msg::HostKey(key),
                 Request::Prompt(ask, answer) => {
                     pending.add(id, answer);
-                    Msg::Asked { id, ask }
+                    Msg::Prompt { id, prompt: ask }
                 }
             };
             if messages.send(msg).is_err() {

@@ -17,7 +17,7 @@ use crate::{
     },
     screen::{
         Effect, Exit, Model, Msg,
-        replay::{self, SeekResult, State, StateUpdate, inside::Opened},
+        replay::{self, SeekResult, State, StateUpdate, inside::LoadedReplay},
         view,
     },
 };
@@ -31,27 +31,27 @@ const READ_AHEAD_EVENTS: usize = 10_000;
 
 /// The settings of a replay.
 #[derive(Clone, Debug, Default)]
-pub struct Showing {
+pub struct ReplayOptions {
     pub narration: Narration,
     /// Longer pauses are cut to this, in milliseconds.
-    pub idle: Option<u64>,
+    pub max_idle_ms: Option<u64>,
     /// In percent of the original speed.
-    pub speed: u32,
+    pub speed_percent: u32,
     /// Pause at the start of each chapter.
-    pub stops: bool,
+    pub pause_at_chapters: bool,
     /// The log is still being written.
-    pub follows: bool,
+    pub follow: bool,
     /// The key of the chapter to begin with, instead of the start.
-    pub from: Option<String>,
+    pub start_chapter: Option<String>,
 }
 
-impl Showing {
+impl ReplayOptions {
     fn timeline(&self, reader: &RunLogReader) -> (Timeline, Vec<(Chapter, Option<String>)>) {
-        let idle = self.idle.filter(|_| !self.follows);
+        let idle = self.max_idle_ms.filter(|_| !self.follow);
         let timeline = Timeline::new(reader.gaps(), reader.end_ms(), idle);
-        let mut chapters = self.narration.told(reader.chapters());
+        let mut chapters = self.narration.annotate(reader.chapters());
         for (chapter, _) in &mut chapters {
-            chapter.ms = timeline.shown(chapter.ms);
+            chapter.ms = timeline.to_playback_ms(chapter.ms);
         }
         (timeline, chapters)
     }
@@ -65,14 +65,14 @@ pub fn replay(
     session: &mut Session,
     model: Model,
     mut reader: RunLogReader,
-    showing: &Showing,
+    showing: &ReplayOptions,
 ) -> io::Result<Exit> {
     let (state, run, mut events) = initial_state(&reader, showing)?;
-    let (follows, stops, position_ms) = (state.follows, state.stops, state.run_ms());
+    let (follows, stops, position_ms) = (state.following, state.pause_at_chapters, state.run_ms());
     let mut model = replay::open(model, state, run, !stops);
     let notes = reader.notes().join(" ");
-    if !notes.is_empty() && !follows && reader.whole() {
-        model.said = Some(notes);
+    if !notes.is_empty() && !follows && reader.is_fully_indexed() {
+        model.notice = Some(notes);
     }
     let (seek_tx, seek_rx) = channel();
     let showing = showing.clone();
@@ -89,7 +89,7 @@ pub fn replay(
         Ok(())
     };
     session.show(&mut model, view, start_threads, |effect, _| {
-        if let Effect::Wind { to_ms } = effect {
+        if let Effect::Seek { to_ms } = effect {
             // The send fails once the thread has ended.
             let _ = seek_tx.send(to_ms);
         }
@@ -99,27 +99,30 @@ pub fn replay(
 /// Builds the initial state of a replay.
 fn initial_state(
     reader: &RunLogReader,
-    showing: &Showing,
+    showing: &ReplayOptions,
 ) -> io::Result<(State, RunState, Events)> {
-    let follows = showing.follows && reader.ended().is_none();
+    let follows = showing.follow && reader.ended().is_none();
     let (timeline, chapters) = showing.timeline(reader);
-    let from = showing.from.as_ref().and_then(|from| chapters.iter().find(|(c, _)| c.key == *from));
+    let from = showing
+        .start_chapter
+        .as_ref()
+        .and_then(|from| chapters.iter().find(|(c, _)| c.key == *from));
     let at = match from {
-        _ if follows => timeline.length(),
+        _ if follows => timeline.duration_ms(),
         from => from.map_or(0, |(chapter, _)| chapter.ms),
     };
     let begins_ms = reader.events(0).next_ms()?.unwrap_or_default();
-    let (run, mut events) = reader.seek(timeline.run(at).max(begins_ms));
+    let (run, mut events) = reader.seek(timeline.to_run_ms(at).max(begins_ms));
     let next_ms = events.next_ms()?;
-    let (speed, stops) = (showing.speed, showing.stops && !follows);
+    let (speed, stops) = (showing.speed_percent, showing.pause_at_chapters && !follows);
     let state = State {
         timeline,
-        begins_ms,
+        first_event_ms: begins_ms,
         chapters,
-        at,
+        position_ms: at,
         speed,
-        stops,
-        follows,
+        pause_at_chapters: stops,
+        following: follows,
         next_ms,
         ..State::default()
     };
@@ -129,7 +132,7 @@ fn initial_state(
 /// Starts the thread for a replay inside another screen. The returned sender takes seek positions,
 /// in milliseconds since the run began.
 pub(super) fn spawn_embedded(
-    open: impl FnOnce() -> Result<(RunLogReader, Showing), String> + Send + 'static,
+    open: impl FnOnce() -> Result<(RunLogReader, ReplayOptions), String> + Send + 'static,
     messages: SyncSender<Msg>,
 ) -> io::Result<Sender<u64>> {
     let (seek_tx, seek_rx) = channel();
@@ -138,15 +141,15 @@ pub(super) fn spawn_embedded(
             let (state, run, events) =
                 initial_state(&reader, &showing).map_err(|e| e.to_string())?;
             let position_ms = state.run_ms();
-            Ok((Box::new(Opened { state, run }), reader, (position_ms, events), showing))
+            Ok((Box::new(LoadedReplay { state, run }), reader, (position_ms, events), showing))
         });
         // `None` only means that the screen is closed.
         let _ = match opened {
             Ok((opened, mut reader, events, showing)) => messages
-                .send(Msg::Opened(Ok(opened)))
+                .send(Msg::ReplayLoaded(Ok(opened)))
                 .ok()
                 .and_then(|()| serve_seeks(&mut reader, events, &showing, &seek_rx, &messages)),
-            Err(error) => messages.send(Msg::Opened(Err(error))).ok(),
+            Err(error) => messages.send(Msg::ReplayLoaded(Err(error))).ok(),
         };
     })?;
     Ok(seek_tx)
@@ -157,7 +160,7 @@ pub(super) fn spawn_embedded(
 fn serve_seeks(
     reader: &mut RunLogReader,
     (mut position_ms, mut events): (u64, Events),
-    showing: &Showing,
+    showing: &ReplayOptions,
     seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<()> {
@@ -166,35 +169,35 @@ fn serve_seeks(
         let mut batch = Vec::new();
         let incremental = to_ms >= position_ms && read_until(&mut events, to_ms, &mut batch);
         let how = if incremental {
-            StateUpdate::On(batch)
+            StateUpdate::Apply(batch)
         } else {
             let (run, rest) = reader.seek(to_ms);
             events = rest;
-            StateUpdate::Anew(Box::new(run))
+            StateUpdate::Replace(Box::new(run))
         };
         position_ms = to_ms;
         let next_ms = events.next_ms().ok().flatten();
-        messages.send(Msg::Sought(Box::new(SeekResult { to_ms, how, next_ms }))).ok()?;
+        messages.send(Msg::SeekDone(Box::new(SeekResult { to_ms, update: how, next_ms }))).ok()?;
     }
 }
 
 /// Returns the next seek position, reading more of the log while waiting.
 fn next_seek(
     reader: &mut RunLogReader,
-    showing: &Showing,
+    showing: &ReplayOptions,
     seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<u64> {
-    while !reader.whole() {
+    while !reader.is_fully_indexed() {
         match seek_rx.try_recv() {
             Ok(to_ms) => return Some(to_ms),
             Err(TryRecvError::Disconnected) => return None,
             Err(TryRecvError::Empty) => reader.read_more(READ_AHEAD_EVENTS).ok()?,
         }
-        if reader.whole() {
+        if reader.is_fully_indexed() {
             let (timeline, chapters) = showing.timeline(reader);
             let notes = reader.notes().join(" ");
-            messages.send(Msg::Grown { timeline, chapters, goes_on: false, notes }).ok()?;
+            messages.send(Msg::LogExtended { timeline, chapters, running: false, notes }).ok()?;
         }
     }
     seek_rx.recv().ok()
@@ -215,7 +218,7 @@ fn read_until(events: &mut Events, to_ms: u64, batch: &mut Vec<Stamped>) -> bool
 fn follow(
     reader: &mut RunLogReader,
     events: &mut Events,
-    showing: &Showing,
+    showing: &ReplayOptions,
     seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<()> {
@@ -224,17 +227,19 @@ fn follow(
             Err(RecvTimeoutError::Disconnected) => return None,
             Ok(_) | Err(RecvTimeoutError::Timeout) => {}
         }
-        if !reader.grow().ok()? {
+        if !reader.refresh().ok()? {
             continue;
         }
         let (timeline, chapters) = showing.timeline(reader);
         let goes_on = reader.ended().is_none();
-        messages.send(Msg::Grown { timeline, chapters, goes_on, notes: String::new() }).ok()?;
+        messages
+            .send(Msg::LogExtended { timeline, chapters, running: goes_on, notes: String::new() })
+            .ok()?;
         let mut batch = Vec::new();
         while !read_until(events, u64::MAX, &mut batch) {}
         let result =
-            SeekResult { to_ms: reader.end_ms(), how: StateUpdate::On(batch), next_ms: None };
-        messages.send(Msg::Sought(Box::new(result))).ok()?;
+            SeekResult { to_ms: reader.end_ms(), update: StateUpdate::Apply(batch), next_ms: None };
+        messages.send(Msg::SeekDone(Box::new(result))).ok()?;
     }
     let (_, rest) = reader.seek(reader.end_ms());
     let position_ms = reader.end_ms();

@@ -15,8 +15,9 @@ use std::{
 };
 
 use super::{
-    Question, Session, meanwhile,
-    prompter::{self, Pending},
+    Question, Session,
+    prompter::{self, PendingPrompts},
+    spawn_job,
 };
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
@@ -24,9 +25,9 @@ use crate::{
     screen::{
         Effect, Exit, Model, Msg,
         answers::{
-            certificates::{FolderContents, Wanted},
-            etcd::{Made, NotSaved},
-            nodes::{Gate, SshRoute, Tried},
+            certificates::{FolderContents, FolderRequest},
+            etcd::{Answers, SaveError},
+            nodes::{LoginResult, LoginStage, SshRoute},
         },
         input::form::Completion,
         view,
@@ -38,7 +39,7 @@ use crate::{
 pub trait Files: Send + Sync {
     /// Reads and sorts a folder of certificates; the error is a sentence. `None` if another folder
     /// was requested meanwhile.
-    fn sort(&self, wanted: &Wanted) -> Option<Result<FolderContents, String>>;
+    fn sort(&self, wanted: &FolderRequest) -> Option<Result<FolderContents, String>>;
 
     /// Completes a typed path.
     fn complete(&self, so_far: &str) -> Completion;
@@ -60,21 +61,21 @@ pub trait Files: Send + Sync {
     ///
     /// # Errors
     /// If a file is in the way, or writing fails.
-    fn save(&self, made: &Made, aside: bool) -> Result<PathBuf, NotSaved>;
+    fn save(&self, made: &Answers, aside: bool) -> Result<PathBuf, SaveError>;
 }
 
 /// Checks this computer and earlier runs, and reports what it finds. It can be slow, so it runs on
 /// its own thread.
-pub type LookAround = dyn FnOnce(&mut dyn FnMut(Msg)) + Send;
+pub type LocalScan = dyn FnOnce(&mut dyn FnMut(Msg)) + Send;
 
 /// The wizard's access to the network and the file system.
 pub struct WizardServices {
-    pub connect: Arc<dyn Connector>,
+    pub connector: Arc<dyn Connector>,
     /// From [`super::prompter`].
     pub questions: Receiver<Question>,
     /// Whether the screen accepts questions; if not, they stay unanswered.
-    pub asked: Arc<AtomicBool>,
-    pub look: Box<LookAround>,
+    pub prompts_enabled: Arc<AtomicBool>,
+    pub scan: Box<LocalScan>,
     pub files: Arc<dyn Files>,
 }
 
@@ -88,9 +89,15 @@ pub fn wizard(
     mut model: Model,
     ways: WizardServices,
 ) -> io::Result<(Exit, Model)> {
-    let WizardServices { connect, questions, asked: willing, look, files } = ways;
+    let WizardServices {
+        connector: connect,
+        questions,
+        prompts_enabled: willing,
+        scan: look,
+        files,
+    } = ways;
     model.etcd.propose_token(Some(jiff::Zoned::now().year()));
-    let pending = Pending::default();
+    let pending = PendingPrompts::default();
     let asked = pending.clone();
     let mut cancel = Cancel::default();
     let begin = move |messages: &SyncSender<Msg>| {
@@ -104,25 +111,25 @@ pub fn wizard(
     };
     let exit = session.show(&mut model, view, begin, |effect, messages| match effect {
         Effect::Reply { id, reply } => pending.answer(id, reply),
-        Effect::BeAsked(wanted) => {
+        Effect::AcceptPrompts(wanted) => {
             willing.store(wanted, Ordering::SeqCst);
             if !wanted {
                 pending.drop_all();
             }
         }
-        Effect::StopTrying => {
+        Effect::CancelLogins => {
             cancel.cancel();
             cancel = Cancel::default();
         }
-        Effect::Try { name, alias, address, sketch } => {
+        Effect::TryLogin { name, alias, address, cluster: sketch } => {
             let (connect, cancel, telling) =
                 (Arc::clone(&connect), cancel.clone(), messages.clone());
-            let row = Row { name, alias, address, sketch };
-            meanwhile(&format!("try-{}", row.name), messages, move || {
+            let row = Row { name, alias, address, draft: sketch };
+            spawn_job(&format!("try-{}", row.name), messages, move || {
                 try_row(connect.as_ref(), &row, &cancel, &|msg| drop(telling.send(msg)))
             });
         }
-        other => on_files(&files, other, messages),
+        other => run_file_effect(&files, other, messages),
     });
     // Do not wait for running tests; they notice this at their next step.
     cancel.cancel();
@@ -132,23 +139,23 @@ pub fn wizard(
 }
 
 /// Performs the effects that involve files, which can be slow.
-fn on_files(files: &Arc<dyn Files>, effect: Effect, messages: &SyncSender<Msg>) {
+fn run_file_effect(files: &Arc<dyn Files>, effect: Effect, messages: &SyncSender<Msg>) {
     let files = Arc::clone(files);
     match effect {
-        Effect::Save { made, aside } => {
-            meanwhile("save", messages, move || Some(Msg::Saved(files.save(&made, aside))));
+        Effect::Save { answers: made, move_aside: aside } => {
+            spawn_job("save", messages, move || Some(Msg::Saved(files.save(&made, aside))));
         }
-        Effect::Sort(wanted) => meanwhile("sort", messages, move || {
+        Effect::ReadFolder(wanted) => spawn_job("sort", messages, move || {
             let how = files.sort(&wanted)?.map(Box::new);
-            Some(Msg::Sorted { wanted, how })
+            Some(Msg::FolderRead { request: wanted, result: how })
         }),
-        Effect::Complete { so_far } => meanwhile("complete", messages, move || {
+        Effect::CompletePath { prefix: so_far } => spawn_job("complete", messages, move || {
             let how = files.complete(&so_far);
-            Some(Msg::Completed { so_far, how })
+            Some(Msg::PathCompleted { prefix: so_far, completion: how })
         }),
-        Effect::Request { cluster, folder, members, troubles } => {
-            meanwhile("request", messages, move || {
-                Some(Msg::Requested(files.request(&cluster, &folder, &members, &troubles)))
+        Effect::WriteCsrs { cluster, folder, members, problems: troubles } => {
+            spawn_job("request", messages, move || {
+                Some(Msg::CsrsWritten(files.request(&cluster, &folder, &members, &troubles)))
             });
         }
         _ => {}
@@ -162,7 +169,7 @@ struct Row {
     alias: String,
     address: Option<Address>,
     /// The cluster as far as it is known.
-    sketch: Box<Cluster>,
+    draft: Box<Cluster>,
 }
 
 /// Tests a node; `None` if it has no address yet, or the test was cancelled.
@@ -171,9 +178,10 @@ fn try_row(connect: &dyn Connector, row: &Row, cancel: &Cancel, tell: &dyn Fn(Ms
     let tried = catch_unwind(AssertUnwindSafe(|| try_node(connect, row, cancel, tell)));
     let (address, tried) = tried.unwrap_or_else(|_| {
         let reason = "internal error; please report it".to_owned();
-        row.address.map(|address| (address, Tried::Out { at: Gate::Reach, reason }))
+        row.address
+            .map(|address| (address, LoginResult::Failed { stage: LoginStage::Connect, reason }))
     })?;
-    Some(Msg::Tried { address, tried })
+    Some(Msg::LoginFinished { address, login: tried })
 }
 
 /// Finds the address, logs in, surveys the node and logs out; changes nothing.
@@ -182,42 +190,44 @@ fn try_node(
     row: &Row,
     cancel: &Cancel,
     tell: &dyn Fn(Msg),
-) -> Option<(Address, Tried)> {
-    let way = way(&row.alias);
+) -> Option<(Address, LoginResult)> {
+    let way = resolve_route(&row.alias);
     let address = row.address.or(way.address);
     let ssh_host = way.host.clone();
-    tell(Msg::Found { name: row.name.clone(), way });
+    tell(Msg::RouteResolved { name: row.name.clone(), route: way });
     let address = address?;
     let member =
-        Member { name: row.name.clone(), address, login: row.sketch.login.clone(), ssh_host };
+        Member { name: row.name.clone(), address, login: row.draft.login.clone(), ssh_host };
     let began = Instant::now();
     let tried = match connect.connect(&member, cancel) {
         Ok(mut entry) => {
             let took_ms = u64::try_from(began.elapsed().as_millis()).ok();
-            let seen = observe::survey(entry.host.as_mut(), &row.sketch, &member, &Arc::default());
+            let seen = observe::survey(entry.host.as_mut(), &row.draft, &member, &Arc::default());
             let facts = seen.ok().and_then(Result::ok).map(Box::new);
-            let Connection { user, with, root, .. } = entry;
-            Tried::In { user, with, root, took_ms, facts }
+            let Connection { user, auth_method: with, root_method: root, .. } = entry;
+            LoginResult::LoggedIn { user, auth_method: with, root, took_ms, facts }
         }
-        Err(no_entry) => Tried::Out { at: gate(&no_entry), reason: no_entry.reason },
+        Err(no_entry) => {
+            LoginResult::Failed { stage: failed_login_stage(&no_entry), reason: no_entry.reason }
+        }
     };
     (!cancel.is_cancelled()).then_some((address, tried))
 }
 
 /// Where the login failed.
-fn gate(no_entry: &ConnectFailure) -> Gate {
+fn failed_login_stage(no_entry: &ConnectFailure) -> LoginStage {
     match no_entry.finding.id.as_str() {
-        "host-key-unknown" => Gate::NewKey,
-        "host-key-changed" | "host-key-revoked" | "known-hosts" => Gate::WrongKey,
-        "login-refused" => Gate::Login,
-        "no-root" => Gate::Root,
-        _ => Gate::Reach,
+        "host-key-unknown" => LoginStage::NewKey,
+        "host-key-changed" | "host-key-revoked" | "known-hosts" => LoginStage::ChangedKey,
+        "login-refused" => LoginStage::Login,
+        "no-root" => LoginStage::Root,
+        _ => LoginStage::Connect,
     }
 }
 
 /// Looks the name up in ssh's configuration, then with this computer's resolver.
-fn way(alias: &str) -> SshRoute {
-    let named = Settings::named(alias).ok().flatten();
+fn resolve_route(alias: &str) -> SshRoute {
+    let named = Settings::for_alias(alias).ok().flatten();
     let host = named.as_ref().map(|_| alias.to_owned());
     let via = named.as_ref().map(|settings| settings.jump.clone()).unwrap_or_default();
     let called = named.map_or_else(|| alias.to_owned(), |settings| settings.host);
@@ -228,5 +238,5 @@ fn way(alias: &str) -> SshRoute {
         all.map(|address| address.ip()).find(|ip| !ip.is_loopback())
     });
     let address = found.and_then(|ip| ip.to_string().parse().ok());
-    SshRoute { host, address, via, called: Some(called) }
+    SshRoute { host, address, via, target: Some(called) }
 }

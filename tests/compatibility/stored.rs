@@ -17,7 +17,7 @@ use quorate::{
     },
     pki::{Pairs, issue_for},
     screen::{
-        Context, Model, Msg, PageId, answers::draft::Draft, pages::welcome::Chosen, update, view,
+        Context, Model, Msg, PageId, answers::draft::Draft, pages::welcome::MenuItem, update, view,
     },
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -251,7 +251,7 @@ pub(crate) fn resume_draft(path: &Path) -> (Draft, Model) {
     let draft: Draft = serde_json::from_str(&text(path)).unwrap();
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     model.pages.welcome.unfinished = Some(draft.clone());
-    model.pages.welcome.select(&model.cx, &Chosen::GoOn);
+    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     (draft, model)
 }
@@ -264,7 +264,7 @@ pub(crate) fn screen(model: &Model) -> String {
 
 /// Its answers are those of the draft. That one kept them under the words of its screen.
 fn assert_same(model: &Model, mut draft: Draft) {
-    let now = Draft::of(model).unwrap();
+    let now = Draft::from_context(model).unwrap();
     let answers = |draft: &Draft| draft.etcd.values().cloned().collect::<BTreeSet<_>>();
     assert_eq!(answers(&now), answers(&draft));
     draft.etcd.clone_from(&now.etcd);

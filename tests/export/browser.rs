@@ -9,12 +9,12 @@ use std::{
 
 use serde_json::{Value, json};
 
-use quorate::export::film::{RenderOptions, film};
+use quorate::export::film::{RenderOptions, render_frames};
 
 use super::{HEALTHY, events, exported, last_screen, read, rows};
 
 /// The limit for a wait, generous enough for a busy computer.
-const LONG: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 struct Browser {
     child: Child,
@@ -49,16 +49,16 @@ impl Browser {
         let session = String::new();
         let mut browser = Self { child, to, from, session, number: 0, _profile: profile };
         let url = format!("file://{}", page.display());
-        let target = browser.tell("Target.createTarget", &json!({ "url": url }));
+        let target = browser.send("Target.createTarget", &json!({ "url": url }));
         let attach = json!({ "targetId": target["targetId"], "flatten": true });
-        let attached = browser.tell("Target.attachToTarget", &attach);
+        let attached = browser.send("Target.attachToTarget", &attach);
         attached["sessionId"].as_str().expect("a session").clone_into(&mut browser.session);
-        browser.until("document.readyState === 'complete'");
+        browser.wait_until("document.readyState === 'complete'");
         browser
     }
 
     /// Sends a command of the debugging protocol, and returns its result.
-    fn tell(&mut self, method: &str, params: &Value) -> Value {
+    fn send(&mut self, method: &str, params: &Value) -> Value {
         self.number += 1;
         let mut message = json!({ "id": self.number, "method": method, "params": params });
         if !self.session.is_empty() {
@@ -78,20 +78,20 @@ impl Browser {
     }
 
     /// Evaluates a JavaScript expression in the page.
-    fn ask(&mut self, expression: &str) -> Value {
+    fn evaluate(&mut self, expression: &str) -> Value {
         let params = json!({ "expression": expression, "returnByValue": true });
-        let answer = self.tell("Runtime.evaluate", &params);
+        let answer = self.send("Runtime.evaluate", &params);
         assert!(answer["exceptionDetails"].is_null(), "{expression}: {answer}");
         answer["result"]["value"].clone()
     }
 
     /// Waits until a JavaScript expression is true.
-    fn until(&mut self, expression: &str) {
+    fn wait_until(&mut self, expression: &str) {
         let started_at = Instant::now();
-        while self.ask(expression) != true {
+        while self.evaluate(expression) != true {
             let state = "typeof film === 'object' && JSON.stringify([film.getState().status, \
                          film.getCurrentTime()])";
-            assert!(started_at.elapsed() < LONG, "{expression}: {}", self.ask(state));
+            assert!(started_at.elapsed() < TIMEOUT, "{expression}: {}", self.evaluate(state));
             std::thread::sleep(Duration::from_millis(20));
         }
     }
@@ -103,19 +103,20 @@ impl Browser {
              const r = e.getBoundingClientRect(); \
              return [r.x + r.width / 2, r.y + r.height / 2]; }})()"
         );
-        let at = self.ask(&middle);
+        let at = self.evaluate(&middle);
         for kind in ["mousePressed", "mouseReleased"] {
             let params = json!({
                 "type": kind, "x": at[0], "y": at[1], "button": "left", "clickCount": 1
             });
-            self.tell("Input.dispatchMouseEvent", &params);
+            self.send("Input.dispatchMouseEvent", &params);
         }
     }
 
     /// The rows that the player shows.
     fn screen(&mut self) -> Vec<String> {
-        let text = self
-            .ask("film.getState().terminal.rows.map(r => r.map(c => c.text).join('')).join('\\n')");
+        let text = self.evaluate(
+            "film.getState().terminal.rows.map(r => r.map(c => c.text).join('')).join('\\n')",
+        );
         text.as_str().expect("a screen").lines().map(|l| l.trim_end().to_owned()).collect()
     }
 }
@@ -126,53 +127,53 @@ impl Browser {
 fn the_page_plays_offline_in_a_real_browser() {
     let (_dir, page) = exported(HEALTHY, "a.html", &[]);
     let mut browser = Browser::open(&page);
-    browser.until("typeof film === 'object'");
+    browser.wait_until("typeof film === 'object'");
     // The player creates its terminal element asynchronously.
-    browser.until("document.querySelector('#player pre') !== null");
-    let player = browser.ask("getComputedStyle(document.querySelector('#player pre')).border");
+    browser.wait_until("document.querySelector('#player pre') !== null");
+    let player = browser.evaluate("getComputedStyle(document.querySelector('#player pre')).border");
     assert!(
         player.as_str().expect("a style").starts_with("0px"),
         "the page leaves it alone: {player}"
     );
     let poster = "document.getElementById('poster')";
-    assert_eq!(browser.ask(&format!("{poster}.hidden")), false);
-    let words = browser.ask(&format!("{poster}.textContent"));
+    assert_eq!(browser.evaluate(&format!("{poster}.hidden")), false);
+    let words = browser.evaluate(&format!("{poster}.textContent"));
     assert!(words.as_str().expect("text").contains("Your cluster is up."), "{words}");
     let times = "[...document.querySelectorAll('#chapters button')].map(b => Number(b.dataset.at))";
-    let times: Vec<f64> = serde_json::from_value(browser.ask(times)).expect("times");
+    let times: Vec<f64> = serde_json::from_value(browser.evaluate(times)).expect("times");
     assert!(times.len() >= 7, "{times:?}");
 
     // Playing hides the poster, and pauses at the next chapter.
     browser.click("#poster");
-    browser.until("film.getState().status === 'paused' && film.getCurrentTime() > 0");
-    assert_eq!(browser.ask(&format!("{poster}.hidden")), true);
+    browser.wait_until("film.getState().status === 'paused' && film.getCurrentTime() > 0");
+    assert_eq!(browser.evaluate(&format!("{poster}.hidden")), true);
     let first = times.iter().copied().find(|t| *t > 0.1).expect("a chapter");
-    let now = browser.ask("film.getCurrentTime()").as_f64().expect("a time");
+    let now = browser.evaluate("film.getCurrentTime()").as_f64().expect("a time");
     assert!((now - first).abs() < 0.002, "stopped at {now}, not at {first}");
 
     // Jump to a chapter with its button.
     browser.click("#chapters li:nth-child(5) button");
-    let now = browser.ask("film.getCurrentTime()").as_f64().expect("a time");
+    let now = browser.evaluate("film.getCurrentTime()").as_f64().expect("a time");
     assert!((now - times[4]).abs() < 0.002, "{now}");
-    let here = browser.ask("document.querySelector('#chapters [aria-current]').textContent");
+    let here = browser.evaluate("document.querySelector('#chapters [aria-current]').textContent");
     assert!(here.as_str().expect("text").contains("Configure"), "{here}");
     let screen = browser.screen().join("\n");
     assert!(screen.contains("▸ Configure"), "{screen}");
 
     // Seeking back.
-    browser.ask("film.seek(3)");
+    browser.evaluate("film.seek(3)");
     let screen = browser.screen().join("\n");
     assert!(screen.contains("▸ Install"), "{screen}");
 
     // With stops off, playback ends on the run's last screen.
     browser.click("#stops");
-    browser.ask("film.setSpeed(4), film.play()");
-    browser.until("film.getState().status === 'ended'");
+    browser.evaluate("film.setSpeed(4), film.play()");
+    browser.wait_until("film.getState().status === 'ended'");
     assert_eq!(browser.screen(), last_screen(HEALTHY));
 
     // The page fetched nothing, and includes the run as text.
-    assert_eq!(browser.ask("performance.getEntriesByType('resource').length"), 0);
-    let text = browser.ask("document.getElementById('transcript').innerText");
+    assert_eq!(browser.evaluate("performance.getEntriesByType('resource').length"), 0);
+    let text = browser.evaluate("document.getElementById('transcript').innerText");
     for words in ["systemctl mask etcd", "Fetched 13.1 MB", "IS LEARNER"] {
         assert!(text.as_str().expect("text").contains(words), "{words}");
     }
@@ -193,11 +194,11 @@ fn words(row: &str) -> String {
 fn the_animated_svg_matches_the_recording() {
     let (_dir, svg) = exported(HEALTHY, "a.svg", &["--animate"]);
     let mut browser = Browser::open(&svg);
-    browser.until("document.getAnimations().length > 5");
+    browser.wait_until("document.getAnimations().length > 5");
     let mut shots = Vec::new();
-    let options = RenderOptions { every_ms: 400, ..RenderOptions::default() };
-    let Ok(()) = film(&events(HEALTHY), &[], &options, |shot| {
-        shots.push((shot.at_ms, rows(shot.picture)));
+    let options = RenderOptions { frame_interval_ms: 400, ..RenderOptions::default() };
+    let Ok(()) = render_frames(&events(HEALTHY), &[], &options, |shot| {
+        shots.push((shot.at_ms, rows(shot.buffer)));
         Ok::<(), std::convert::Infallible>(())
     });
     assert!(shots.len() > 10);
@@ -205,7 +206,7 @@ fn the_animated_svg_matches_the_recording() {
         let next = shots.get(nth + 1).map_or(at + 2000, |(next, _)| *next);
         let now = u64::midpoint(*at, next);
         // Each row is a strip of variants, shifted so that one of them is visible.
-        let shown = browser.ask(&format!(
+        let shown = browser.evaluate(&format!(
             "document.getAnimations().forEach(a => {{ a.pause(); a.currentTime = {now}; }}); \
              Array.from({{ length: 24 }}, (_, y) => {{ \
              const strip = document.getElementById('q' + y); if (!strip) return ''; \

@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use quorate::export::film::{RenderOptions, film};
+use quorate::export::film::{RenderOptions, render_frames};
 
 use super::{HEALTHY, NO_PACKAGES, events, exported, last_screen, read, rows, session::Session};
 
@@ -31,8 +31,8 @@ fn a_cast_reproduces_every_frame() {
     for log in [HEALTHY, NO_PACKAGES] {
         let (_dir, cast) = exported(log, "a.cast", &[]);
         let mut ours = Vec::new();
-        let Ok(()) = film(&events(log), &[], &RenderOptions::default(), |shot| {
-            ours.push(rows(shot.picture));
+        let Ok(()) = render_frames(&events(log), &[], &RenderOptions::default(), |shot| {
+            ours.push(rows(shot.buffer));
             Ok::<(), std::convert::Infallible>(())
         });
         // A chapter that does not change the screen has no output event.
@@ -71,7 +71,7 @@ fn a_cast_is_what_the_format_says() {
 }
 
 /// Runs a command in an 80×24 pty, and returns its raw output.
-fn in_a_terminal(args: &[&str]) -> Vec<u8> {
+fn run_in_pty(args: &[&str]) -> Vec<u8> {
     let environment = [("LC_ALL", "C.UTF-8"), ("ASCIINEMA_CONFIG_HOME", "/nonexistent")];
     let mut session =
         Session::start_with_env(Path::new(args[0]), &args[1..], (80, 24), &environment);
@@ -89,7 +89,7 @@ fn debians_asciinema_plays_it_to_the_end() {
     let (_dir, cast) = exported(HEALTHY, "a.cast", &[]);
     let name = cast.to_str().expect("a name");
     assert!(Path::new("/usr/bin/asciinema").exists(), "install asciinema");
-    let written = in_a_terminal(&["/usr/bin/asciinema", "play", "-s", "1000", name]);
+    let written = run_in_pty(&["/usr/bin/asciinema", "play", "-s", "1000", name]);
     let mut screen = avt::Terminal::new(80, 24).expect("a screen");
     screen.feed(String::from_utf8_lossy(&written).as_ref());
     assert_eq!(lines(&screen), last_screen(HEALTHY));

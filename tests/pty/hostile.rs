@@ -11,7 +11,7 @@ use quorate::pki::{Authority, Subject};
 use tempfile::TempDir;
 
 /// Sequences that set the clipboard and the window title, and reverse the text direction.
-const HARM: &str = "x\u{1b}]52;c;aGk=\u{7}\u{1b}]0;owned\u{7}\u{9b}2J\u{202e}y";
+const CONTROL_SEQUENCES: &str = "x\u{1b}]52;c;aGk=\u{7}\u{1b}]0;owned\u{7}\u{9b}2J\u{202e}y";
 /// The control sequences above, escaped for JSON and TOML.
 const ESCAPED: &str = r"x\u001b]52;c;aGk=\u0007\u001b]0;owned\u0007\u009b2J\u202ey";
 
@@ -27,7 +27,7 @@ fn quorate(state: &Path, arguments: &[&str]) -> Output {
 }
 
 #[track_caller]
-fn harmless(what: &str, bytes: &[u8]) {
+fn assert_sanitized(what: &str, bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let harm = |c: char| c.is_control() && !matches!(c, '\n' | '\t') || c == '\u{202e}';
     assert!(!text.contains(harm), "{what}: {text:?}");
@@ -35,9 +35,9 @@ fn harmless(what: &str, bytes: &[u8]) {
 }
 
 #[track_caller]
-fn says_no_harm(what: &str, run: &Output) {
-    harmless(what, &run.stdout);
-    harmless(what, &run.stderr);
+fn assert_output_sanitized(what: &str, run: &Output) {
+    assert_sanitized(what, &run.stdout);
+    assert_sanitized(what, &run.stderr);
 }
 
 /// Creates a cluster whose certificates have control sequences in their names.
@@ -45,9 +45,9 @@ fn cluster(folder: &Path) {
     fs::write(folder.join("cluster.toml"), include_str!("../../assets/cluster.toml"))
         .expect("a cluster file");
     let now = jiff::Timestamp::now().as_second();
-    let authority = Authority::new(HARM, now, 30).expect("a CA");
-    let dns = vec![format!("{HARM}.example")];
-    let subject = Subject { common_name: HARM.to_owned(), dns, ..Subject::default() };
+    let authority = Authority::new(CONTROL_SEQUENCES, now, 30).expect("a CA");
+    let dns = vec![format!("{CONTROL_SEQUENCES}.example")];
+    let subject = Subject { common_name: CONTROL_SEQUENCES.to_owned(), dns, ..Subject::default() };
     let pair = authority.issue(&subject, now, 30).expect("a certificate");
     fs::write(folder.join("ca.pem"), authority.cert_pem().expect("PEM")).expect("a file");
     fs::write(folder.join("kubernetes.pem"), pair.cert_pem).expect("a file");
@@ -74,11 +74,12 @@ fn somebody_elses_run_log_cannot_reach_the_terminal() {
     {
         let run = quorate(dir.path(), arguments);
         assert!(String::from_utf8_lossy(&run.stdout).contains("xy"), "{arguments:?}: {run:?}");
-        says_no_harm(&arguments.join(" "), &run);
+        assert_output_sanitized(&arguments.join(" "), &run);
     }
     // A parse error quotes the file's content.
-    fs::write(log.with_extension("toml"), format!("{HARM} = 1\n")).expect("a narration");
-    says_no_harm("a narration", &quorate(dir.path(), &["replay", &name, "--plain"]));
+    fs::write(log.with_extension("toml"), format!("{CONTROL_SEQUENCES} = 1\n"))
+        .expect("a narration");
+    assert_output_sanitized("a narration", &quorate(dir.path(), &["replay", &name, "--plain"]));
 }
 
 #[test]
@@ -88,23 +89,24 @@ fn names_in_certificates_and_of_files_cannot_reach_the_terminal() {
     let folder = dir.path().display().to_string();
     let inspected = quorate(dir.path(), &["certs", "inspect", &folder]);
     assert!(String::from_utf8_lossy(&inspected.stdout).contains("xy"), "{inspected:?}");
-    says_no_harm("certs inspect", &inspected);
-    fs::copy(dir.path().join("ca.pem"), dir.path().join(format!("{HARM}.pem"))).expect("a copy");
+    assert_output_sanitized("certs inspect", &inspected);
+    fs::copy(dir.path().join("ca.pem"), dir.path().join(format!("{CONTROL_SEQUENCES}.pem")))
+        .expect("a copy");
     let sorted = quorate(dir.path(), &["certs", "sort", &folder, &folder]);
     assert!(String::from_utf8_lossy(&sorted.stdout).contains("rename it"), "{sorted:?}");
-    says_no_harm("certs sort", &sorted);
+    assert_output_sanitized("certs sort", &sorted);
 }
 
 #[test]
 fn what_is_noted_of_a_cluster_cannot_reach_the_terminal() {
     let dir = TempDir::new().expect("a folder");
-    let odd = dir.path().join(HARM);
+    let odd = dir.path().join(CONTROL_SEQUENCES);
     fs::create_dir_all(&odd).expect("a folder");
     fs::create_dir_all(dir.path().join("clusters")).expect("a folder");
     let file = odd.join("cluster.toml");
     fs::write(&file, "version = 7\n").expect("a file");
     fs::write(dir.path().join("clusters/mine"), file.to_str().expect("a path")).expect("a note");
-    says_no_harm("a known cluster", &quorate(dir.path(), &["plan", "mine"]));
+    assert_output_sanitized("a known cluster", &quorate(dir.path(), &["plan", "mine"]));
 }
 
 /// The same limits as for a folder of certificates: quorate neither waits nor fills its memory.

@@ -210,7 +210,7 @@ fn the_first_frame_waits_for_nothing() {
 }
 
 /// Issues a certificate with the required names if `right`, or else with a template's names.
-fn certified(ca: &Authority, name: &str, last: u8, right: bool) -> Pair {
+fn issue_certificate(ca: &Authority, name: &str, last: u8, right: bool) -> Pair {
     let full = format!("{name}.icc.example");
     let loopback = Ipv4Addr::LOCALHOST;
     let (dns, ips) = if right {
@@ -225,7 +225,7 @@ fn certified(ca: &Authority, name: &str, last: u8, right: bool) -> Pair {
 
 /// Signs a CSR as a CA team would. Returns the certificate, its intermediate and a new root in one
 /// file.
-fn answer(request: &[u8]) -> Result<Vec<u8>, ErrorStack> {
+fn sign_request(request: &[u8]) -> Result<Vec<u8>, ErrorStack> {
     let named = |text: &str| {
         let mut name = X509Name::builder()?;
         name.append_entry_by_nid(Nid::COMMONNAME, text)?;
@@ -280,15 +280,15 @@ fn certificates_are_imported_and_missing_ones_requested() {
     let now = jiff::Timestamp::now().as_second();
     let ca = Authority::new("ICC root", now, 3650).expect("a CA");
     write("root.crt", &ca.cert_pem().expect("PEM"));
-    let a = certified(&ca, "etcd-a", 1, true);
+    let a = issue_certificate(&ca, "etcd-a", 1, true);
     write("one.crt", &a.cert_pem);
     write("one.key", a.key_pem.reveal());
-    let b = certified(&ca, "etcd-b", 2, true);
+    let b = issue_certificate(&ca, "etcd-b", 2, true);
     let cert = X509::from_pem(&b.cert_pem).expect("PEM");
     let key = PKey::private_key_from_pem(b.key_pem.reveal()).expect("a key");
     let store = Pkcs12::builder().cert(&cert).pkey(&key).build2("geheim").expect("a store");
     write("two.p12", &store.to_der().expect("DER"));
-    let c = certified(&ca, "etcd-c", 3, false);
+    let c = issue_certificate(&ca, "etcd-c", 3, false);
     write("three.pem", &[c.cert_pem.as_slice(), c.key_pem.reveal()].concat());
 
     let mut session = home.open(&[], (80, 24));
@@ -327,7 +327,7 @@ fn certificates_are_imported_and_missing_ones_requested() {
 
     // The CA returns no key. The key is next to the CSR.
     let request = fs::read(home.path("icc-etcd/requests/etcd-c.csr")).expect("the request");
-    write("answer.pem", &answer(&request).expect("a bundle"));
+    write("answer.pem", &sign_request(&request).expect("a bundle"));
     session.press("r");
     // The passphrase was asked once.
     session.wait_for("All 24 checks passed");

@@ -6,19 +6,19 @@ use crossterm::event::KeyCode;
 use quorate::{
     screen::{
         Model, Msg, PageId,
-        answers::nodes::{Gate, Tried},
+        answers::nodes::{LoginResult, LoginStage},
         update,
     },
     ssh::{
-        host_keys::Place,
-        prompt::{PresentedHostKey, Prompt, Standing},
-        ssh_config::UserBy,
+        host_keys::EntryLocation,
+        prompt::{HostKeyStatus, PresentedHostKey, Prompt},
+        ssh_config::UserSource,
     },
 };
 
 use super::{
     draw, key, snapshot, ui_text,
-    wizard::{nodes, welcome, within},
+    wizard::{logged_in, nodes, welcome},
 };
 
 const FINGERPRINTS: [&str; 5] = [
@@ -29,17 +29,20 @@ const FINGERPRINTS: [&str; 5] = [
     "SHA256:e4RkTqY7nHs0WbZl9UvCm2xJdP8gFi5oAa1QzKtLh3M",
 ];
 
-fn tried(model: &mut Model, last: u8, tried: Tried) {
+fn tried(model: &mut Model, last: u8, tried: LoginResult) {
     let address = format!("198.18.30.{last}").parse().expect("an address");
-    update(model, Msg::Tried { address, tried });
+    update(model, Msg::LoginFinished { address, login: tried });
 }
 
-fn new_key() -> Tried {
-    Tried::Out { at: Gate::NewKey, reason: "its host key is not known".to_owned() }
+fn new_key() -> LoginResult {
+    LoginResult::Failed {
+        stage: LoginStage::NewKey,
+        reason: "its host key is not known".to_owned(),
+    }
 }
 
-fn saw(model: &mut Model, last: u8, fingerprint: &str, standing: Standing) {
-    let user = ("ops".to_owned(), UserBy::Config("/home/ops/.ssh/config".into()));
+fn saw(model: &mut Model, last: u8, fingerprint: &str, standing: HostKeyStatus) {
+    let user = ("ops".to_owned(), UserSource::Config("/home/ops/.ssh/config".into()));
     saw_as(model, last, fingerprint, standing, user);
 }
 
@@ -47,25 +50,25 @@ fn saw_as(
     model: &mut Model,
     last: u8,
     fingerprint: &str,
-    standing: Standing,
-    user: (String, UserBy),
+    standing: HostKeyStatus,
+    user: (String, UserSource),
 ) {
     let address: Option<IpAddr> = format!("198.18.30.{last}").parse().ok();
     update(
         model,
-        Msg::KeySeen(PresentedHostKey {
+        Msg::HostKey(PresentedHostKey {
             host: format!("198.18.30.{last}"),
             address,
             key_type: "ssh-ed25519".to_owned(),
             fingerprint: fingerprint.to_owned(),
-            standing,
+            status: standing,
             user: Some(user),
         }),
     );
 }
 
-fn known_hosts(line: usize) -> Place {
-    Place { file: "/home/ops/.ssh/known_hosts".into(), line }
+fn known_hosts(line: usize) -> EntryLocation {
+    EntryLocation { file: "/home/ops/.ssh/known_hosts".into(), line }
 }
 
 /// The Access page with two known host keys and three new ones.
@@ -73,15 +76,15 @@ pub(super) fn access() -> Model {
     let mut model = nodes();
     model.home = Some("/home/ops".into());
     key(&mut model, KeyCode::Enter);
-    saw(&mut model, 32, FINGERPRINTS[3], Standing::Known(known_hosts(7)));
-    saw(&mut model, 34, FINGERPRINTS[4], Standing::Known(known_hosts(12)));
+    saw(&mut model, 32, FINGERPRINTS[3], HostKeyStatus::Known(known_hosts(7)));
+    saw(&mut model, 34, FINGERPRINTS[4], HostKeyStatus::Known(known_hosts(12)));
     tried(&mut model, 35, new_key());
     tried(&mut model, 36, new_key());
-    model.nodes.form.at = model.nodes.form.fields.len();
+    model.nodes.form.focus = model.nodes.form.fields.len();
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Access);
     for (id, (last, fingerprint)) in (0..).zip([33, 35, 36].into_iter().zip(FINGERPRINTS)) {
-        saw(&mut model, last, fingerprint, Standing::New);
+        saw(&mut model, last, fingerprint, HostKeyStatus::New);
         let ask = Prompt::HostKey {
             host: format!("198.18.30.{last}"),
             address: None,
@@ -89,7 +92,7 @@ pub(super) fn access() -> Model {
             fingerprint: fingerprint.to_owned(),
             replaces: None,
         };
-        update(&mut model, Msg::Asked { id, ask });
+        update(&mut model, Msg::Prompt { id, prompt: ask });
     }
     update(&mut model, Msg::Tick(Duration::from_millis(40_300)));
     model
@@ -100,7 +103,10 @@ pub(super) fn password() -> Model {
     let mut model = access();
     update(&mut model, Msg::Paste(FINGERPRINTS.join("\n")));
     let (user, host) = ("ops".to_owned(), "198.18.30.33".to_owned());
-    update(&mut model, Msg::Asked { id: 9, ask: Prompt::SudoPassword { user, host, again: true } });
+    update(
+        &mut model,
+        Msg::Prompt { id: 9, prompt: Prompt::SudoPassword { user, host, is_retry: true } },
+    );
     "xyzzy".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     model
 }
@@ -129,9 +135,14 @@ fn keys_are_compared_at_once() {
 fn a_changed_key_shows_both_and_the_line() {
     let mut model = access();
     let known = FINGERPRINTS[1].to_owned();
-    saw(&mut model, 36, FINGERPRINTS[2], Standing::Changed { at: known_hosts(9), known });
+    saw(
+        &mut model,
+        36,
+        FINGERPRINTS[2],
+        HostKeyStatus::Changed { location: known_hosts(9), known },
+    );
     let reason = "its host key is another one".to_owned();
-    tried(&mut model, 36, Tried::Out { at: Gate::WrongKey, reason });
+    tried(&mut model, 36, LoginResult::Failed { stage: LoginStage::ChangedKey, reason });
     for _ in 0..3 {
         key(&mut model, KeyCode::Down);
     }
@@ -148,7 +159,7 @@ fn secrets_are_asked_for_on_the_page_and_never_shown() {
     let mut model = password();
     key(&mut model, KeyCode::Enter);
     for last in [33, 35, 36] {
-        tried(&mut model, last, within("sudo with a password", 11, None));
+        tried(&mut model, last, logged_in("sudo with a password", 11, None));
     }
     snapshot("access-done", model);
 }
@@ -166,7 +177,7 @@ fn what_is_typed_survives_a_resize() {
 #[test]
 fn machines_that_show_the_same_key_are_pointed_out() {
     let mut model = access();
-    saw(&mut model, 34, FINGERPRINTS[3], Standing::Known(known_hosts(12)));
+    saw(&mut model, 34, FINGERPRINTS[3], HostKeyStatus::Known(known_hosts(12)));
     snapshot("access-twins", model);
 }
 
@@ -175,14 +186,14 @@ fn refused() -> Model {
     let mut model = pasted("198.18.30.32 198.18.30.33 198.18.30.34");
     let refuse = |model: &mut Model| {
         for (last, fingerprint) in [32, 33, 34].into_iter().zip(FINGERPRINTS) {
-            let known = Standing::Known(known_hosts(last.into()));
-            saw_as(model, last, fingerprint, known, ("kim".to_owned(), UserBy::Computer));
+            let known = HostKeyStatus::Known(known_hosts(last.into()));
+            saw_as(model, last, fingerprint, known, ("kim".to_owned(), UserSource::LocalUser));
             let reason = format!(
                 "198.18.30.{last} rejected the login as kim: tried key ~/.ssh/id_ed25519; the \
                  server accepts \
                  publickey, password"
             );
-            tried(model, last, Tried::Out { at: Gate::Login, reason });
+            tried(model, last, LoginResult::Failed { stage: LoginStage::Login, reason });
         }
     };
     refuse(&mut model);
@@ -212,7 +223,7 @@ fn a_refused_name_is_answered_with_another_one() {
     let mut model = typed();
     key(&mut model, KeyCode::Enter);
     for last in 32..=34 {
-        tried(&mut model, last, within("sudo", 11, None));
+        tried(&mut model, last, logged_in("sudo", 11, None));
     }
     snapshot("access-as-typed", model);
     // If not all errors fit, the selected machine's error is shown.

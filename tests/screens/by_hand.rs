@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
     event::{Finding, RunEvent, Severity, Stamped, Step, TaskId, TaskPlan},
-    screen::{Effect, Look, Model, Msg, Order, PageId, pages::guided, update},
+    screen::{Appearance, Effect, Model, Msg, PageId, RunCommand, pages::guided, update},
 };
 
 use super::{HEALTHY, draw, key, play, snapshot};
@@ -16,16 +16,17 @@ fn a_step_in_the_persons_own_hands() {
     let node: MemberName = "icc-etcd-1".parse().expect("a name");
     let at = |step, ms| {
         let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], ms);
-        model.can.by_hand = true;
+        model.capabilities.shell = true;
         update(&mut model, Msg::Resized(80, 24));
         model.page = PageId::Guided;
         model.pages.guided.step = Some(step);
-        let ways = model.pages.guided.ways(&model);
+        let ways = model.pages.guided.choices(&model);
         let hand =
             ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
         (0..hand).for_each(|_| key(&mut model, KeyCode::Down));
         let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-        let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { .. }), ..] = effects.as_slice()
+        let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { .. }), ..] =
+            effects.as_slice()
         else {
             panic!("a shell, and somebody who looks");
         };
@@ -78,27 +79,32 @@ fn a_step_in_the_persons_own_hands() {
                  installation candidate\r\nroot@icc-etcd-1:~# ";
     update(&mut model, Msg::Shell(shell.as_bytes().to_vec()));
     let heard = found("no-candidate", "apt on icc-etcd-1 offers no package etcd.", "");
-    let effects = update(&mut model, Msg::Overheard(heard.clone()));
-    assert!(matches!(effects.as_slice(), [Effect::Order(Order::Overheard(_))]));
+    let effects = update(&mut model, Msg::ShellFinding(heard.clone()));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordShellFinding(_))]));
     tell(&mut model, RunEvent::Overheard { finding: heard });
     let typed = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
-    assert!(matches!(typed.as_slice(), [Effect::Type(bytes)] if bytes == b"q"));
+    assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"q"));
     let typed = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Type(_), Effect::Order(Order::LookAgain { soon: true })] = typed.as_slice() else {
+    let [Effect::ShellInput(_), Effect::Send(RunCommand::Recheck { delayed: true })] =
+        typed.as_slice()
+    else {
         panic!("a line is looked after");
     };
     hand_snapshot("by-hand", &mut model);
     let typed = update(&mut model, Msg::Key(KeyCode::F(3).into()));
     let shown = b"apt-get install -y etcd-server etcd-client";
-    assert!(matches!(typed.as_slice(), [Effect::Type(bytes)] if bytes == shown), "and no Enter");
+    assert!(
+        matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == shown),
+        "and no Enter"
+    );
     key(&mut model, KeyCode::F(2));
     for name in ["by-hand-hint", "by-hand-line"] {
         let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
-        assert!(matches!(effects.as_slice(), [Effect::Order(Order::Hinted { .. })]));
+        assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
         insta::assert_snapshot!(name, draw(&model, 80, 24).backend());
     }
     let effects = update(&mut model, Msg::Key(KeyCode::Char('h').into()));
-    let [Effect::Order(Order::Hinted { .. }), Effect::Order(Order::RunUntil { .. })] =
+    let [Effect::Send(RunCommand::RecordHint { .. }), Effect::Send(RunCommand::RunUntil { .. })] =
         effects.as_slice()
     else {
         panic!("it is done for them");
@@ -137,11 +143,11 @@ fn a_step_in_the_persons_own_hands() {
 /// As [`snapshot`], with the shell fitted to each size.
 fn hand_snapshot(name: &str, model: &mut Model) {
     for (size, width, height, look) in [
-        ("120x40", 120, 40, Look::default()),
-        ("ascii", 80, 24, Look { colour: false, ascii: true }),
-        ("80x24", 80, 24, Look::default()),
+        ("120x40", 120, 40, Appearance::default()),
+        ("ascii", 80, 24, Appearance { color: false, ascii: true }),
+        ("80x24", 80, 24, Appearance::default()),
     ] {
-        model.look = look;
+        model.appearance = look;
         update(model, Msg::Resized(width, height));
         insta::assert_snapshot!(format!("{name}-{size}"), draw(model, width, height).backend());
     }

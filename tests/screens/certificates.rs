@@ -9,7 +9,7 @@ use quorate::{
     },
     screen::{
         Effect, Model, Msg, PageId,
-        answers::certificates::{CHECKS, Folder, FolderContents, Source, Wanted, source},
+        answers::certificates::{CHECKS, Folder, FolderContents, FolderRequest, Source, source},
         input::form::Completion,
         update,
     },
@@ -36,19 +36,19 @@ pub(super) fn page() -> Model {
 }
 
 /// Types a folder's name, and returns the resulting request to read it.
-fn name(model: &mut Model, folder: &str) -> Wanted {
+fn name(model: &mut Model, folder: &str) -> FolderRequest {
     let effects = update(model, Msg::Paste(folder.to_owned()));
     effects
         .into_iter()
         .find_map(|effect| match effect {
-            Effect::Sort(wanted) => Some(*wanted),
+            Effect::ReadFolder(wanted) => Some(*wanted),
             _ => None,
         })
         .expect("the folder is read")
 }
 
 /// Five certificates with keys. The fourth has only fully qualified names.
-fn company(wanted: &Wanted) -> Vec<File> {
+fn company(wanted: &FolderRequest) -> Vec<File> {
     let root = Authority::new("ICC root", NOW, 3650).expect("a CA");
     let mut files = vec![file("root.crt", root.cert_pem().expect("its certificate"))];
     for (need, _) in &wanted.needs {
@@ -73,36 +73,36 @@ fn file(name: &str, bytes: Vec<u8>) -> File {
 }
 
 /// Stands in for the thread that reads the folder.
-fn read(wanted: &Wanted, files: &[File]) -> FolderContents {
+fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
     let sorted = Sorted::of(files, &[]);
     let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
     let serves = sorted.serve(&needs);
     FolderContents {
         counts: sorted.counts(),
         columns: sorted.judge(&serves, |_| NOW),
-        requested: Vec::new(),
-        troubles: sorted.troubles.clone(),
+        csr_keys: Vec::new(),
+        problems: sorted.troubles.clone(),
         in_place: sorted.in_place(&serves, "/certs".as_ref()),
-        beside: serves.paths(),
+        saved_paths: serves.paths(),
     }
 }
 
-fn told(model: &mut Model, wanted: Wanted, how: Result<FolderContents, String>) {
+fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderContents, String>) {
     let how = how.map(Box::new);
-    update(model, Msg::Sorted { wanted: Box::new(wanted), how });
+    update(model, Msg::FolderRead { request: Box::new(wanted), result: how });
 }
 
 /// The page with the company's folder read.
-pub(super) fn wrong() -> Model {
+pub(super) fn page_with_problems() -> Model {
     let mut model = page();
     let wanted = name(&mut model, "~/icc-certs\n");
     let looked = read(&wanted, &company(&wanted));
-    told(&mut model, wanted, Ok(looked));
+    deliver_result(&mut model, wanted, Ok(looked));
     model
 }
 
 /// The page after the CA's reply, with keys found next to the CSRs, and unrelated files.
-pub(super) fn answered() -> Model {
+pub(super) fn page_after_signing() -> Model {
     let mut model = page();
     let wanted = name(&mut model, "~/from-the-ca-team/2026-11/icc-etcd");
     let mut files = company(&wanted);
@@ -120,34 +120,34 @@ pub(super) fn answered() -> Model {
     files.push(file("answer.pem", bundle));
     files.push(file("its.key", pair.key_pem.reveal().to_vec()));
     let mut looked = read(&wanted, &files);
-    looked.requested = vec!["./icc-etcd/requests/icc-etcd-4-key.pem".into()];
+    looked.csr_keys = vec!["./icc-etcd/requests/icc-etcd-4-key.pem".into()];
     let odd = |file: &str, says: &str| (file.to_owned(), says.to_owned());
-    looked.troubles = vec![
+    looked.problems = vec![
         odd("old.key", "cannot be read: permission denied"),
         odd("gone.crt", "is a broken link"),
     ];
-    told(&mut model, wanted, Ok(looked));
+    deliver_result(&mut model, wanted, Ok(looked));
     model
 }
 
 #[test]
 fn certificates() {
     snapshot("certificates-made", page());
-    let mut model = wrong();
-    snapshot("certificates", wrong());
+    let mut model = page_with_problems();
+    snapshot("certificates", page_with_problems());
     key(&mut model, KeyCode::Enter);
     snapshot("certificates-request", model);
     let mut model = page();
     name(&mut model, "/nowhere");
     snapshot("certificates-reading", model);
-    snapshot("certificates-answered", answered());
-    let mut model = wrong();
-    other(&mut model);
+    snapshot("certificates-answered", page_after_signing());
+    let mut model = page_with_problems();
+    choose_other_folder(&mut model);
     snapshot("certificates-other", model);
 }
 
 /// Chooses "Other folder".
-fn other(model: &mut Model) {
+fn choose_other_folder(model: &mut Model) {
     while !ui_text(model).contains("▸ Other folder") {
         key(model, KeyCode::Down);
         assert!(!ui_text(model).contains("▸ Continue"), "{}", ui_text(model));
@@ -158,23 +158,23 @@ fn other(model: &mut Model) {
 /// Tab requests completions. They are ignored if the path has changed in the meantime.
 #[test]
 fn a_path_is_completed_while_it_is_typed() {
-    let mut model = wrong();
-    other(&mut model);
+    let mut model = page_with_problems();
+    choose_other_folder(&mut model);
     assert!(model.typing());
     let tab = |model: &mut Model| match update(model, Msg::Key(KeyCode::Tab.into())).as_slice() {
-        [Effect::Complete { so_far }] => so_far.clone(),
+        [Effect::CompletePath { prefix: so_far }] => so_far.clone(),
         _ => panic!("it is looked up"),
     };
     let so_far = tab(&mut model);
     assert_eq!(so_far, "~/icc-certs");
     assert!(ui_text(&model).contains("Looking for matching folders."), "{}", ui_text(&model));
-    let how = Completion { more: "-".to_owned(), says: Some("2025, 2026.".to_owned()) };
+    let how = Completion { suffix: "-".to_owned(), message: Some("2025, 2026.".to_owned()) };
     key(&mut model, KeyCode::Char('x'));
-    update(&mut model, Msg::Completed { so_far: so_far.clone(), how: how.clone() });
+    update(&mut model, Msg::PathCompleted { prefix: so_far.clone(), completion: how.clone() });
     assert_eq!(model.certificates.form.text(0), "~/icc-certsx", "typed on meanwhile");
     key(&mut model, KeyCode::Backspace);
     let so_far = tab(&mut model);
-    update(&mut model, Msg::Completed { so_far, how });
+    update(&mut model, Msg::PathCompleted { prefix: so_far, completion: how });
     assert_eq!(model.certificates.form.text(0), "~/icc-certs-");
     assert!(ui_text(&model).contains("2025, 2026."), "{}", ui_text(&model));
     assert!(model.typing(), "Tab does not leave it");
@@ -196,7 +196,7 @@ fn a_path_is_completed_while_it_is_typed() {
 /// The failed check is selected and explained. Continue is disabled until all checks pass.
 #[test]
 fn what_is_wrong_keeps_one_here() {
-    let mut model = wrong();
+    let mut model = page_with_problems();
     let shown = ui_text(&model);
     assert!(shown.contains("icc-etcd-4"), "{shown}");
     assert!(shown.contains("Continue (1 ✗ to fix)"), "{shown}");
@@ -206,14 +206,14 @@ fn what_is_wrong_keeps_one_here() {
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
     assert!(
-        model.said.as_deref().is_some_and(|output| output.contains("✗ to fix")),
+        model.notice.as_deref().is_some_and(|output| output.contains("✗ to fix")),
         "{:?}",
-        model.said
+        model.notice
     );
 
     // The files were replaced: r reads them again.
     let effects = update(&mut model, Msg::Key(KeyCode::Char('r').into()));
-    let [Effect::Sort(wanted)] = effects.as_slice() else { panic!("it is read again") };
+    let [Effect::ReadFolder(wanted)] = effects.as_slice() else { panic!("it is read again") };
     let wanted = (**wanted).clone();
     let root = Authority::new("ICC root", NOW, 3650).expect("a CA");
     let names = |need: &Need| need.name.to_string();
@@ -234,7 +234,7 @@ fn what_is_wrong_keeps_one_here() {
         file("etcd-key.pem", pair.key_pem.reveal().to_vec()),
     ];
     let looked = read(&wanted, &files);
-    told(&mut model, wanted, Ok(looked));
+    deliver_result(&mut model, wanted, Ok(looked));
     assert!(matches!(source(&model), Ok(Source::InPlace(_))), "{:?}", source(&model));
     assert!(!ui_text(&model).contains("✗"), "{}", ui_text(&model));
     key(&mut model, KeyCode::Enter);
@@ -246,13 +246,13 @@ fn what_is_wrong_keeps_one_here() {
 /// CSRs are written only for members without a usable certificate, and give the reason.
 #[test]
 fn a_request_asks_for_what_lacks() {
-    let mut model = wrong();
+    let mut model = page_with_problems();
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let asked: Vec<(&Cluster, _, _)> = effects
         .iter()
         .filter_map(|effect| match effect {
-            Effect::Request { cluster, members, troubles, .. } => {
+            Effect::WriteCsrs { cluster, members, problems: troubles, .. } => {
                 Some((&**cluster, members.clone(), troubles.clone()))
             }
             _ => None,
@@ -262,7 +262,7 @@ fn a_request_asks_for_what_lacks() {
     assert_eq!(cluster.members.len(), 5);
     assert_eq!(members.iter().map(ToString::to_string).collect::<Vec<_>>(), ["icc-etcd-4"]);
     assert!(troubles.iter().any(|says| says.contains("not for 198.18.30.35")), "{troubles:?}");
-    update(&mut model, Msg::Requested(Ok("./icc-etcd/requests".into())));
+    update(&mut model, Msg::CsrsWritten(Ok("./icc-etcd/requests".into())));
     assert!(ui_text(&model).contains("./icc-etcd/requests"), "{}", ui_text(&model));
 }
 
@@ -272,9 +272,13 @@ fn what_cannot_be_read_is_told() {
     let mut model = page();
     let old = name(&mut model, "/old");
     let new = name(&mut model, "/new");
-    told(&mut model, old, Err("The folder /old cannot be read: gone.".to_owned()));
+    deliver_result(&mut model, old, Err("The folder /old cannot be read: gone.".to_owned()));
     assert!(matches!(model.certificates.folder, Folder::Reading(_)));
-    told(&mut model, new, Err("The folder /new cannot be read: permission denied.".to_owned()));
+    deliver_result(
+        &mut model,
+        new,
+        Err("The folder /new cannot be read: permission denied.".to_owned()),
+    );
     assert!(ui_text(&model).contains("/new cannot be read"), "{}", ui_text(&model));
     assert!(source(&model).is_err());
     while !ui_text(&model).contains("Enter create them") {
@@ -282,7 +286,7 @@ fn what_cannot_be_read_is_told() {
         assert!(!ui_text(&model).contains("▸ Continue"), "{}", ui_text(&model));
     }
     key(&mut model, KeyCode::Enter);
-    assert_eq!(source(&model), Ok(Source::Made), "made instead");
+    assert_eq!(source(&model), Ok(Source::Generated), "made instead");
     let effects = update(&mut model, Msg::Key(KeyCode::Char('q').into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(_)]), "q leaves");
 }

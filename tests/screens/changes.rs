@@ -4,19 +4,20 @@ use crossterm::event::KeyCode;
 use quorate::{
     screen::{
         Effect, Exit, Model, Msg, PageId,
-        pages::cluster::{Next, choices},
+        pages::cluster::{ClusterAction, choices},
         update,
     },
     steps::reconcile::operation::OPERATIONS,
 };
 
-use super::{HEALTHY, at, draw, key, snapshot};
+use super::{HEALTHY, draw, key, model_at, snapshot};
 
 /// The page, opened from that of the cluster.
 pub(super) fn changes() -> Model {
-    let mut model = at(HEALTHY, u64::MAX);
-    model.can.again = true;
-    let change = choices(&model).iter().position(|next| *next == Next::Change).expect("a choice");
+    let mut model = model_at(HEALTHY, u64::MAX);
+    model.capabilities.rerun = true;
+    let change =
+        choices(&model).iter().position(|next| *next == ClusterAction::Change).expect("a choice");
     model.pages.cluster.choice = change;
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Changes);

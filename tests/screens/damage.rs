@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use quorate::{
     event::{RunState, Stamped},
     export::{
-        film::{RenderOptions, film, still},
+        film::{RenderOptions, render_frames, render_still},
         report, transcript,
     },
     history::{
@@ -68,7 +68,7 @@ fn damage() -> impl Strategy<Value = Damage> {
 }
 
 /// Returns the spans of consecutive bytes that satisfy `within`.
-fn runs(line: &[u8], within: impl Fn(u8) -> bool) -> Vec<(usize, usize)> {
+fn matching_spans(line: &[u8], within: impl Fn(u8) -> bool) -> Vec<(usize, usize)> {
     let mut runs: Vec<(usize, usize)> = Vec::new();
     for (at, byte) in line.iter().enumerate().filter(|(_, byte)| within(**byte)) {
         match runs.last_mut().filter(|(_, end)| *end == at) {
@@ -108,14 +108,14 @@ fn damaged(log: &[u8], damage: &Damage) -> Vec<u8> {
         Damage::Twice(line, to) => lines.insert(to % count, lines[line % count].clone()),
         Damage::Number(line, which, with) => {
             let line = &mut lines[line % count];
-            let all = runs(line, |byte| byte.is_ascii_digit());
+            let all = matching_spans(line, |byte| byte.is_ascii_digit());
             if let Some(digits) = all.get(which % all.len().max(1)) {
                 *line = replaced(line, *digits, ABSURD[with % ABSURD.len()].as_bytes());
             }
         }
         Damage::Name(line, which) => {
             let line = &mut lines[line % count];
-            let all = runs(line, |byte| byte.is_ascii_lowercase() || byte == b'_');
+            let all = matching_spans(line, |byte| byte.is_ascii_lowercase() || byte == b'_');
             if let Some(name) = all.get(which % all.len().max(1)) {
                 *line = replaced(line, *name, "nobody\u{202e}é".as_bytes());
             }
@@ -137,7 +137,7 @@ fn damaged(log: &[u8], damage: &Damage) -> Vec<u8> {
 }
 
 /// Renders a log in every form, and returns the number of events read.
-fn shown(bytes: &[u8]) -> Result<usize, RunLogError> {
+fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
     let mut file = tempfile::NamedTempFile::new().expect("a file");
     file.write_all(bytes).expect("written");
     let reader = RunLogReader::open(file.path()).inspect_err(|error| {
@@ -152,20 +152,23 @@ fn shown(bytes: &[u8]) -> Result<usize, RunLogError> {
     assert!(reader.state_at(u64::MAX) == played, "seeking to the end is playing to it");
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
     for run_ms in [reader.end_ms() / 2, reader.end_ms()] {
-        let chapters = Narration::default().told(reader.chapters());
-        let (at, timeline) = (timeline.shown(run_ms), timeline.clone());
-        let state = State { timeline, chapters, at, speed: 100, ..State::default() };
+        let chapters = Narration::default().annotate(reader.chapters());
+        let (at, timeline) = (timeline.to_playback_ms(run_ms), timeline.clone());
+        let state = State { timeline, chapters, position_ms: at, speed: 100, ..State::default() };
         let model = replay::open(Model::default(), state, reader.state_at(run_ms), false);
         draw(&model, 80, 24);
     }
     // Render few frames per case, to leave time for many cases.
-    let few = RenderOptions { every_ms: 3_600_000, ..RenderOptions::default() };
+    let few = RenderOptions { frame_interval_ms: 3_600_000, ..RenderOptions::default() };
     let mut last = None;
-    let Ok(()) = film(&events, reader.chapters(), &few, |shot| {
-        last = Some(shot.picture.clone());
+    let Ok(()) = render_frames(&events, reader.chapters(), &few, |shot| {
+        last = Some(shot.buffer.clone());
         Ok::<(), std::convert::Infallible>(())
     });
-    assert!(last == Some(still(&events, u64::MAX, &few)), "the last picture is that of the end");
+    assert!(
+        last == Some(render_still(&events, u64::MAX, &few)),
+        "the last picture is that of the end"
+    );
     assert!(!transcript::markdown(&events).is_empty() && !report::markdown(&events).is_empty());
     assert_eq!(events.len(), reader.len());
     assert!(reader.notes().iter().all(|note| note.ends_with('.')), "{:?}", reader.notes());
@@ -190,7 +193,7 @@ proptest! {
         let left = bytes.split(|b| *b == b'\n').skip(1).filter(|line| whole.contains(line));
         let least = 1 + left.count();
         let sound = bytes.starts_with(begin) && bytes.get(begin.len()) == Some(&b'\n');
-        match shown(&bytes) {
+        match render_all(&bytes) {
             Ok(events) => prop_assert!(!sound || starts(&bytes) > 1 || events >= least, "{events} of {least}"),
             Err(error) => prop_assert!(!sound, "{error}"),
         }

@@ -5,27 +5,28 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{Ended, RunEvent, Stamped, Step, drill::Drilled},
     screen::{
-        Dialog, DrillStep, Effect, Exit, Model, Msg, Order, PageId, RunMode, Watch,
+        Dialog, DrillStep, Effect, Exit, Model, Msg, PageId, ReplaySource, RunCommand, RunMode,
         pages::{
             cluster,
-            drill::{Next, choices},
+            drill::{DrillAction, choices},
         },
-        replay::{State, inside::Opened},
+        replay::{State, inside::LoadedReplay},
         update,
         widgets::farewell,
     },
 };
 
-use super::{NO_PACKAGES, at, draw, key, snapshot};
+use super::{NO_PACKAGES, draw, key, model_at, snapshot};
 
 pub(crate) const DRILL: &str = include_str!("drill.ndjson");
 
 /// The result page when it first appears.
 fn result() -> Model {
-    let mut model = at(DRILL, 8_000);
-    (model.can.drill, model.can.archive, model.can.again) = (true, true, true);
-    model.can.keep = true;
-    assert_eq!((&model.setting, model.page), (&RunMode::Practice, PageId::Cluster));
+    let mut model = model_at(DRILL, 8_000);
+    (model.capabilities.drill, model.capabilities.archive, model.capabilities.rerun) =
+        (true, true, true);
+    model.capabilities.save = true;
+    assert_eq!((&model.mode, model.page), (&RunMode::Practice, PageId::Cluster));
     model
 }
 
@@ -45,7 +46,7 @@ pub(crate) fn drill(ms: u64) -> Model {
     model
 }
 
-fn tell(model: &mut Model, what: Drilled) {
+fn emit(model: &mut Model, what: Drilled) {
     let (ms, event) = (model.run.ms + 10, RunEvent::Drill { what });
     update(model, Msg::Run(Box::new(Stamped { ms, event })));
 }
@@ -55,10 +56,12 @@ fn enter(model: &mut Model) -> Vec<Effect> {
 }
 
 /// The confirmation dialog for stopping a third member.
-fn beyond() -> Model {
+fn third_stop_dialog() -> Model {
     let mut model = drill(29_000);
-    assert!(matches!(choices(&model).as_slice(), [Next::Back(two), Next::Beyond(_, 2), Next::End]
-        if two.len() == 2));
+    assert!(
+        matches!(choices(&model).as_slice(), [DrillAction::Restart(two), DrillAction::LoseQuorum(_, 2), DrillAction::End]
+        if two.len() == 2)
+    );
     key(&mut model, KeyCode::Right);
     assert!(enter(&mut model).is_empty(), "it asks first");
     model
@@ -76,7 +79,7 @@ fn a_gap_in_a_bar_with_its_seconds() {
     ] {
         snapshot(name, drill(ms));
     }
-    snapshot("drill-beyond", beyond());
+    snapshot("drill-beyond", third_stop_dialog());
     snapshot("result-choices", result());
 }
 
@@ -92,7 +95,7 @@ fn without_a_gap_it_is_told_that_nothing_was_lost() {
         Drilled::Checked { by: name, written: 53, lost: 0, cleaned: true },
         Drilled::Ended,
     ] {
-        tell(&mut model, what);
+        emit(&mut model, what);
     }
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("All 53 writes were checked. None was lost."), "{screen}");
@@ -103,21 +106,22 @@ fn without_a_gap_it_is_told_that_nothing_was_lost() {
 fn what_the_drill_asks_for() {
     let mut model = drill(8_000);
     let effects = enter(&mut model);
-    let [Effect::Order(Order::Drill(DrillStep::Stop { node, typed: None }))] = effects.as_slice()
+    let [Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: None }))] =
+        effects.as_slice()
     else {
         panic!("the leader is stopped");
     };
     assert_eq!(node.as_str(), "icc-etcd-4");
     let mut model = drill(12_000);
     let effects = enter(&mut model);
-    assert!(matches!(effects.as_slice(), [Effect::Order(Order::Drill(DrillStep::Back))]));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Drill(DrillStep::RestartAll))]));
     for code in [KeyCode::Esc, KeyCode::Char('q')] {
         let mut model = drill(12_000);
         let effects = update(&mut model, Msg::Key(code.into()));
-        assert!(matches!(effects.as_slice(), [Effect::Order(Order::Drill(DrillStep::End))]));
+        assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Drill(DrillStep::End))]));
         // The page stays open until all members are back.
         assert_eq!(model.page, PageId::Drill);
-        tell(&mut model, Drilled::Ended);
+        emit(&mut model, Drilled::Ended);
         assert_eq!(model.page, PageId::Cluster);
     }
     let mut model = drill(157_000);
@@ -128,31 +132,31 @@ fn what_the_drill_asks_for() {
 /// Stopping a third member needs practice machines, and its exact name as confirmation.
 #[test]
 fn a_third_one_wants_its_name() {
-    let mut model = beyond();
-    assert!(matches!(model.dialogs.front(), Some(Dialog::Type { .. })));
+    let mut model = third_stop_dialog();
+    assert!(matches!(model.dialogs.front(), Some(Dialog::Input { .. })));
     "icc-etcd-3".chars().for_each(|ch| key(&mut model, KeyCode::Char(ch)));
     assert!(enter(&mut model).is_empty(), "another name");
-    assert!(model.said.is_some() && !model.dialogs.is_empty());
+    assert!(model.notice.is_some() && !model.dialogs.is_empty());
     key(&mut model, KeyCode::Backspace);
     key(&mut model, KeyCode::Char('2'));
     let effects = enter(&mut model);
-    let [Effect::Order(Order::Drill(DrillStep::Stop { node, typed: Some(typed) }))] =
+    let [Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(typed) }))] =
         effects.as_slice()
     else {
         panic!("it is stopped");
     };
     assert_eq!((node.as_str(), typed.as_str()), ("icc-etcd-2", "icc-etcd-2"));
-    let mut model = beyond();
+    let mut model = third_stop_dialog();
     key(&mut model, KeyCode::Char('q'));
     key(&mut model, KeyCode::Esc);
     assert!(model.dialogs.is_empty() && model.page == PageId::Drill);
     // A drill never breaks the quorum of the user's own servers.
     let mut model = drill(29_000);
-    model.setting = RunMode::Live;
-    assert!(matches!(choices(&model).as_slice(), [Next::Back(_), Next::End]));
+    model.mode = RunMode::Live;
+    assert!(matches!(choices(&model).as_slice(), [DrillAction::Restart(_), DrillAction::End]));
     let mut model = result();
-    model.setting = RunMode::Live;
-    assert!(!cluster::choices(&model).contains(&cluster::Next::Break));
+    model.mode = RunMode::Live;
+    assert!(!cluster::choices(&model).contains(&cluster::ClusterAction::InjectFault));
 }
 
 /// A failed stop is reported, and the member is restarted.
@@ -160,9 +164,9 @@ fn a_third_one_wants_its_name() {
 fn a_stop_that_fails_is_told() {
     let mut model = drill(10_100);
     let says = "icc-etcd-4 could not be stopped: it ended with status 1.".to_owned();
-    tell(&mut model, Drilled::Failed { says: says.clone() });
+    emit(&mut model, Drilled::Failed { says: says.clone() });
     let node = "icc-etcd-4".parse().expect("a name");
-    tell(&mut model, Drilled::Starting { node });
+    emit(&mut model, Drilled::Starting { node });
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains(&says) && screen.contains("starting"), "{screen}");
     for size in [(130, 45), (60, 16), (59, 15), (80, 24)] {
@@ -172,7 +176,7 @@ fn a_stop_that_fails_is_told() {
     // The run ends during the drill.
     let ended = RunEvent::RunEnded { ended: Ended::Well };
     update(&mut model, Msg::Run(Box::new(Stamped { ms: 20_000, event: ended })));
-    update(&mut model, Msg::RunGone);
+    update(&mut model, Msg::EngineExited);
     draw(&model, 80, 24);
 }
 
@@ -181,13 +185,13 @@ fn a_stop_that_fails_is_told() {
 fn the_run_once_more_and_back() {
     let mut model = result();
     (0..3).for_each(|_| key(&mut model, KeyCode::Right));
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Watch(Watch::This)]));
-    let early = at(DRILL, 3_000);
+    assert!(matches!(enter(&mut model).as_slice(), [Effect::OpenReplay(ReplaySource::CurrentRun)]));
+    let early = model_at(DRILL, 3_000);
     let opened =
-        || Opened { state: State { speed: 100, ..State::default() }, run: early.run.clone() };
+        || LoadedReplay { state: State { speed: 100, ..State::default() }, run: early.run.clone() };
     for code in [KeyCode::Esc, KeyCode::Char('q')] {
-        update(&mut model, Msg::Opened(Ok(Box::new(opened()))));
-        assert!(matches!(model.setting, RunMode::Replay(_)) && model.behind.is_some());
+        update(&mut model, Msg::ReplayLoaded(Ok(Box::new(opened()))));
+        assert!(matches!(model.mode, RunMode::Replay(_)) && model.parent.is_some());
         update(&mut model, Msg::Resized(100, 30));
         let marked = RunEvent::Marked { text: "x".to_owned() };
         update(&mut model, Msg::Run(Box::new(Stamped { ms: 9_999, event: marked })));
@@ -196,12 +200,12 @@ fn the_run_once_more_and_back() {
         assert!(effects.is_empty(), "the run is not left");
         assert_eq!((model.page, model.run.ms, model.window), (PageId::Cluster, 9_999, (100, 30)));
     }
-    update(&mut model, Msg::Opened(Ok(Box::new(opened()))));
+    update(&mut model, Msg::ReplayLoaded(Ok(Box::new(opened()))));
     let effects = update(&mut model, Msg::Terminate);
-    assert!(matches!(effects.as_slice(), [Effect::Order(_), Effect::Exit(Exit::Terminated)]));
-    assert!(model.ended_well(), "how the run ended, not the one that was shown");
-    update(&mut model, Msg::Opened(Err("Cannot show it: no log.".to_owned())));
-    assert_eq!(model.said.as_deref(), Some("Cannot show it: no log."));
+    assert!(matches!(effects.as_slice(), [Effect::Send(_), Effect::Exit(Exit::Terminated)]));
+    assert!(model.succeeded(), "how the run ended, not the one that was shown");
+    update(&mut model, Msg::ReplayLoaded(Err("Cannot show it: no log.".to_owned())));
+    assert_eq!(model.notice.as_deref(), Some("Cannot show it: no log."));
 }
 
 #[test]
@@ -209,7 +213,7 @@ fn a_report_is_written_and_where_is_said() {
     let mut model = result();
     key(&mut model, KeyCode::Right);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Report]));
-    update(&mut model, Msg::Reported(Ok("/root/quorate-report-1.md".into())));
+    update(&mut model, Msg::ReportWritten(Ok("/root/quorate-report-1.md".into())));
     assert!(
         draw(&model, 80, 24)
             .backend()
@@ -221,11 +225,11 @@ fn a_report_is_written_and_where_is_said() {
 /// After a failure on practice machines, the demo is offered from the failed step.
 #[test]
 fn how_it_goes_when_it_goes_well() {
-    let mut model = at(NO_PACKAGES, u64::MAX);
-    model.can.archive = true;
-    model.setting = RunMode::Live;
+    let mut model = model_at(NO_PACKAGES, u64::MAX);
+    model.capabilities.archive = true;
+    model.mode = RunMode::Live;
     assert!(!draw(&model, 80, 24).backend().to_string().contains("See this step succeed"));
-    model.setting = RunMode::Practice;
+    model.mode = RunMode::Practice;
     for _ in 0..6 {
         if ui_hint(&model).contains("Enter watch") {
             break;
@@ -233,7 +237,10 @@ fn how_it_goes_when_it_goes_well() {
         key(&mut model, KeyCode::Down);
     }
     let effects = enter(&mut model);
-    assert!(matches!(effects.as_slice(), [Effect::Watch(Watch::Recorded(Step::Install))]));
+    assert!(matches!(
+        effects.as_slice(),
+        [Effect::OpenReplay(ReplaySource::Recorded(Step::Install))]
+    ));
     snapshot("failure-practice", model);
 }
 

@@ -5,8 +5,8 @@ use quorate::{
     cluster::MemberName,
     event::{Remedy, RunEvent, Stamped, Step},
     screen::{
-        Effect, Exit, Keep, Model, Msg, Order, PageId, StepStatus, faults,
-        pages::cluster::failure::WayOut, update,
+        Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, StepStatus, faults,
+        pages::cluster::failure::FailureAction, update,
     },
     steps::reconcile::operation::RECOVER,
 };
@@ -19,7 +19,8 @@ const PROXY: &str = "Acquire::http::Proxy \"http://…@proxy.example:3128/\";";
 /// A run that is still open, in which one of five nodes cannot reach the package mirror.
 pub(crate) fn failure() -> Model {
     let mut model = Model::default();
-    (model.can.by_hand, model.can.keep, model.can.again) = (true, true, true);
+    (model.capabilities.shell, model.capabilities.save, model.capabilities.rerun) =
+        (true, true, true);
     for line in NO_PACKAGES.lines().filter(|line| !line.contains("\"is\":\"run_ended\"")) {
         let mut stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
         if let RunEvent::Found { finding } = &mut stamped.event {
@@ -79,8 +80,8 @@ fn the_odd_one_out() {
 #[test]
 fn the_ways_out_always_have_their_rows() {
     let mut model = failure();
-    model.can.archive = true;
-    model.setting = quorate::screen::RunMode::Practice;
+    model.capabilities.archive = true;
+    model.mode = quorate::screen::RunMode::Practice;
     for finding in &mut model.run.findings {
         finding.cause = "One thing after another. ".repeat(8);
         finding.remedy = "Do this, then that. ".repeat(8);
@@ -94,16 +95,18 @@ fn the_ways_out_always_have_their_rows() {
 }
 
 /// Selects the matching remedy, and asserts that the key hints name it.
-fn mark(model: &mut Model, wanted: impl Fn(&WayOut) -> bool, hint: &str) {
+fn mark(model: &mut Model, wanted: impl Fn(&FailureAction) -> bool, hint: &str) {
     let at =
-        model.pages.cluster.trouble.ways(model).iter().position(wanted).expect("it is offered");
+        model.pages.cluster.failure.actions(model).iter().position(wanted).expect("it is offered");
     (0..at).for_each(|_| key(model, KeyCode::Down));
     assert!(text(model).contains(hint), "{}", text(model));
 }
 
 fn order(effects: &[Effect]) -> Option<&Remedy> {
     match effects {
-        [Effect::Order(Order::Remedy { node, remedy }), ..] if node.as_str() == "icc-etcd-4" => {
+        [Effect::Send(RunCommand::Remedy { node, remedy }), ..]
+            if node.as_str() == "icc-etcd-4" =>
+        {
             Some(remedy)
         }
         _ => None,
@@ -114,7 +117,7 @@ fn order(effects: &[Effect]) -> Option<&Remedy> {
 #[test]
 fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     let mut model = failure();
-    mark(&mut model, |way| *way == WayOut::Remedy(0), "Enter copy them");
+    mark(&mut model, |way| *way == FailureAction::Remedy(0), "Enter copy them");
     snapshot("failure-packages", model);
 
     let mut model = failure();
@@ -128,11 +131,17 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
     let event = RunEvent::Retried { node, with: None };
     let ms = model.run.ms;
     update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
-    assert!(model.pages.cluster.trouble.remedies(&model).is_empty());
+    assert!(model.pages.cluster.failure.remedies(&model).is_empty());
     let mut over = failure();
-    update(&mut over, Msg::RunGone);
+    update(&mut over, Msg::EngineExited);
     assert!(
-        !over.pages.cluster.trouble.ways(&over).iter().any(|way| matches!(way, WayOut::Remedy(_)))
+        !over
+            .pages
+            .cluster
+            .failure
+            .actions(&over)
+            .iter()
+            .any(|way| matches!(way, FailureAction::Remedy(_)))
     );
 }
 
@@ -140,13 +149,13 @@ fn the_packages_of_a_sister_are_taken_and_the_run_goes_on() {
 #[test]
 fn a_file_of_the_sisters_is_shown_and_written_after_a_yes() {
     let mut model = failure();
-    mark(&mut model, |way| *way == WayOut::Remedy(1), "Enter show it");
+    mark(&mut model, |way| *way == FailureAction::Remedy(1), "Enter show it");
     key(&mut model, KeyCode::Enter);
     assert!(text(&model).contains("http://…@proxy.example:3128/"), "{}", text(&model));
     snapshot("failure-file", model);
 
     let mut model = failure();
-    mark(&mut model, |way| *way == WayOut::Remedy(1), "Enter show it");
+    mark(&mut model, |way| *way == FailureAction::Remedy(1), "Enter show it");
     key(&mut model, KeyCode::Enter);
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty(), "not yet");
     assert_eq!(model.page, PageId::Cluster);
@@ -161,9 +170,9 @@ fn a_file_of_the_sisters_is_shown_and_written_after_a_yes() {
 #[test]
 fn everything_is_taken_back_once_the_clusters_name_is_typed() {
     let mut model = failure();
-    let ways = model.pages.cluster.trouble.ways(&model);
-    assert_eq!(ways.first(), Some(&WayOut::Again));
-    assert_eq!(ways.last(), Some(&WayOut::TakeBack));
+    let ways = model.pages.cluster.failure.actions(&model);
+    assert_eq!(ways.first(), Some(&FailureAction::Retry));
+    assert_eq!(ways.last(), Some(&FailureAction::UndoAll));
     (0..ways.len()).for_each(|_| key(&mut model, KeyCode::Down));
     key(&mut model, KeyCode::Enter);
     snapshot("take-back", model);
@@ -173,23 +182,23 @@ fn everything_is_taken_back_once_the_clusters_name_is_typed() {
     key(&mut model, KeyCode::Enter);
     assert!(typed(&mut model, "icc").is_empty(), "that is not its name");
     let effects = typed(&mut model, "-etcd");
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::TakeBack)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::UndoAll)]));
 
     // There is nothing to undo before the first change.
-    let refused = super::at(super::FOREIGN_DATA, u64::MAX);
-    assert!(!refused.pages.cluster.trouble.ways(&refused).contains(&WayOut::TakeBack));
+    let refused = super::model_at(super::FOREIGN_DATA, u64::MAX);
+    assert!(!refused.pages.cluster.failure.actions(&refused).contains(&FailureAction::UndoAll));
 }
 
 #[test]
 fn a_bundle_is_written_and_said_where() {
     let mut model = failure();
     let effects = update(&mut model, Msg::Key(KeyCode::Char('b').into()));
-    assert!(matches!(effects.as_slice(), [Effect::Keep(Keep::Bundle)]));
+    assert!(matches!(effects.as_slice(), [Effect::SaveArtifact(Artifact::Bundle)]));
     let how = Ok("/home/ops/quorate-help-icc-etcd".to_owned());
-    update(&mut model, Msg::Kept { keep: Keep::Bundle, how });
+    update(&mut model, Msg::ArtifactSaved { artifact: Artifact::Bundle, result: how });
     assert!(text(&model).contains("/home/ops/quorate-help-icc-etcd"), "{}", text(&model));
     let how = Err("/home/ops: no space left".to_owned());
-    update(&mut model, Msg::Kept { keep: Keep::Bundle, how });
+    update(&mut model, Msg::ArtifactSaved { artifact: Artifact::Bundle, result: how });
     assert!(text(&model).contains("not saved: /home/ops: no space left."));
 }
 
@@ -203,7 +212,7 @@ fn a_mark_is_typed() {
     key(&mut model, KeyCode::Char('m'));
     let effects = typed(&mut model, "the mirror");
     assert!(
-        matches!(effects.as_slice(), [Effect::Order(Order::Mark(word))] if word == "the mirror")
+        matches!(effects.as_slice(), [Effect::Send(RunCommand::Bookmark(word))] if word == "the mirror")
     );
     assert!(text(&model).contains("\"the mirror\" is now a chapter"));
 }
@@ -212,7 +221,7 @@ fn a_mark_is_typed() {
 #[test]
 fn there_is_no_time_to_lose_while_members_are_down() {
     let running = |count| NO_PACKAGES.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", count);
-    let says = |log: &str| quorate::screen::status_line(&super::at(log, u64::MAX));
+    let says = |log: &str| quorate::screen::status_line(&super::model_at(log, u64::MAX));
     assert!(says(&running(0)).ends_with("You have all the time you want."));
     assert_eq!(says(&running(2)), "Only 2 of 5 members are up, and writes need 3.");
     assert_eq!(says(&running(4)), "4 of 5 members are up. Writes still work.");
@@ -227,12 +236,12 @@ fn what_was_there_already_is_not_told_as_changed_by_this_run() {
     let after =
         stands.lines().find(|line| line.contains("step_ended") && line.contains("\"install\""));
     let stamped: Stamped = serde_json::from_str(after.expect("a step")).expect("an event");
-    let model = super::at(&stands, stamped.ms);
+    let model = super::model_at(&stands, stamped.ms);
     assert!(model.run.went && model.run.nodes.iter().all(|n| n.is_past(Step::Certificates)));
-    assert_eq!(faults::changed(&model), "nothing so far.");
+    assert_eq!(faults::describe_changes(&model), "nothing so far.");
     // The same moment of a run that does it all for the first time.
-    let model = super::at(super::HEALTHY, stamped.ms);
-    let told = faults::changed(&model);
+    let model = super::model_at(super::HEALTHY, stamped.ms);
+    let told = faults::describe_changes(&model);
     assert!(told.starts_with("certificates on 5 of 5"), "{told}");
     assert!(told.ends_with(". etcd is not running."), "{told}");
 }
@@ -241,16 +250,16 @@ fn what_was_there_already_is_not_told_as_changed_by_this_run() {
 fn what_preflight_refuses_is_wrong_in_preflight() {
     // Preflight passes on each node, but the cross-node check fails.
     let log = super::FOREIGN_DATA.replace("\"failed\"", "\"unchanged\"");
-    let refused = super::at(&log, u64::MAX);
-    let way = refused.stations();
-    assert_eq!(way.first(), Some(&(StepStatus::Wrong, "Preflight")));
-    assert!(way.iter().skip(1).all(|(mark, _)| *mark == StepStatus::Ahead), "{way:?}");
+    let refused = super::model_at(&log, u64::MAX);
+    let way = refused.breadcrumbs();
+    assert_eq!(way.first(), Some(&(StepStatus::Failed, "Preflight")));
+    assert!(way.iter().skip(1).all(|(mark, _)| *mark == StepStatus::Pending), "{way:?}");
 }
 
 #[test]
 fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
-    let mut model = super::at(include_str!("lost-disks.ndjson"), u64::MAX);
-    model.can.again = true;
+    let mut model = super::model_at(include_str!("lost-disks.ndjson"), u64::MAX);
+    model.capabilities.rerun = true;
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::Exit(Exit::Operate { operation, .. })] = effects.as_slice() else {
         panic!("its plan");

@@ -5,9 +5,9 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
     event::{RunEvent, RunState, Stamped},
-    export::film::{RenderOptions, still},
+    export::film::{RenderOptions, render_still},
     screen::{
-        Capabilities, Effect, Model, Msg, Order, PageId, RunMode,
+        Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
         replay::{State, open},
         update, view,
     },
@@ -34,23 +34,23 @@ fn cells(buffer: &ratatui::buffer::Buffer) -> Vec<String> {
 }
 
 /// The screen of a live run, and the log recorded from it.
-struct Life {
+struct LiveRun {
     model: Model,
     written: Vec<Stamped>,
 }
 
-impl Life {
+impl LiveRun {
     fn new(window: (u16, u16)) -> Self {
         let mut model = Model::default();
         update(&mut model, Msg::Resized(window.0, window.1));
         Self { model, written: Vec::new() }
     }
 
-    fn happens(&mut self, stamped: Stamped) {
+    fn apply(&mut self, stamped: Stamped) {
         if let RunEvent::RunStarted(started) = &stamped.event {
-            self.model.can = Capabilities::of(started.intent);
+            self.model.capabilities = Capabilities::for_intent(started.intent);
             let practice = started.practice;
-            self.model.setting = if practice { RunMode::Practice } else { RunMode::Live };
+            self.model.mode = if practice { RunMode::Practice } else { RunMode::Live };
         }
         update(&mut self.model, Msg::Tick(Duration::from_millis(stamped.ms)));
         self.written.push(stamped.clone());
@@ -58,16 +58,16 @@ impl Life {
     }
 
     /// Presses a key, and stands in for the engine on commands that only write to the log.
-    fn presses(&mut self, code: KeyCode, ms: u64) {
+    fn press(&mut self, code: KeyCode, ms: u64) {
         for effect in update(&mut self.model, Msg::Key(code.into())) {
             let event = match effect {
-                Effect::Order(Order::Looked(looked)) => RunEvent::Looked(looked),
-                Effect::Order(Order::Hinted { node, task, hint }) => {
+                Effect::Send(RunCommand::RecordView(looked)) => RunEvent::Looked(looked),
+                Effect::Send(RunCommand::RecordHint { node, task, hint }) => {
                     RunEvent::Hinted { node, task, hint }
                 }
                 _ => continue,
             };
-            self.happens(Stamped { ms, event });
+            self.apply(Stamped { ms, event });
         }
     }
 }
@@ -75,16 +75,16 @@ impl Life {
 /// Plays a run with `keys`. After each `every` events, compares the frame with the export's, and
 /// the page with the replay's. Returns the pages compared.
 fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u16)) -> Vec<PageId> {
-    let mut life = Life::new(window);
+    let mut life = LiveRun::new(window);
     let mut keys = keys.iter().peekable();
     let mut pages = Vec::new();
     let events: Vec<Stamped> =
         log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
     for (at, stamped) in events.iter().enumerate() {
         while let Some((ms, pressed)) = keys.next_if(|(ms, _)| *ms < stamped.ms) {
-            pressed.iter().for_each(|code| life.presses(*code, *ms));
+            pressed.iter().for_each(|code| life.press(*code, *ms));
         }
-        life.happens(stamped.clone());
+        life.apply(stamped.clone());
         let last = events.get(at + 1).is_none_or(|next| next.ms > stamped.ms);
         let last_of_all = at + 1 == events.len();
         if !last || (!at.is_multiple_of(every) && !last_of_all) {
@@ -102,7 +102,7 @@ fn compare(log: &str, keys: &[(u64, &[KeyCode])], every: usize, window: (u16, u1
         let lived = rows(&life.model, window);
         let options =
             RenderOptions { columns: window.0, rows: window.1, ..RenderOptions::default() };
-        let filmed = cells(&still(&life.written, ms, &options));
+        let filmed = cells(&render_still(&life.written, ms, &options));
         let mut run = RunState::default();
         life.written.iter().for_each(|s| run.apply(s.ms, &s.event));
         let mut again = Model::default();

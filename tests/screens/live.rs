@@ -5,23 +5,24 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     engine::{
-        status::{Asked, Status},
-        verify::NoAnswer,
+        status::{MemberStatus, Status},
+        verify::RequestError,
     },
     screen::{
-        Dialog, Effect, Exit, Keep, Model, Msg, Order,
-        pages::cluster::{Next, choices},
+        Artifact, Dialog, Effect, Exit, Model, Msg, RunCommand,
+        pages::cluster::{ClusterAction, choices},
         update,
     },
     ssh::https::TlsFault,
-    steps::{diagnose::why_down::WhyDown, training::faults::Mishap},
+    steps::{diagnose::why_down::DownCause, training::faults::InjectedFault},
 };
 
-use super::{AGREES, HEALTHY, at, draw, snapshot};
+use super::{AGREES, HEALTHY, draw, model_at, snapshot};
 
 fn result() -> Model {
-    let mut model = at(HEALTHY, u64::MAX);
-    (model.can.refresh, model.can.again, model.can.archive) = (true, true, true);
+    let mut model = model_at(HEALTHY, u64::MAX);
+    (model.capabilities.refresh, model.capabilities.rerun, model.capabilities.archive) =
+        (true, true, true);
     model
 }
 
@@ -32,18 +33,19 @@ fn status(model: &Model, down: &[usize]) -> Status {
     let asked = model.run.nodes.iter().enumerate().map(|(at, node)| {
         let mut seen = node.member.clone().expect("a member");
         seen.reads = reads;
-        let output = if down.contains(&at) { Err(NoAnswer::NotListening(2379)) } else { Ok(seen) };
-        let why = output.is_err().then(|| WhyDown {
-            says: "etcd is stopped; the data is still there".to_owned(),
+        let output =
+            if down.contains(&at) { Err(RequestError::NotListening(2379)) } else { Ok(seen) };
+        let why = output.is_err().then(|| DownCause {
+            message: "etcd is stopped; the data is still there".to_owned(),
             can_start: true,
             log: vec!["Stopping etcd - highly-available key value store...".to_owned()],
         });
-        Asked {
+        MemberStatus {
             name: node.plan.name.to_string(),
             address: node.plan.address,
-            said: output,
+            response: output,
             quota_bytes: None,
-            why,
+            cause: why,
         }
     });
     Status { members: asked.collect() }
@@ -54,7 +56,7 @@ fn after(model: &mut Model, seconds: u64) -> Vec<Effect> {
     update(model, Msg::Tick(now))
 }
 
-fn told(model: &mut Model, down: &[usize]) {
+fn report_status(model: &mut Model, down: &[usize]) {
     assert!(matches!(after(model, 3).as_slice(), [Effect::Refresh]));
     assert!(after(model, 3).is_empty(), "one question at a time");
     let status = status(model, down);
@@ -66,7 +68,7 @@ fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
     let mut model = result();
     let before = draw(&model, 80, 24).backend().to_string();
     assert!(after(&mut model, 0).is_empty(), "the run has just asked");
-    told(&mut model, &[3]);
+    report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("icc-etcd-4 is down. Writes still work"), "{screen}");
     snapshot("live-degraded", result_with(&[3]));
@@ -75,7 +77,7 @@ fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Repair)]));
 
     // The member recovers without a repair.
-    told(&mut model, &[]);
+    report_status(&mut model, &[]);
     let screen = draw(&model, 80, 24).backend().to_string();
     let lines = |screen: &str| screen.lines().skip(2).map(str::to_owned).collect::<Vec<_>>();
     assert_eq!(lines(&screen), lines(&before));
@@ -83,15 +85,15 @@ fn a_member_that_dies_later_is_seen_and_enter_repairs_it() {
 
 #[test]
 fn after_a_check_there_are_faults_to_practice_on_too_but_no_drill() {
-    let model = breaking(false);
+    let model = fault_menu(false);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("▸ Stop two members"), "{screen}");
     assert!(!screen.contains("Stop members one by one"), "{screen}");
 
     let failed = HEALTHY.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
-    let mut model = at(&failed, u64::MAX);
-    model.can.damage = true;
-    assert!(!choices(&model).contains(&Next::Break), "there is enough to repair");
+    let mut model = model_at(&failed, u64::MAX);
+    model.capabilities.inject_faults = true;
+    assert!(!choices(&model).contains(&ClusterAction::InjectFault), "there is enough to repair");
 }
 
 #[test]
@@ -102,7 +104,7 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
         let mut status = status(&model, &[]);
         for member in &mut status.members {
             member.quota_bytes = Some(8_000_000_000);
-            member.said.as_mut().expect("it is up").db_bytes = db_bytes;
+            member.response.as_mut().expect("it is up").db_bytes = db_bytes;
         }
         update(&mut model, Msg::Refreshed(Box::new(status)));
         let screen = draw(&model, 80, 24).backend().to_string();
@@ -114,18 +116,18 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
 }
 
 /// Practice machines, with the menu *Break something* open.
-fn breaking(drill: bool) -> Model {
+fn fault_menu(drill: bool) -> Model {
     let mut model = result();
-    (model.can.damage, model.can.drill) = (true, drill);
+    (model.capabilities.inject_faults, model.capabilities.drill) = (true, drill);
     model.pages.cluster.choice =
-        choices(&model).iter().position(|next| *next == Next::Break).expect("it");
+        choices(&model).iter().position(|next| *next == ClusterAction::InjectFault).expect("it");
     update(&mut model, Msg::Key(KeyCode::Enter.into()));
     model
 }
 
 fn result_with(down: &[usize]) -> Model {
     let mut model = result();
-    told(&mut model, down);
+    report_status(&mut model, down);
     model
 }
 
@@ -136,7 +138,7 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
     after(&mut model, 3);
     let mut status = status(&model, &[]);
     for member in &mut status.members {
-        member.said = Err(NoAnswer::TimedOut);
+        member.response = Err(RequestError::TimedOut);
     }
     update(&mut model, Msg::Refreshed(Box::new(status)));
     assert_eq!(draw(&model, 80, 24).backend().to_string(), before);
@@ -144,22 +146,23 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
 
 #[test]
 fn a_mishap_on_purpose_ends_when_the_cluster_is_healthy_again() {
-    let mut model = breaking(true);
+    let mut model = fault_menu(true);
     snapshot("live-break", {
         let mut model = result();
-        (model.can.damage, model.can.drill) = (true, true);
+        (model.capabilities.inject_faults, model.capabilities.drill) = (true, true);
         model.dialogs.push_front(Dialog::faults(true));
         model
     });
     update(&mut model, Msg::Key(KeyCode::Down.into()));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Order(Order::Mark(_)), Effect::Damage { mishap, nodes }] = effects.as_slice()
+    let [Effect::Send(RunCommand::Bookmark(_)), Effect::InjectFault { fault: mishap, nodes }] =
+        effects.as_slice()
     else {
         panic!("{} effects", effects.len());
     };
-    assert_eq!((*mishap, nodes.len()), (Mishap::TwoStopped, 2));
-    told(&mut model, &[]);
-    told(&mut model, &[3, 4]);
+    assert_eq!((*mishap, nodes.len()), (InjectedFault::TwoStopped, 2));
+    report_status(&mut model, &[]);
+    report_status(&mut model, &[3, 4]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Find out what is wrong"), "{screen}");
     after(&mut model, 60);
@@ -167,7 +170,10 @@ fn a_mishap_on_purpose_ends_when_the_cluster_is_healthy_again() {
     assert!(screen.contains("Hint: On icc-etcd-5"), "{screen}");
     let status = status(&model, &[]);
     let effects = update(&mut model, Msg::Refreshed(Box::new(status)));
-    assert!(matches!(effects.as_slice(), [Effect::Order(Order::Mark(_))]), "it is in the report");
+    assert!(
+        matches!(effects.as_slice(), [Effect::Send(RunCommand::Bookmark(_))]),
+        "it is in the report"
+    );
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Repaired after"), "{screen}");
 }
@@ -178,12 +184,12 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
     model.run.certificates_end = Some(started_at.as_second() + 10 * 86_400);
-    assert!(!choices(&model).contains(&Next::Renew), "the CA's key is elsewhere");
-    model.can.renew = true;
-    assert_eq!(choices(&model).first(), Some(&Next::Renew));
+    assert!(!choices(&model).contains(&ClusterAction::Renew), "the CA's key is elsewhere");
+    model.capabilities.renew = true;
+    assert_eq!(choices(&model).first(), Some(&ClusterAction::Renew));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Keep(Keep::Certificates)]));
-    let kept = Msg::Kept { keep: Keep::Certificates, how: Ok(String::new()) };
+    assert!(matches!(effects.as_slice(), [Effect::SaveArtifact(Artifact::Certificates)]));
+    let kept = Msg::ArtifactSaved { artifact: Artifact::Certificates, result: Ok(String::new()) };
     assert!(matches!(update(&mut model, kept).as_slice(), [Effect::Exit(Exit::Repair)]));
 }
 
@@ -191,8 +197,9 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
 #[test]
 fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
-    let mut model = at(&failed, u64::MAX);
-    (model.can.refresh, model.can.again, model.can.renew) = (true, true, true);
+    let mut model = model_at(&failed, u64::MAX);
+    (model.capabilities.refresh, model.capabilities.rerun, model.capabilities.renew) =
+        (true, true, true);
     let started_at: jiff::Timestamp =
         model.run.started.as_ref().expect("a run").at.parse().expect("a time");
     model.run.certificates_end = Some(started_at.as_second() - 1);
@@ -200,28 +207,28 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
     let mut status = status(&model, &[]);
     for member in &mut status.members {
         let (fault, reason) = (TlsFault::Expired, String::new());
-        member.said = Err(NoAnswer::Certificate { by_member: false, fault, reason });
+        member.response = Err(RequestError::Certificate { by_member: false, fault, reason });
     }
     update(&mut model, Msg::Refreshed(Box::new(status)));
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("NO WRITES") && screen.contains("No client can connect"), "{screen}");
     assert!(screen.contains("▸ Renew certificates"), "{screen}");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Keep(Keep::Certificates)]));
+    assert!(matches!(effects.as_slice(), [Effect::SaveArtifact(Artifact::Certificates)]));
 }
 
 /// The page explains a dead member that a check found, and updates once the member is back.
 #[test]
 fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
-    let mut model = at(&failed, u64::MAX);
-    (model.can.refresh, model.can.again) = (true, true);
-    assert!(!model.ended_well());
-    told(&mut model, &[3]);
+    let mut model = model_at(&failed, u64::MAX);
+    (model.capabilities.refresh, model.capabilities.rerun) = (true, true);
+    assert!(!model.succeeded());
+    report_status(&mut model, &[3]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("icc-etcd-4 is down. Writes still work"), "{screen}");
     assert!(screen.contains("▸ Repair"), "{screen}");
-    told(&mut model, &[]);
+    report_status(&mut model, &[]);
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("All five members are up. You can lose two."), "{screen}");
     assert!(screen.contains("▸ Check again") && !screen.contains("Repair"), "{screen}");
@@ -230,10 +237,10 @@ fn a_failed_check_is_about_the_cluster_again_once_all_members_answer() {
 #[test]
 fn a_difference_that_a_check_has_found_stays_although_all_members_are_up() {
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
-    let mut model = at(&failed, u64::MAX);
-    (model.can.refresh, model.can.again) = (true, true);
+    let mut model = model_at(&failed, u64::MAX);
+    (model.capabilities.refresh, model.capabilities.rerun) = (true, true);
     let before = draw(&model, 80, 24).backend().to_string();
-    told(&mut model, &[]);
+    report_status(&mut model, &[]);
     let body = |screen: &str| screen.lines().skip(2).map(str::to_owned).collect::<Vec<_>>();
     assert_eq!(body(&draw(&model, 80, 24).backend().to_string()), body(&before));
 }

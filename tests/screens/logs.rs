@@ -16,12 +16,12 @@ use quorate::{
 use super::draw;
 
 /// Renders a log's notes, its last page and its member table.
-fn last_of(path: &Path) -> String {
+fn render_end(path: &Path) -> String {
     let reader = RunLogReader::open(path).expect("a run log");
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let chapters = Narration::default().told(reader.chapters());
-    let (at, speed) = (timeline.length(), 100);
-    let state = State { timeline, chapters, at, speed, ..State::default() };
+    let chapters = Narration::default().annotate(reader.chapters());
+    let (at, speed) = (timeline.duration_ms(), 100);
+    let state = State { timeline, chapters, position_ms: at, speed, ..State::default() };
     let (run, rest) = reader.seek(reader.end_ms());
     assert_eq!(rest.count(), 0, "nothing comes after the end");
     let table = table::observed(&run).unwrap_or_default();
@@ -35,18 +35,18 @@ fn last_of(path: &Path) -> String {
 /// chapter a caption that fits the smallest window.
 #[test]
 fn the_shipped_run_is_what_is_said_of_it() {
-    let reader =
-        RunLogReader::of(include_bytes!("../../assets/demo/run.ndjson")).expect("a run log");
+    let reader = RunLogReader::from_bytes(include_bytes!("../../assets/demo/run.ndjson"))
+        .expect("a run log");
     assert_eq!(reader.notes(), Vec::<String>::new());
     let run = reader.state_at(u64::MAX);
-    let done = cluster::done_by_you(&run).expect("somebody typed");
+    let done = cluster::manual_work_summary(&run).expect("somebody typed");
     assert!(done.starts_with("5 of 5 steps on icc-etcd-1, with one hint"), "{done}");
     assert!(
         run.drill.and_then(|drill| drill.checked).is_some_and(|(of, lost)| of > 0 && lost == 0)
     );
     let narration = include_str!("../../assets/demo/narration.toml");
-    let told = Narration::read(narration).expect("a narration").told(reader.chapters());
-    assert_eq!(told.len(), Narration::read(narration).expect("a narration").chapter.len());
+    let told = Narration::parse(narration).expect("a narration").annotate(reader.chapters());
+    assert_eq!(told.len(), Narration::parse(narration).expect("a narration").chapter.len());
     for (chapter, says) in told {
         let says = says.unwrap_or_default();
         assert!((1..=76).contains(&says.chars().count()), "{}: {says}", chapter.key);
@@ -60,7 +60,7 @@ fn logs_of_every_version_stay_playable_to_their_end() {
     let mut names = Vec::new();
     for path in files {
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
-        insta::assert_snapshot!(format!("log-{name}"), last_of(&path));
+        insta::assert_snapshot!(format!("log-{name}"), render_end(&path));
         names.push(name);
     }
     for kind in ["healthy", "failure", "by-hand", "drill", "cut-off", "later-version"] {

@@ -19,13 +19,14 @@ const DRILL: &str = include_str!("../logs/v1-drill.ndjson");
 
 /// A replay of `log`, at `ms` milliseconds.
 pub(super) fn replayed(log: &'static str, ms: u64) -> Model {
-    let reader = RunLogReader::of(log.as_bytes()).expect("a run log");
+    let reader = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
-    let chapters = Narration::default().told(reader.chapters());
+    let chapters = Narration::default().annotate(reader.chapters());
     let (run, mut events) = reader.seek(ms);
     let next_ms = events.next_ms().expect("the log");
-    let at = timeline.shown(ms);
-    let state = State { timeline, chapters, at, speed: 100, next_ms, ..State::default() };
+    let at = timeline.to_playback_ms(ms);
+    let state =
+        State { timeline, chapters, position_ms: at, speed: 100, next_ms, ..State::default() };
     replay::open(Model::default(), state, run, false)
 }
 
@@ -57,18 +58,18 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
 /// Stands in for the thread that reads the log.
 fn read(reader: &RunLogReader, model: &mut Model, effects: Vec<Effect>) {
     for effect in effects {
-        let Effect::Wind { to_ms } = effect else { continue };
+        let Effect::Seek { to_ms } = effect else { continue };
         let (run, mut events) = reader.seek(to_ms);
         let next_ms = events.next_ms().expect("the log");
-        let reel = SeekResult { to_ms, how: StateUpdate::Anew(Box::new(run)), next_ms };
-        assert!(update(model, Msg::Sought(Box::new(reel))).is_empty());
+        let reel = SeekResult { to_ms, update: StateUpdate::Replace(Box::new(run)), next_ms };
+        assert!(update(model, Msg::SeekDone(Box::new(reel))).is_empty());
     }
 }
 
 /// Playing and seeking must give the same screen. Uses the keys of a presentation remote.
 #[test]
 fn playing_to_a_moment_is_seeking_to_it() {
-    let reader = RunLogReader::of(HEALTHY.as_bytes()).expect("a run log");
+    let reader = RunLogReader::from_bytes(HEALTHY.as_bytes()).expect("a run log");
     let mut playing = replayed(HEALTHY, 0);
     let press = |model: &mut Model, code: KeyCode| {
         let effects = update(model, Msg::Key(code.into()));
@@ -79,10 +80,10 @@ fn playing_to_a_moment_is_seeking_to_it() {
         let effects = update(&mut playing, Msg::Tick(std::time::Duration::from_millis(ms)));
         read(&reader, &mut playing, effects);
         let state = playing.replay.as_ref().expect("a replay");
-        let (run_ms, done) = (state.run_ms(), state.plays.is_none());
+        let (run_ms, done) = (state.run_ms(), state.playing_since.is_none());
         assert!(playing.run == reader.state_at(run_ms), "at {ms}");
         let mut sought = replayed(HEALTHY, run_ms);
-        sought.replay.as_mut().expect("a replay").plays = state.plays;
+        sought.replay.as_mut().expect("a replay").playing_since = state.playing_since;
         assert_eq!(ui_text(&playing), ui_text(&sought), "at {ms}");
         assert_eq!(done, run_ms == reader.end_ms(), "at {ms}");
     }
@@ -95,11 +96,11 @@ fn playing_to_a_moment_is_seeking_to_it() {
     assert_eq!(playing.run, reader.state_at(0));
     press(&mut playing, KeyCode::End);
     assert_eq!(playing.page, PageId::Cluster);
-    assert_eq!(playing.still_for(), None, "nothing is drawn while it is paused");
+    assert_eq!(playing.redraw_after(), None, "nothing is drawn while it is paused");
 }
 
 /// A viewer's action: a wait in milliseconds, or a key.
-fn deed() -> impl Strategy<Value = (u64, Option<KeyCode>)> {
+fn viewer_action() -> impl Strategy<Value = (u64, Option<KeyCode>)> {
     let keys = [
         KeyCode::Char(' '),
         KeyCode::Char('+'),
@@ -122,10 +123,10 @@ proptest! {
     #[test]
     fn any_way_to_a_moment_leads_to_the_same_screen(
         which in 0..6_usize,
-        deeds in prop::collection::vec(deed(), 1..25),
+        deeds in prop::collection::vec(viewer_action(), 1..25),
     ) {
         let log = [HEALTHY, NO_PACKAGES, FOREIGN_DATA, AGREES, BY_HAND, DRILL][which];
-        let tape = RunLogReader::of(log.as_bytes()).expect("a run log");
+        let tape = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
         let events: Vec<Stamped> =
             log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
         let mut model = replayed(log, 0);
@@ -146,7 +147,7 @@ proptest! {
             }
             prop_assert!(model.run == played, "at {} of {which}", state.run_ms());
             let mut sought = replayed(log, state.run_ms());
-            (sought.replay, sought.now, sought.said) = (Some(state), model.now, model.said.clone());
+            (sought.replay, sought.now, sought.notice) = (Some(state), model.now, model.notice.clone());
             prop_assert_eq!(ui_text(&model), ui_text(&sought));
         }
     }
@@ -154,14 +155,14 @@ proptest! {
 
 #[test]
 fn a_talk_stops_at_every_chapter() {
-    let reader = RunLogReader::of(HEALTHY.as_bytes()).expect("a run log");
+    let reader = RunLogReader::from_bytes(HEALTHY.as_bytes()).expect("a run log");
     let mut model = replayed(HEALTHY, 0);
-    model.replay.as_mut().expect("a replay").stops = true;
+    model.replay.as_mut().expect("a replay").pause_at_chapters = true;
     let (mut stops, mut now) = (0, 0);
     while model.page != PageId::Cluster && now < 60_000 {
         let effects = update(&mut model, Msg::Key(KeyCode::Char(' ').into()));
         read(&reader, &mut model, effects);
-        while model.replay.as_ref().is_some_and(|replay| replay.plays.is_some()) {
+        while model.replay.as_ref().is_some_and(|replay| replay.playing_since.is_some()) {
             now += 33;
             let tick = Msg::Tick(std::time::Duration::from_millis(now));
             let effects = update(&mut model, tick);

@@ -6,12 +6,12 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Release, file},
     event::{Observation, RunEvent, Stamped, Step},
-    screen::{Effect, Exit, Keep, Model, Msg, Order, PageId, update, widgets::farewell},
+    screen::{Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, update, widgets::farewell},
     steps::{
-        Facts, Material,
+        Facts, NodeFiles,
         reconcile::operation::RESTART,
         render::{
-            kubeadm::directions,
+            kubeadm::instructions,
             plan_text::{Basis, PlanText},
         },
     },
@@ -44,18 +44,18 @@ fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
         }
         materials.insert(
             member.name.clone(),
-            Material::assumed("/home/ops/key.pem".into(), Arc::default()),
+            NodeFiles::placeholder("/home/ops/key.pem".into(), Arc::default()),
         );
         facts.insert(member.name.clone(), found);
     }
-    let plan = PlanText::new(&cluster, &materials, &facts, Basis::Asked);
+    let plan = PlanText::new(&cluster, &materials, &facts, Basis::Surveyed);
     RunEvent::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }
 }
 
 /// The Review page of a run whose plan can be saved.
 fn review(log: &str, numbered: RunEvent) -> Model {
-    let mut model = super::at(log, 0);
-    model.can.keep = true;
+    let mut model = super::model_at(log, 0);
+    model.capabilities.save = true;
     let mut numbered = Some(numbered);
     for line in log.lines().skip(1) {
         let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
@@ -111,22 +111,24 @@ pub(crate) fn review_diffs() -> Model {
 fn saved_for_the_ticket() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Keep(Keep::Ticket { number, text })] = effects.as_slice() else {
+    let [Effect::SaveArtifact(Artifact::Plan { number, text })] = effects.as_slice() else {
         panic!("it is saved");
     };
     assert!(text.contains(&format!("quorate up icc-etcd --plan {number}")), "{text}");
     insta::assert_snapshot!("ticket", text.replace(number, "7f3a-19c2"));
-    let keep = Keep::Ticket { number: number.clone(), text: text.clone() };
+    let keep = Artifact::Plan { number: number.clone(), text: text.clone() };
     // If saving fails, the page stays open and shows the error.
     let how = Err("there is another".to_owned());
-    assert!(update(&mut model, Msg::Kept { keep: keep.clone(), how }).is_empty());
+    assert!(
+        update(&mut model, Msg::ArtifactSaved { artifact: keep.clone(), result: how }).is_empty()
+    );
     let shown = draw(&model, 80, 24).backend().to_string();
     assert!(shown.contains("Not saved: there is another."), "{shown}");
     let how = Ok("/home/ops/icc-etcd/plan.txt".to_owned());
-    let effects = update(&mut model, Msg::Kept { keep, how });
+    let effects = update(&mut model, Msg::ArtifactSaved { artifact: keep, result: how });
     assert!(matches!(
         effects.as_slice(),
-        [Effect::Order(Order::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
+        [Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
     ));
     let output = farewell::lines(&model).join("\n");
     assert!(output.contains("/home/ops/icc-etcd/plan.txt"), "{output}");
@@ -155,7 +157,7 @@ fn the_number_is_that_of_the_machines_too() {
 fn members_that_run_are_not_said_to_be_started() {
     let runs = HEALTHY.replace("\"there\":[]", "\"there\":[\"etcd runs\"]");
     let text = |log: &str| {
-        let mut model = super::at(log, 500);
+        let mut model = super::model_at(log, 500);
         key(&mut model, KeyCode::Char('d'));
         draw(&model, 80, 24).backend().to_string()
     };
@@ -169,14 +171,16 @@ fn members_that_run_are_not_said_to_be_started() {
 /// The destination of each Kubernetes file stays fully visible until the user closes the overlay.
 #[test]
 fn the_result_hands_the_cluster_over_to_kubernetes() {
-    let mut model = super::at(super::AGREES, u64::MAX);
-    model.can.keep = true;
+    let mut model = super::model_at(super::AGREES, u64::MAX);
+    model.capabilities.save = true;
     // This etcd is too old for kubeadm, so Kubernetes is not preselected.
     key(&mut model, KeyCode::Right);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Keep(keep @ Keep::Kubernetes)] = effects.as_slice() else { panic!("no files") };
-    let directions = directions(&cluster(), Path::new("/home/ops/icc-etcd/kubernetes"));
-    let kept = |how| Msg::Kept { keep: keep.clone(), how };
+    let [Effect::SaveArtifact(keep @ Artifact::Kubernetes)] = effects.as_slice() else {
+        panic!("no files")
+    };
+    let directions = instructions(&cluster(), Path::new("/home/ops/icc-etcd/kubernetes"));
+    let kept = |how| Msg::ArtifactSaved { artifact: keep.clone(), result: how };
     update(&mut model, kept(Ok(directions)));
     let shown = ui_text(&model);
     for file in ["ca.crt", "apiserver-etcd-client.crt", "apiserver-etcd-client.key"] {
@@ -184,7 +188,7 @@ fn the_result_hands_the_cluster_over_to_kubernetes() {
     }
     super::snapshot("result-kubernetes", model);
 
-    let mut model = super::at(super::AGREES, u64::MAX);
+    let mut model = super::model_at(super::AGREES, u64::MAX);
     update(&mut model, kept(Err("no client certificate: there is no ca-key.pem".to_owned())));
     assert!(ui_text(&model).contains("Not connected: no client certificate: there is no ca-key"));
 }
@@ -219,7 +223,7 @@ fn cleaning_a_full_disk_is_in_the_review() {
 
 #[test]
 fn the_review_of_a_restart_says_that_all_members_restart() {
-    let mut model = super::at(super::AGREES, u64::MAX);
+    let mut model = super::model_at(super::AGREES, u64::MAX);
     model.page = quorate::screen::PageId::Review;
     let start = |model: &quorate::screen::Model| {
         let screen = super::draw(model, 80, 24).backend().to_string();

@@ -11,12 +11,12 @@ use quorate::{
 use super::{
     AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES,
     access::{access, password},
-    at, certificates,
+    certificates,
     changes::changes,
     draw,
     drill::{DRILL, drill},
     failure::failure,
-    key, play,
+    key, model_at, play,
     replay::{BY_HAND, replayed},
     review::review_diffs,
     wizard::{building, etcd, nodes, welcome},
@@ -42,7 +42,7 @@ fn next(page: PageId) -> Option<PageId> {
 }
 
 /// Returns the states of a page, the fullest first.
-fn looks(page: PageId) -> Vec<Model> {
+fn page_states(page: PageId) -> Vec<Model> {
     let end = u64::MAX;
     let enter: &[(u64, &[KeyCode])] = &[(800, &[KeyCode::Enter])];
     match page {
@@ -51,25 +51,39 @@ fn looks(page: PageId) -> Vec<Model> {
         PageId::Nodes => vec![nodes()],
         PageId::Access => vec![access(), password()],
         PageId::Certificates => {
-            vec![certificates::wrong(), certificates::page(), certificates::answered()]
+            vec![
+                certificates::page_with_problems(),
+                certificates::page(),
+                certificates::page_after_signing(),
+            ]
         }
         PageId::Etcd => vec![etcd()],
         PageId::Review => {
-            vec![review_diffs(), at(HEALTHY, 500), at(NO_PACKAGES, 500), replayed(HEALTHY, 500)]
+            vec![
+                review_diffs(),
+                model_at(HEALTHY, 500),
+                model_at(NO_PACKAGES, 500),
+                replayed(HEALTHY, 500),
+            ]
         }
         PageId::Run => {
-            vec![at(HEALTHY, 3000), replayed(HEALTHY, 7140), at("", 0), at(HEALTHY, 100)]
+            vec![
+                model_at(HEALTHY, 3000),
+                replayed(HEALTHY, 7140),
+                model_at("", 0),
+                model_at(HEALTHY, 100),
+            ]
         }
         PageId::Guided => vec![play(HEALTHY, enter, 1110), play(HEALTHY, enter, 500)],
         PageId::ByHand => vec![by_hand(true), by_hand(false)],
         PageId::Cluster => vec![
             failure(),
-            at(NO_PACKAGES, end),
-            at(FOREIGN_DATA, end),
-            at(DRILL, 8_000),
+            model_at(NO_PACKAGES, end),
+            model_at(FOREIGN_DATA, end),
+            model_at(DRILL, 8_000),
             replayed(DRILL, end),
-            at(HEALTHY, end),
-            at(AGREES, end),
+            model_at(HEALTHY, end),
+            model_at(AGREES, end),
         ],
         PageId::Changes => vec![changes()],
         PageId::Drill => [10_900, 8_000, 12_000, 40_000, 157_000].map(drill).into(),
@@ -82,16 +96,16 @@ fn by_hand(in_shell: bool) -> Model {
         let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
         matches!(stamped.event, RunEvent::Watched { .. }).then_some(stamped.ms)
     });
-    let mut model = at(BY_HAND, watched.expect("a look"));
-    (model.can.by_hand, model.page) = (true, PageId::Guided);
+    let mut model = model_at(BY_HAND, watched.expect("a look"));
+    (model.capabilities.shell, model.page) = (true, PageId::Guided);
     let watch = model.run.nodes.iter().find_map(|n| n.watch.as_ref());
     model.pages.guided.step = watch.map(|watch| watch.step);
-    let ways = model.pages.guided.ways(&model);
+    let ways = model.pages.guided.choices(&model);
     let hand =
         ways.iter().position(|w| matches!(w, guided::GuidedChoice::ByHand(_))).expect("a way");
     (0..hand).for_each(|_| key(&mut model, KeyCode::Down));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(effects.iter().any(|effect| matches!(effect, Effect::TakeOver { .. })));
+    assert!(effects.iter().any(|effect| matches!(effect, Effect::OpenShell { .. })));
     update(&mut model, Msg::Shell(b"root@icc-etcd-1:~# ls /etc/etcd\r\nca.pem\r\n".to_vec()));
     if !in_shell {
         key(&mut model, KeyCode::F(2));
@@ -112,7 +126,7 @@ fn no_size_breaks_a_page() {
 }
 
 fn at_all_sizes(page: PageId) {
-    let mut looks = looks(page);
+    let mut looks = page_states(page);
     for model in &looks {
         assert_eq!(model.page, page, "{}", draw(model, 80, 24).backend());
     }

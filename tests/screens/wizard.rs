@@ -10,17 +10,17 @@ use quorate::{
         answers::{
             certificates,
             draft::Draft,
-            etcd::{Made, NotSaved, PURPOSE},
-            nodes::{Gate, SshRoute, Tried},
+            etcd::{Answers, PURPOSE, SaveError},
+            nodes::{LoginResult, LoginStage, SshRoute},
         },
-        pages::welcome::{Chosen, Known},
+        pages::welcome::{ClusterSummary, MenuItem},
         update,
     },
-    ssh::connect::With,
+    ssh::connect::AuthMethod,
     steps::Facts,
 };
 
-use super::{FOREIGN_DATA, NO_PACKAGES, at, draw, key, snapshot, ui_text};
+use super::{FOREIGN_DATA, NO_PACKAGES, draw, key, model_at, snapshot, ui_text};
 
 /// The lab's own line, with its missing colon.
 const PASTED: &str = "ETCD_INITIAL_CLUSTER=\"icc-etcd-1=https://198.18.30.32:2380,\
@@ -46,12 +46,12 @@ pub(super) fn welcome() -> Model {
         ("network", Verdict::Ok, "downloads 80 MB once, then works offline", ""),
     ];
     let check = |(what, verdict, says, way_out): (&'static str, Verdict, &str, &str)| Check {
-        what,
+        label: what,
         verdict,
-        says: says.to_owned(),
-        way_out: way_out.to_owned(),
+        message: says.to_owned(),
+        remedy: way_out.to_owned(),
     };
-    update(&mut model, Msg::Checked(checks.map(check).into()));
+    update(&mut model, Msg::HostChecked(checks.map(check).into()));
     for (name, practice, verdict, says, when, unfinished) in [
         ("old", false, Verdict::Ok, "5 of 5 up", "3 Mar 2025", false),
         (
@@ -64,17 +64,17 @@ pub(super) fn welcome() -> Model {
         ),
         ("icc-etcd", false, Verdict::Wrong, "certificates are not valid now", "21 May", false),
     ] {
-        let known = Known {
+        let known = ClusterSummary {
             name: name.parse().expect("a name"),
             practice,
             verdict,
-            says: says.to_owned(),
-            when: when.to_owned(),
-            at: when.to_owned(),
+            summary: says.to_owned(),
+            time_label: when.to_owned(),
+            timestamp: when.to_owned(),
             file: format!("/home/ops/{name}/cluster.toml"),
             unfinished,
         };
-        update(&mut model, Msg::Known(known));
+        update(&mut model, Msg::ClusterFound(known));
     }
     model
 }
@@ -86,11 +86,11 @@ fn facts(ahead_ms: i64) -> Box<Facts> {
 }
 
 /// A successful login with a key from the agent.
-pub(super) fn within(root: &str, took_ms: u64, facts: Option<Box<Facts>>) -> Tried {
+pub(super) fn logged_in(root: &str, took_ms: u64, facts: Option<Box<Facts>>) -> LoginResult {
     let file = Some("/home/ops/.ssh/id_ed25519".into());
-    let with = With::Agent { file, comment: "ops@desk".to_owned() };
+    let with = AuthMethod::Agent { file, comment: "ops@desk".to_owned() };
     let (user, root) = ("ops".to_owned(), root.to_owned());
-    Tried::In { user, with, root, took_ms: Some(took_ms), facts }
+    LoginResult::LoggedIn { user, auth_method: with, root, took_ms: Some(took_ms), facts }
 }
 
 /// The Nodes page with the lab's list pasted, and login results for four rows.
@@ -99,17 +99,17 @@ pub(super) fn nodes() -> Model {
     key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Paste(PASTED.to_owned()));
-    let tried = effects.iter().filter(|e| matches!(e, Effect::Try { .. })).count();
+    let tried = effects.iter().filter(|e| matches!(e, Effect::TryLogin { .. })).count();
     assert_eq!(tried, 4, "every row but the one with the typo is tried");
-    let within = |took_ms, ahead_ms| within("sudo", took_ms, Some(facts(ahead_ms)));
-    let out = |at, reason: &str| Tried::Out { at, reason: reason.to_owned() };
+    let within = |took_ms, ahead_ms| logged_in("sudo", took_ms, Some(facts(ahead_ms)));
+    let out = |at, reason: &str| LoginResult::Failed { stage: at, reason: reason.to_owned() };
     for (address, tried) in [
         ("198.18.30.32", within(11, 0)),
-        ("198.18.30.33", out(Gate::NewKey, "its host key is not known")),
+        ("198.18.30.33", out(LoginStage::NewKey, "its host key is not known")),
         ("198.18.30.34", within(9, 1400)),
     ] {
         let address = address.parse().expect("an address");
-        update(&mut model, Msg::Tried { address, tried });
+        update(&mut model, Msg::LoginFinished { address, login: tried });
     }
     model
 }
@@ -119,8 +119,11 @@ pub(super) fn etcd() -> Model {
     let mut model = nodes();
     key(&mut model, KeyCode::Enter);
     for address in ["198.18.30.33", "198.18.30.35"] {
-        let tried = within("sudo", 12, Some(facts(0)));
-        update(&mut model, Msg::Tried { address: address.parse().expect("one"), tried });
+        let tried = logged_in("sudo", 12, Some(facts(0)));
+        update(
+            &mut model,
+            Msg::LoginFinished { address: address.parse().expect("one"), login: tried },
+        );
     }
     (0..4).for_each(|_| key(&mut model, KeyCode::Down));
     (0..2).for_each(|_| key(&mut model, KeyCode::Enter));
@@ -134,12 +137,12 @@ fn the_wizard() {
     let mut model = welcome();
     model.pages.welcome.checks.clear();
     let check = Check {
-        what: "addresses",
+        label: "addresses",
         verdict: Verdict::Wrong,
-        says: "198.18.30.0/24 is already in use on wg0".to_owned(),
-        way_out: "use another network, such as --subnet 10.99.30.0".to_owned(),
+        message: "198.18.30.0/24 is already in use on wg0".to_owned(),
+        remedy: "use another network, such as --subnet 10.99.30.0".to_owned(),
     };
-    update(&mut model, Msg::Checked(vec![check]));
+    update(&mut model, Msg::HostChecked(vec![check]));
     key(&mut model, KeyCode::Enter);
     snapshot("welcome-not-here", model);
     let mut model = welcome();
@@ -156,13 +159,16 @@ fn the_wizard() {
 pub(super) fn building() -> [Model; 2] {
     let mut model = Model::from(Context { page: PageId::Building, ..Context::default() });
     let doing = "installing systemd, openssh-server".to_owned();
-    update(&mut model, Msg::Building { percent: 1, doing: doing.clone() });
+    update(&mut model, Msg::BuildProgress { percent: 1, task: doing.clone() });
     update(&mut model, Msg::Tick(std::time::Duration::from_secs(50)));
-    update(&mut model, Msg::Building { percent: 66, doing });
+    update(&mut model, Msg::BuildProgress { percent: 66, task: doing });
     key(&mut model, KeyCode::Char('3'));
     key(&mut model, KeyCode::Char('5'));
     let mut failed = Model::from(Context { page: PageId::Building, ..Context::default() });
-    update(&mut failed, Msg::Built(Err("E: Unable to locate package\nis the network up?".into())));
+    update(
+        &mut failed,
+        Msg::BuildFinished(Err("E: Unable to locate package\nis the network up?".into())),
+    );
     [model, failed]
 }
 
@@ -180,42 +186,47 @@ fn what_needs_the_person_most_is_marked_until_they_choose() {
     let open = || Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let with = |mut model: Model, names: &[&str]| {
         for known in full.known.iter().filter(|known| names.contains(&known.name.as_str())) {
-            update(&mut model, Msg::Known(known.clone()));
+            update(&mut model, Msg::ClusterFound(known.clone()));
         }
-        model.pages.welcome.select_most_needed(&model.cx);
+        model.pages.welcome.select_most_urgent(&model.cx);
         model.pages.welcome.selected(&model).expect("one")
     };
-    let cluster = |name: &str, goes_on| Chosen::Known(name.parse().expect("a name"), goes_on);
+    let cluster =
+        |name: &str, goes_on| MenuItem::KnownCluster(name.parse().expect("a name"), goes_on);
     let left = || {
         let mut model = open();
         model.pages.welcome.unfinished = Some(Draft { done: 2, ..Draft::default() });
         model
     };
-    assert_eq!(with(open(), &[]), Chosen::Practise);
+    assert_eq!(with(open(), &[]), MenuItem::Practice);
     assert_eq!(with(open(), &["old"]), cluster("old", false));
     assert_eq!(with(open(), &["old", "practice"]), cluster("practice", true));
     assert_eq!(with(open(), &["old", "icc-etcd"]), cluster("icc-etcd", false));
-    assert_eq!(with(left(), &["old"]), Chosen::GoOn);
+    assert_eq!(with(left(), &["old"]), MenuItem::ResumeDraft);
     assert_eq!(with(left(), &["old", "icc-etcd"]), cluster("icc-etcd", false));
 }
 
 /// Building machines always needs a confirmation. Existing machines are just started.
 #[test]
 fn nothing_is_built_before_the_question() {
-    let check =
-        |what, verdict| Check { what, verdict, says: String::new(), way_out: String::new() };
+    let check = |what, verdict| Check {
+        label: what,
+        verdict,
+        message: String::new(),
+        remedy: String::new(),
+    };
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    update(&mut model, Msg::Checked(vec![check("packages", Verdict::Ok)]));
+    update(&mut model, Msg::HostChecked(vec![check("packages", Verdict::Ok)]));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Build practice machines?"), "{}", ui_text(&model));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
 
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    let there = check(practice::THERE, Verdict::Ok);
-    update(&mut model, Msg::Checked(vec![check("packages", Verdict::Ok), there]));
+    let there = check(practice::MACHINES_LABEL, Verdict::Ok);
+    update(&mut model, Msg::HostChecked(vec![check("packages", Verdict::Ok), there]));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
 }
 
 /// Status updates sort the worst cluster first, but keep the selection.
@@ -223,21 +234,21 @@ fn nothing_is_built_before_the_question() {
 fn news_do_not_move_what_is_marked() {
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     key(&mut model, KeyCode::Down);
-    assert_eq!(model.pages.welcome.selected(&model), Some(Chosen::Own));
+    assert_eq!(model.pages.welcome.selected(&model), Some(MenuItem::OwnServers));
     let full = self::welcome();
     for known in full.pages.welcome.known.iter().rev() {
-        update(&mut model, Msg::Known(known.clone()));
+        update(&mut model, Msg::ClusterFound(known.clone()));
     }
-    assert_eq!(model.pages.welcome.selected(&model), Some(Chosen::Own));
+    assert_eq!(model.pages.welcome.selected(&model), Some(MenuItem::OwnServers));
     let names: Vec<_> = model.pages.welcome.known.iter().map(|known| known.name.as_str()).collect();
     assert_eq!(names, ["icc-etcd", "practice", "old"]);
     (0..9).for_each(|_| key(&mut model, KeyCode::Down));
     assert_eq!(
         model.pages.welcome.selected(&model),
-        Some(Chosen::Known("old".parse().expect("one"), false))
+        Some(MenuItem::KnownCluster("old".parse().expect("one"), false))
     );
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
 }
 
 /// An early Enter waits for the checks of this computer, and then prompts if needed.
@@ -247,23 +258,26 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Practice starts right after"));
     let checks = self::welcome().pages.welcome.checks;
-    assert!(update(&mut model, Msg::Checked(checks.clone())).is_empty(), "packages are asked for");
+    assert!(
+        update(&mut model, Msg::HostChecked(checks.clone())).is_empty(),
+        "packages are asked for"
+    );
     key(&mut model, KeyCode::Esc);
-    assert!(model.chosen.is_none() && model.dialogs.is_empty());
+    assert!(model.menu_choice.is_none() && model.dialogs.is_empty());
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
-    assert_eq!(model.chosen, Some(Chosen::Practise));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
+    assert_eq!(model.menu_choice, Some(MenuItem::Practice));
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let wrong = |mut check: Check| {
         check.verdict = Verdict::Wrong;
-        check.way_out = "the way out".to_owned();
+        check.remedy = "the way out".to_owned();
         check
     };
-    update(&mut model, Msg::Checked(checks.into_iter().map(wrong).collect()));
+    update(&mut model, Msg::HostChecked(checks.into_iter().map(wrong).collect()));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("the way out"), "{}", ui_text(&model));
-    assert!(model.dialogs.is_empty() && model.chosen.is_none());
+    assert!(model.dialogs.is_empty() && model.menu_choice.is_none());
 }
 
 /// Enter corrects the typo, typing edits a field, Esc reverts it, and Back keeps all answers.
@@ -304,23 +318,27 @@ fn the_wizard_ends_in_a_cluster_file() {
     assert_eq!((model.page, fields(&model)), (PageId::Etcd, answered), "back loses nothing");
     (0..8).for_each(|_| key(&mut model, KeyCode::Down));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Save { made, aside: false }] = effects.as_slice() else { panic!("not saved") };
-    let Made { cluster, source, .. } = made.as_ref();
+    let [Effect::Save { answers: made, move_aside: false }] = effects.as_slice() else {
+        panic!("not saved")
+    };
+    let Answers { cluster, source, .. } = made.as_ref();
     assert!(cluster.members.iter().any(|m| m.address.to_string() == "198.18.30.35"));
-    assert!(*source == certificates::Source::Made && cluster.token.as_str() == "my-icc-etcd-2026");
+    assert!(
+        *source == certificates::Source::Generated && cluster.token.as_str() == "my-icc-etcd-2026"
+    );
     // The file exists. The dialog defaults to keeping it, and opens again on the next attempt.
-    let exists = || NotSaved::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
+    let exists = || SaveError::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
     update(&mut model, Msg::Saved(Err(exists())));
     insta::assert_snapshot!("etcd-aside", draw(&model, 80, 24).backend());
     key(&mut model, KeyCode::Enter);
-    assert_eq!((model.dialogs.len(), model.etcd.form.at), (0, 1), "at the folder's field");
+    assert_eq!((model.dialogs.len(), model.etcd.form.focus), (0, 1), "at the folder's field");
     update(&mut model, Msg::Saved(Err(exists())));
     key(&mut model, KeyCode::Down);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Save { aside: true, .. }]));
+    assert!(matches!(effects.as_slice(), [Effect::Save { move_aside: true, .. }]));
     let effects = update(&mut model, Msg::Saved(Ok("/home/ops/icc-etcd/cluster.toml".into())));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Chosen)]));
-    assert!(matches!(model.chosen, Some(Chosen::Made(_))));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
+    assert!(matches!(model.menu_choice, Some(MenuItem::NewCluster(_))));
 }
 
 /// Kubernetes gets a release that kubeadm accepts, unless the user picks the lab's package or types
@@ -331,8 +349,10 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     let answered = |model: &mut Model| {
         (0..9).for_each(|_| key(model, KeyCode::Down));
         let effects = update(model, Msg::Key(KeyCode::Enter.into()));
-        let [Effect::Save { made, .. }] = effects.as_slice() else { panic!("{}", ui_text(model)) };
-        model.etcd.form.at = PURPOSE;
+        let [Effect::Save { answers: made, .. }] = effects.as_slice() else {
+            panic!("{}", ui_text(model))
+        };
+        model.etcd.form.focus = PURPOSE;
         made.etcd.clone()
     };
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
@@ -341,7 +361,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     assert_eq!(answered(&mut model), Etcd::default());
     let mut lab = at_purpose();
     let address = "198.18.30.36".parse().expect("an address");
-    update(&mut lab, Msg::Tried { address, tried: within("sudo", 9, Some(facts(0))) });
+    update(&mut lab, Msg::LoginFinished { address, login: logged_in("sudo", 9, Some(facts(0))) });
     key(&mut lab, KeyCode::Right);
     snapshot("etcd-lab", lab);
 
@@ -374,7 +394,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     assert_eq!(etcd.version, Some(EtcdVersion::new(3, 6, 17)));
     assert_eq!(etcd.source, Source::Mirror("https://mirror/{version}".to_owned()));
     // The draft includes these answers.
-    let draft = Draft::of(&model).expect("answers");
+    let draft = Draft::from_context(&model).expect("answers");
     assert_eq!(draft.etcd.get("purpose").map(String::as_str), Some("3.6.17"));
     assert_eq!(draft.etcd.get("source").map(String::as_str), Some("https://mirror/{version}"));
 }
@@ -389,23 +409,23 @@ fn at_purpose() -> Model {
 /// An unfinished wizard is offered again, with exactly the answers given.
 #[test]
 fn answers_outlive_the_wizard() {
-    assert_eq!(Draft::of(&welcome()), None, "nothing was answered");
+    assert_eq!(Draft::from_context(&welcome()), None, "nothing was answered");
     let model = etcd();
-    let draft = Draft::of(&model).expect("answers");
+    let draft = Draft::from_context(&model).expect("answers");
     let text = serde_json::to_string(&draft).expect("JSON");
     let mut again = welcome();
     again.pages.welcome.unfinished = serde_json::from_str(&text).expect("the same");
-    again.pages.welcome.select(&again.cx, &Chosen::GoOn);
+    again.pages.welcome.select(&again.cx, &MenuItem::ResumeDraft);
     snapshot("welcome-go-on", {
         let mut model = welcome();
         model.pages.welcome.unfinished = Some(draft.clone());
-        model.pages.welcome.select(&model.cx, &Chosen::GoOn);
+        model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
         model
     });
     let effects = update(&mut again, Msg::Key(KeyCode::Enter.into()));
     assert_eq!(again.page, PageId::Etcd);
-    assert_eq!(Draft::of(&again), Some(draft));
-    let tried = effects.iter().filter(|e| matches!(e, Effect::Try { .. })).count();
+    assert_eq!(Draft::from_context(&again), Some(draft));
+    let tried = effects.iter().filter(|e| matches!(e, Effect::TryLogin { .. })).count();
     assert_eq!(tried, 5, "every row is tried anew");
 }
 
@@ -415,14 +435,14 @@ fn answers_kept_by_an_older_release_still_open() {
     let kept = include_str!("wizard-0.1.json");
     let mut model = welcome();
     model.pages.welcome.unfinished = serde_json::from_str(kept).expect("a draft");
-    model.pages.welcome.select(&model.cx, &Chosen::GoOn);
+    model.pages.welcome.select(&model.cx, &MenuItem::ResumeDraft);
     key(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Etcd);
     let fields = [0, 1, 2, 3].map(|at| model.etcd.form.text(at).to_owned());
     assert_eq!(fields, ["icc-etcdx", "./icc-etcdx", "etcd-cluster-07", "/var/lib/etcd2"]);
     let rows = [0, 1, 4, 5].map(|at| model.nodes.form.text(at).to_owned());
     assert_eq!(rows, ["etcd-a", "127.0.9.1", "etcd-c", "127.0.9.3"]);
-    let draft = Draft::of(&model).expect("answers");
+    let draft = Draft::from_context(&model).expect("answers");
     assert_eq!(draft.name(), "icc-etcdx");
     let kept = serde_json::to_value(&draft).expect("JSON");
     let keys: Vec<_> = kept["etcd"].as_object().expect("a table").keys().collect();
@@ -439,7 +459,7 @@ fn host_aliases_get_the_addresses_they_stand_for() {
     let asked: Vec<_> = effects
         .iter()
         .filter_map(|effect| match effect {
-            Effect::Try { alias, address: None, .. } => Some(alias.as_str()),
+            Effect::TryLogin { alias, address: None, .. } => Some(alias.as_str()),
             _ => None,
         })
         .collect();
@@ -448,14 +468,14 @@ fn host_aliases_get_the_addresses_they_stand_for() {
         host: Some(host.to_owned()),
         address: address.map(|address| address.parse().expect("one")),
         via: vec!["bastion.example".to_owned()],
-        called: None,
+        target: None,
     };
     for (name, way) in [
         ("etcd-a", way("etcd-a", Some("192.0.2.1"))),
         ("etcd-b", way("etcd-b.lab.example", Some("192.0.2.2"))),
         ("etcd-c", SshRoute::default()),
     ] {
-        update(&mut model, Msg::Found { name: name.parse().expect("one"), way });
+        update(&mut model, Msg::RouteResolved { name: name.parse().expect("one"), route: way });
     }
     snapshot("nodes-aliases", {
         let mut copy = welcome();
@@ -483,7 +503,7 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
         ("n1 192.0.2.1\nn2 192.0.2.1", "repeats n1"),
     ] {
         update(&mut model, Msg::Paste(paste.to_owned()));
-        model.nodes.form.at = model.nodes.form.fields.len();
+        model.nodes.form.focus = model.nodes.form.fields.len();
         assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
         assert_eq!(model.page, PageId::Nodes, "{paste}");
         assert!(ui_text(&model).contains(says), "{paste}: {}", ui_text(&model));
@@ -503,7 +523,7 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
         if let Some(field) = model.etcd.form.fields.get_mut(field) {
             field.input = wrong.into();
         }
-        model.etcd.form.at = 5;
+        model.etcd.form.focus = 5;
         assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty(), "{wrong}");
         assert!(ui_text(&model).contains(says), "{wrong}: {}", ui_text(&model));
         if let Some(field) = model.etcd.form.fields.get_mut(field) {
@@ -516,15 +536,15 @@ fn an_operator_who_errs_in_every_field_is_told_in_words() {
 #[test]
 fn not_yet_leads_back() {
     for code in [KeyCode::Enter, KeyCode::Esc] {
-        let mut model = at(NO_PACKAGES, 500);
-        model.can.back = Some(OpenedFrom::Pages);
+        let mut model = model_at(NO_PACKAGES, 500);
+        model.capabilities.back = Some(OpenedFrom::Pages);
         assert!(ui_text(&model).contains("▸ Review"), "{}", ui_text(&model));
         let effects = update(&mut model, Msg::Key(code.into()));
         let back = |effect: &Effect| matches!(effect, Effect::Exit(Exit::Back));
         assert!(effects.iter().any(back), "{code:?}");
     }
-    let mut model = at(FOREIGN_DATA, u64::MAX);
-    model.can.back = Some(OpenedFrom::Pages);
+    let mut model = model_at(FOREIGN_DATA, u64::MAX);
+    model.capabilities.back = Some(OpenedFrom::Pages);
     let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Back)]));
 }

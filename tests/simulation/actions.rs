@@ -4,39 +4,39 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::MemberName,
-    plan::{Action, Authority, Kind, Round, Rule},
+    plan::{Action, CaStage, ChangeKind, Round, Rule},
     steps::reconcile::Stage,
 };
 
 use super::{
     checks::{
-        check_add, check_aside, check_join, check_quorum, check_remove, check_restart, check_start,
-        check_upgrade, healthy,
+        check_add, check_join, check_move_aside, check_quorum, check_remove, check_restart,
+        check_start, check_upgrade, healthy,
     },
     events::{boot, fail_member},
     names::{PLACEHOLDERS, cluster_id, host, members_of, release_of},
-    operator::{Ended, Operator, View},
-    world::{Address, At, Files, Settings, Unit, World},
+    operator::{Operator, RunOutcome, View},
+    world::{Address, Files, MachineIndex, Settings, Unit, World},
 };
 
 /// A round, as the product has divided it among the nodes.
-pub(crate) struct Work<'a> {
+pub(crate) struct RoundRunner<'a> {
     pub(crate) operator: &'a Operator,
     pub(crate) view: &'a View,
     pub(crate) round: &'a Round,
     pub(crate) stages: &'a BTreeMap<MemberName, Stage>,
 }
 
-impl Work<'_> {
-    pub(crate) fn run(&self, world: &mut World) -> Result<(), Ended> {
+impl RoundRunner<'_> {
+    pub(crate) fn run(&self, world: &mut World) -> Result<(), RunOutcome> {
         let part = |address: &Address| {
             Some((world.machine(*address)?, self.stages.get(&host(*address).member.name)?))
         };
         let mut parts: Vec<_> = self.operator.file.iter().filter_map(part).collect();
         let Round { change, actions, nodes } = self.round;
-        world.tell(|| {
+        world.record(|| {
             let (kind, last) = (change.kind, actions[actions.len() - 1]);
-            format!("  {kind:?}{nodes:?} up to {last:?}, {:?}", change.authority)
+            format!("  {kind:?}{nodes:?} up to {last:?}, {:?}", change.ca_stage)
         });
         // The planner must be right by itself. The guard in the script is for what happens later.
         if actions.contains(&Action::Switch) {
@@ -50,19 +50,22 @@ impl Work<'_> {
                 fail_member(world, 20);
             }
             for (node, stage) in parts.clone() {
-                if stage.actions.contains(action) && !self.checked(world, *action, node, stage)? {
+                if stage.actions.contains(action)
+                    && !self.run_checked(world, *action, node, stage)?
+                {
                     parts.retain(|(other, _)| *other != node);
-                    result = Err(Ended::Failed(*action));
+                    result = Err(RunOutcome::Failed(*action));
                 }
             }
         }
         for (node, stage) in parts {
             if stage.actions.contains(&Action::Start) && !self.wait_until_ready(world, node) {
-                result = Err(Ended::Failed(Action::Start));
+                result = Err(RunOutcome::Failed(Action::Start));
             } else if let Some(file) = &stage.file {
                 let machine = &mut world.machines[node];
-                (machine.applied, machine.file) = (Some(world.notes.len()), self.operator.serial);
-                world.notes.push(file.clone());
+                (machine.applied, machine.file) =
+                    (Some(world.file_versions.len()), self.operator.serial);
+                world.file_versions.push(file.clone());
             }
         }
         fail_member(world, 30);
@@ -70,14 +73,14 @@ impl Work<'_> {
     }
 
     /// Runs an action while a client writes. False if it fails.
-    fn checked(
+    fn run_checked(
         &self,
         world: &mut World,
         action: Action,
-        node: At,
+        node: MachineIndex,
         stage: &Stage,
-    ) -> Result<bool, Ended> {
-        if matches!(action, Action::Permissions | Action::Etcdctl | Action::Download) {
+    ) -> Result<bool, RunOutcome> {
+        if matches!(action, Action::SetPermissions | Action::ConfigureEtcdctl | Action::Download) {
             return Ok(true);
         }
         let before = affects_etcd(action).then(|| (world.lost, world.leader().is_some()));
@@ -92,26 +95,25 @@ impl Work<'_> {
             }
         }
         if world.failure.is_some() || world.crash == Some(0) {
-            return Err(Ended::Crashed);
+            return Err(RunOutcome::Crashed);
         }
         world.crash = world.crash.map(|actions| actions - 1);
         Ok(done)
     }
 
-    fn apply(&self, world: &mut World, action: Action, node: At, stage: &Stage) -> bool {
+    fn apply(&self, world: &mut World, action: Action, node: MachineIndex, stage: &Stage) -> bool {
         let (operator, expired) = (self.operator, world.is_expired(node));
         let machine = &mut world.machines[node];
         match action {
             Action::RollBack => {
                 if let Some(files) = machine.replaced.take_if(|_| machine.unit == Unit::Failed) {
-                    machine.put(files);
+                    machine.swap_files(files);
                 }
             }
-            Action::Authorities => machine.accepts = self.authorities(stage),
-            Action::Certificates => {
-                if stage.authority != Authority::AcceptBoth || expired || machine.disk.is_none() {
-                    (machine.certificate, machine.signed_by) =
-                        (operator.certificate, operator.authority);
+            Action::WriteCaFiles => machine.trusted_cas = self.authorities(stage),
+            Action::WriteCertificates => {
+                if stage.ca_stage != CaStage::AcceptBoth || expired || machine.disk.is_none() {
+                    (machine.certificate, machine.signed_by) = (operator.certificate, operator.ca);
                 }
             }
             Action::Install => {
@@ -120,25 +122,34 @@ impl Work<'_> {
             }
             Action::MoveAside => move_aside(world, node),
             Action::Rehearse => {
-                let is_due = stage.kind.switches() || machine.setup != operator.setup;
-                return !(is_due && world.rehearsal_notices && World::is_wrong(operator.setup));
+                let is_due =
+                    stage.kind.switches() || machine.settings_version != operator.settings_version;
+                return !(is_due
+                    && world.rehearsal_detects_errors
+                    && World::is_invalid(operator.settings_version));
             }
-            Action::SettingsOfNewCluster | Action::SettingsToJoin | Action::SettingsOfMember => {
+            Action::WriteBootstrapSettings
+            | Action::WriteJoinSettings
+            | Action::WriteMemberSettings => {
                 self.write_settings(world, node);
             }
             Action::MarkJoined => self.mark_joined(world, node),
             Action::Start => return self.start(world, node, stage),
             Action::StartAlone => {
                 world.start(node);
-                if world.machines[node].runs() && world.machines[node].leader.is_none() {
+                if world.machines[node].is_running() && world.machines[node].leader.is_none() {
                     world.start_alone(node);
                 }
-                return world.machines[node].runs();
+                return world.machines[node].is_running();
             }
             Action::Switch => return self.switch(world, node, stage),
             Action::Enable => (machine.enabled, machine.replaced) = (true, None),
             Action::AddSecondAddress => {
-                let old = if machine.runs() { machine.runs_at } else { machine.listens };
+                let old = if machine.is_running() {
+                    machine.running_address
+                } else {
+                    machine.listen_address
+                };
                 if world.machine(old).is_some() {
                     return false;
                 }
@@ -154,7 +165,7 @@ impl Work<'_> {
         let address = change.nodes.first().map(|node| self.operator.file[*node]);
         let id = change.about.and_then(|id| u32::try_from(id.0).ok());
         Some(match action {
-            Action::Disarm => world.full_with.take().is_some(),
+            Action::Disarm => world.exceeded_quota.take().is_some(),
             Action::Remove => {
                 check_remove(world, id?, self.operator);
                 world.remove(id?).is_ok()
@@ -178,39 +189,41 @@ impl Work<'_> {
 
     /// As bits. The survey gives each CA as its number.
     fn authorities(&self, stage: &Stage) -> u8 {
-        stage.old_cas.bytes().fold(1 << self.operator.authority, |all, ca| all | 1 << (ca - b'0'))
+        stage.old_cas.bytes().fold(1 << self.operator.ca, |all, ca| all | 1 << (ca - b'0'))
     }
 
-    fn write_settings(&self, world: &mut World, node: At) {
+    fn write_settings(&self, world: &mut World, node: MachineIndex) {
         let existing = self.view.assessment.existing.as_ref();
         let ours =
-            existing.map_or(self.view.assessment.observed.calculated, |existing| existing.id);
+            existing.map_or(self.view.assessment.observed.bootstrap_id, |existing| existing.id);
         let is_other = world.log(node).is_some_and(|log| cluster_id(log.cluster) != ours);
-        if is_other && self.round.change.kind == Kind::SetUp {
+        if is_other && self.round.change.kind == ChangeKind::SetUp {
             move_aside(world, node);
         }
         let machine = &mut world.machines[node];
-        (machine.listens, machine.setup) = (machine.address, self.operator.setup);
+        (machine.listen_address, machine.settings_version) =
+            (machine.address, self.operator.settings_version);
         if machine.disk.is_some() {
             return self.mark_joined(world, node);
         }
-        machine.vouched = false;
+        machine.converged = false;
         machine.settings = match existing.and_then(|existing| existing.members.as_ref()) {
             Some(members) => Settings::Join(members_of(members).urls()),
             None => Settings::New(self.operator.urls()),
         };
     }
 
-    fn mark_joined(&self, world: &mut World, node: At) {
+    fn mark_joined(&self, world: &mut World, node: MachineIndex) {
         if self.operator.rules.has(Rule::JoinedNamesOnlyItself) {
             world.machines[node].settings = Settings::Joined;
         }
     }
 
-    fn start(&self, world: &mut World, node: At, stage: &Stage) -> bool {
+    fn start(&self, world: &mut World, node: MachineIndex, stage: &Stage) -> bool {
         let machine = world.machines[node];
-        if !machine.runs_as(self.operator.setup, machine.listens) {
-            let is_guarded = !matches!(stage.kind, Kind::StartQuorum | Kind::BringBackAddress);
+        if !machine.runs_as(self.operator.settings_version, machine.listen_address) {
+            let is_guarded =
+                !matches!(stage.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress);
             if is_guarded && machine.is_active() && !others_answer(world, node) {
                 return false;
             }
@@ -219,51 +232,51 @@ impl Work<'_> {
             world.restart(node);
         }
         world.machines[node].enabled = true;
-        world.machines[node].runs()
+        world.machines[node].is_running()
     }
 
-    fn wait_until_ready(&self, world: &mut World, node: At) -> bool {
+    fn wait_until_ready(&self, world: &mut World, node: MachineIndex) -> bool {
         let machine = &mut world.machines[node];
         if !machine.is_active() {
             return false;
         }
-        (machine.vouched, machine.replaced) = (true, None);
+        (machine.converged, machine.replaced) = (true, None);
         self.mark_joined(world, node);
         true
     }
 
     /// `restart_member.sh`, which runs to its end even if quorate is killed.
-    fn switch(&self, world: &mut World, node: At, stage: &Stage) -> bool {
+    fn switch(&self, world: &mut World, node: MachineIndex, stage: &Stage) -> bool {
         if !others_answer(world, node) {
             return false;
         }
         check_restart(world, node);
         let machine = &mut world.machines[node];
-        let can_roll_back = !machine.runs() || machine.is_listening();
-        let old = machine.put(Files {
-            setup: self.operator.setup,
-            listens: machine.address,
-            accepts: self.authorities(stage),
+        let can_roll_back = !machine.is_running() || machine.is_listening();
+        let old = machine.swap_files(Files {
+            settings_version: self.operator.settings_version,
+            listen_address: machine.address,
+            trusted_cas: self.authorities(stage),
             release: stage.version.map_or(machine.release, release_of),
         });
         (machine.replaced, machine.unit) = (Some(old), Unit::Stopped);
         self.mark_joined(world, node);
         world.settle();
         check_upgrade(world, node);
-        if !world.calm && world.random.one_in(60) {
+        if !world.faults_disabled && world.random.one_in(60) {
             world.disturb(|| format!("machine {node} reboots during its switch"));
             boot(world, node);
             return false;
         }
-        if !world.calm && world.random.one_in(30) {
-            world.tell(|| "  etcd rejects the change with its real data".to_owned());
+        if !world.faults_disabled && world.random.one_in(30) {
+            world.record(|| "  etcd rejects the change with its real data".to_owned());
             world.machines[node].unit = Unit::Failed;
         } else {
             world.restart(node);
         }
-        let serves = world.machines[node].runs() && world.machines[node].leader.is_some();
+        let serves = world.machines[node].is_running() && world.machines[node].leader.is_some();
         if !serves && can_roll_back {
-            world.machines[node].put(old);
+            world.machines[node].swap_files(old);
             world.restart(node);
         }
         world.machines[node].replaced.take_if(|_| serves || can_roll_back);
@@ -272,23 +285,23 @@ impl Work<'_> {
 }
 
 fn affects_etcd(action: Action) -> bool {
-    use Action::{AddSecondAddress, Certificates, MoveAside, Start, StartAlone, Switch};
+    use Action::{AddSecondAddress, MoveAside, Start, StartAlone, Switch, WriteCertificates};
     action.is_request()
         || matches!(
             action,
-            AddSecondAddress | Certificates | MoveAside | Start | StartAlone | Switch
+            AddSecondAddress | WriteCertificates | MoveAside | Start | StartAlone | Switch
         )
 }
 
-fn move_aside(world: &mut World, node: At) {
+fn move_aside(world: &mut World, node: MachineIndex) {
     if world.log(node).is_some() {
-        check_aside(world, node);
+        check_move_aside(world, node);
         (world.machines[node].disk, world.machines[node].unit) = (None, Unit::Stopped);
     }
 }
 
 /// The guard before a restart: a quorum of other voters answers, or with one or two members, all others.
-fn others_answer(world: &World, node: At) -> bool {
+fn others_answer(world: &World, node: MachineIndex) -> bool {
     let Some((healthy, log)) = healthy(world) else { return false };
     let own = world.log(node).map(|log| log.member);
     let silent = log.members.voters().filter(|m| Some(m.id) != own && !healthy.contains(&m.id));

@@ -3,15 +3,15 @@
 use super::{
     names::member_id,
     operator::Operator,
-    world::{At, Log, Machine, Settings, World},
+    world::{Log, Machine, MachineIndex, Settings, World},
 };
 
 impl Operator {
     /// "No changes" promises that each member is as safe as it can be.
-    pub(crate) fn vouch(&self, world: &mut World) {
+    pub(crate) fn check_converged(&self, world: &mut World) {
         let leader = world.leader().and_then(|node| Some((node, *world.log(node)?)));
-        let serves = |(leader, log): &(At, Log)| {
-            let served = |node: &At| world.follows(*node, *leader);
+        let serves = |(leader, log): &(MachineIndex, Log)| {
+            let served = |node: &MachineIndex| world.follows(*node, *leader);
             let ids =
                 || (0..world.machines.len()).filter(served).filter_map(|node| world.log(node));
             log.members.all().iter().all(|member| ids().any(|log| log.member == member.id))
@@ -20,15 +20,16 @@ impl Operator {
             world.fail("18: \"No changes\", but a member does not serve");
         }
         for machine in &mut world.machines {
-            machine.vouched |= self.file.contains(&machine.address) && machine.runs();
+            machine.converged |= self.file.contains(&machine.address) && machine.is_running();
         }
     }
 
     /// After a disk went back in time, a write can be only where nobody can read it.
     pub(crate) fn check_writes(&self, world: &mut World, before: u64) {
         world.settle();
-        let readable =
-            |m: &&Machine| m.on && m.reachable && !m.hangs && self.file.contains(&m.address);
+        let readable = |m: &&Machine| {
+            m.powered_on && m.reachable && !m.hangs && self.file.contains(&m.address)
+        };
         let disks = world.machines.iter().filter(readable).filter_map(|m| m.disk.as_ref());
         let votes = |log: &&Log| log.members.voters().any(|member| member.id == log.member);
         let saved =
@@ -56,7 +57,10 @@ pub(crate) fn check_remove(world: &mut World, id: u32, operator: &Operator) {
     let Some((healthy, log)) = healthy(world) else { return };
     // The newer file may have added it.
     let newer = |m: &Machine| {
-        m.on && m.reachable && m.file > operator.serial && operator.file.contains(&m.address)
+        m.powered_on
+            && m.reachable
+            && m.file > operator.serial
+            && operator.file.contains(&m.address)
     };
     if operator.is_outdated && world.machines.iter().any(newer) {
         world.fail("21: an older file undoes a change");
@@ -87,7 +91,7 @@ pub(crate) fn check_add(world: &mut World, is_voter: bool) {
     }
 }
 
-pub(crate) fn check_aside(world: &mut World, node: At) {
+pub(crate) fn check_move_aside(world: &mut World, node: MachineIndex) {
     let Some(data) = world.log(node).copied() else { return };
     // A setup that broke off before any write, and whose file has changed since.
     let is_abandoned =
@@ -105,26 +109,26 @@ pub(crate) fn check_aside(world: &mut World, node: At) {
     }
 }
 
-pub(crate) fn check_start(world: &mut World, node: At) {
+pub(crate) fn check_start(world: &mut World, node: MachineIndex) {
     let disks = world.machines.iter().flat_map(|machine| [&machine.disk, &machine.unmounted]);
     let written = disks.flatten().any(|log| log.writes & world.acknowledged != 0);
-    let is_new = |node: At| matches!(world.machines[node].settings, Settings::New(_));
+    let is_new = |node: MachineIndex| matches!(world.machines[node].settings, Settings::New(_));
     // The others of the same setup may have a quorum already, and clients.
-    let is_first = !world.machines.iter().any(Machine::runs);
+    let is_first = !world.machines.iter().any(Machine::is_running);
     if written && is_first && world.log(node).is_none() && is_new(node) {
         return world.fail("8: a new cluster starts, although there is a written one");
     }
     let own = world.log(node).map(|log| (log.cluster, log.member));
-    let twin = |other: At| {
+    let twin = |other: MachineIndex| {
         let log = world.log(other).map(|log| (log.cluster, log.member));
-        other != node && own.is_some() && log == own && world.machines[other].runs()
+        other != node && own.is_some() && log == own && world.machines[other].is_running()
     };
     if (0..world.machines.len()).any(twin) {
         world.fail("7: two nodes start as the same member");
     }
 }
 
-pub(crate) fn check_restart(world: &mut World, node: At) {
+pub(crate) fn check_restart(world: &mut World, node: MachineIndex) {
     let Some((healthy, log)) = healthy(world) else { return };
     let own = world.log(node).map(|log| log.member);
     let others = healthy.iter().filter(|member| Some(**member) != own).count();
@@ -134,24 +138,24 @@ pub(crate) fn check_restart(world: &mut World, node: At) {
     }
 }
 
-pub(crate) fn check_join(world: &mut World, node: At) {
+pub(crate) fn check_join(world: &mut World, node: MachineIndex) {
     let Some((_, log)) = healthy(world).filter(|_| world.log(node).is_none()) else { return };
-    let belongs = |other: &At| {
+    let belongs = |other: &MachineIndex| {
         let own = world.log(*other).map(|log| log.member);
-        world.machines[*other].runs() && own.is_some_and(|own| log.members.get(own).is_some())
+        world.machines[*other].is_running() && own.is_some_and(|own| log.members.get(own).is_some())
     };
     let release = world.machines[node].release;
     let members = || (0..world.machines.len()).filter(belongs).map(|other| &world.machines[other]);
     // quorate may not know the release of one that hangs.
-    let lowest = members().map(|member| member.runs_release).min();
-    let lowest_known = members().filter(|m| !m.hangs).map(|member| member.runs_release).min();
+    let lowest = members().map(|member| member.running_release).min();
+    let lowest_known = members().filter(|m| !m.hangs).map(|member| member.running_release).min();
     if lowest.is_some_and(|lowest| release < lowest) || lowest_known.is_some_and(|l| release > l) {
         world.fail("12: a member joins in another version");
     }
 }
 
 /// If nothing else has happened, quorate does exactly what it has announced.
-pub(crate) fn check_unforeseen(world: &mut World) {
+pub(crate) fn check_unplanned(world: &mut World) {
     if world.quiet {
         world.fail("20: the plan changed, although nothing else happened");
     }
@@ -168,13 +172,13 @@ pub(crate) fn check_quorum(world: &mut World) {
 }
 
 /// Also members that are off must be able to come back, other than the originals of clones.
-pub(crate) fn check_upgrade(world: &mut World, node: At) {
-    let Some((_, log)) = healthy(world).filter(|_| !world.over) else { return };
+pub(crate) fn check_upgrade(world: &mut World, node: MachineIndex) {
+    let Some((_, log)) = healthy(world).filter(|_| !world.needs_manual_repair) else { return };
     let release = world.machines[node].release;
     let left_behind = |machine: &Machine| {
         let member = machine.disk.as_ref().map(|log| log.member);
         let listed = member.is_some_and(|member| log.members.get(member).is_some());
-        listed && machine.runs_release + 2 <= release
+        listed && machine.running_release + 2 <= release
     };
     if world.machines.iter().any(left_behind) {
         world.fail("12: a member is left two versions behind");
@@ -182,7 +186,7 @@ pub(crate) fn check_upgrade(world: &mut World, node: At) {
 }
 
 /// The voters that serve.
-pub(crate) fn serving(world: &World) -> Vec<u32> {
+pub(crate) fn serving_voters(world: &World) -> Vec<u32> {
     // A single member leads even with an expired certificate, but no client accepts that.
     let is_valid = world.leader().is_some_and(|node| !world.is_expired(node));
     healthy(world).filter(|_| is_valid).map(|(ids, _)| ids).unwrap_or_default()

@@ -4,14 +4,14 @@
 
 use super::{
     members::{Member, Members},
-    world::{Address, At, Log, Machine, Settings, Unit, World},
+    world::{Address, Log, Machine, MachineIndex, Settings, Unit, World},
 };
 
 /// IDs of first members follow from their address; later ones are new each time.
 const FIRST_ID: u32 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Refused {
+pub(crate) enum MembershipError {
     NoQuorum,
     Unhealthy,
     Exists,
@@ -23,7 +23,7 @@ pub(crate) enum Refused {
 }
 
 /// The members of a new cluster with these peer URLs.
-pub(crate) fn first_members(urls: u32) -> Members {
+pub(crate) fn initial_members(urls: u32) -> Members {
     let mut members = Members::default();
     for address in (0..32).filter(|address| urls & 1 << address != 0) {
         let id = FIRST_ID + u32::from(address);
@@ -34,28 +34,28 @@ pub(crate) fn first_members(urls: u32) -> Members {
 
 impl World {
     /// Two machines with etcd reach each other if one of them knows the other's address.
-    fn connected(&self, a: At, b: At) -> bool {
+    fn connected(&self, a: MachineIndex, b: MachineIndex) -> bool {
         let (one, other) = (&self.machines[a], &self.machines[b]);
         if a == b {
-            return one.runs();
+            return one.is_running();
         }
         let accepts =
-            |one: &Machine, other: &Machine| one.runs_accepting & 1 << other.signed_by != 0;
+            |one: &Machine, other: &Machine| one.running_trusted_cas & 1 << other.signed_by != 0;
         if self.is_expired(a) || self.is_expired(b) || !accepts(one, other) || !accepts(other, one)
         {
             return false;
         }
         if !one.is_listening()
             || !other.is_listening()
-            || one.cut & 1 << b != 0
-            || other.cut & 1 << a != 0
+            || one.cut_links & 1 << b != 0
+            || other.cut_links & 1 << a != 0
         {
             return false;
         }
         let (Some(log), Some(others)) = (&one.disk, &other.disk) else { return false };
         let knows = |log: &Log, member: u32, machine: &Machine| {
             let listed = log.members.get(member).map(|member| member.address);
-            listed == Some(machine.runs_at)
+            listed == Some(machine.running_address)
         };
         log.cluster == others.cluster
             && (knows(log, others.member, other) || knows(others, log.member, one))
@@ -63,7 +63,7 @@ impl World {
 
     /// `--force-new-cluster`: the other members learn that they were removed, and exit. What only they
     /// had is lost.
-    pub(crate) fn start_alone(&mut self, node: At) {
+    pub(crate) fn start_alone(&mut self, node: MachineIndex) {
         self.rolled_back = true;
         for machine in &mut self.machines {
             (machine.unit, machine.leader) = (Unit::Stopped, None);
@@ -82,16 +82,16 @@ impl World {
     }
 
     /// A hanging one does not, but etcd itself does not notice.
-    pub(crate) fn follows(&self, node: At, leader: At) -> bool {
+    pub(crate) fn follows(&self, node: MachineIndex, leader: MachineIndex) -> bool {
         self.seems_to_follow(node, leader) && !self.machines[node].hangs
     }
 
-    fn seems_to_follow(&self, node: At, leader: At) -> bool {
-        self.machines[node].runs() && self.machines[node].leader == Some(leader)
+    fn seems_to_follow(&self, node: MachineIndex, leader: MachineIndex) -> bool {
+        self.machines[node].is_running() && self.machines[node].leader == Some(leader)
     }
 
     /// Counts the voters in `members` whose machines match the predicate.
-    fn voters(&self, members: &Members, fits: impl Fn(At) -> bool) -> usize {
+    fn voters(&self, members: &Members, fits: impl Fn(MachineIndex) -> bool) -> usize {
         let runs = |member: &&Member| {
             (0..self.machines.len())
                 .any(|node| self.log(node).is_some_and(|log| log.member == member.id) && fits(node))
@@ -125,10 +125,12 @@ impl World {
         }
         self.elect();
         // A member that cannot reach the leader forces elections until a better connected one wins.
-        let left_over =
-            |node: &At| self.machines[*node].runs() && self.machines[*node].leader.is_none();
+        let left_over = |node: &MachineIndex| {
+            self.machines[*node].is_running() && self.machines[*node].leader.is_none()
+        };
         if (0..all).any(|node| left_over(&node)) && self.leader().is_some() {
-            let reach = |node: At| (0..all).filter(|other| self.connected(node, *other)).count();
+            let reach =
+                |node: MachineIndex| (0..all).filter(|other| self.connected(node, *other)).count();
             let best = (0..all).max_by_key(|node| reach(*node));
             let leader = self.leader().unwrap();
             if let Some(best) = best.filter(|best| reach(*best) > reach(leader)) {
@@ -152,14 +154,14 @@ impl World {
         self.follow_leaders();
     }
 
-    fn has_quorum(&self, leader: At) -> bool {
+    fn has_quorum(&self, leader: MachineIndex) -> bool {
         let Some(log) = self.log(leader) else { return false };
         self.voters(&log.members, |node| self.follows(node, leader)) >= log.members.quorum()
     }
 
     fn follow_leaders(&mut self) {
         for node in 0..self.machines.len() {
-            if !self.machines[node].runs() || self.machines[node].hangs {
+            if !self.machines[node].is_running() || self.machines[node].hangs {
                 continue;
             }
             let leader = self.machines[node].leader.or_else(|| {
@@ -171,8 +173,8 @@ impl World {
         }
     }
 
-    fn follow(&mut self, node: At, leader: At) {
-        let position = |node: At| self.log(node).map(|log| (log.term, log.index));
+    fn follow(&mut self, node: MachineIndex, leader: MachineIndex) {
+        let position = |node: MachineIndex| self.log(node).map(|log| (log.term, log.index));
         if self.machines[node].leader == Some(leader) && position(node) == position(leader) {
             return;
         }
@@ -200,13 +202,13 @@ impl World {
         self.machines[node].leader = Some(leader);
     }
 
-    fn campaign(&mut self, node: At) {
+    fn campaign(&mut self, node: MachineIndex) {
         if self.machines[node].leader.is_some() {
             return;
         }
-        let works = self.machines[node].runs() && !self.machines[node].hangs;
+        let works = self.machines[node].is_running() && !self.machines[node].hangs;
         let Some(log) = self.machines[node].disk.filter(|_| works) else { return };
-        let votes = |voter: At| {
+        let votes = |voter: MachineIndex| {
             self.machines[voter].leader.is_none()
                 && !self.machines[voter].hangs
                 && self.connected(node, voter)
@@ -216,7 +218,8 @@ impl World {
         if !is_voter || self.voters(&log.members, votes) < log.members.quorum() {
             return;
         }
-        let followers: Vec<At> = (0..self.machines.len()).filter(|node| votes(*node)).collect();
+        let followers: Vec<MachineIndex> =
+            (0..self.machines.len()).filter(|node| votes(*node)).collect();
         self.term += 1;
         let mut log = Log { term: self.term, index: log.index + 1, ..log };
         if let Some(member) = log.members.get_mut(log.member) {
@@ -230,12 +233,12 @@ impl World {
     }
 
     /// A leader with a quorum that quorate or a client reaches.
-    pub(crate) fn leader(&self) -> Option<At> {
+    pub(crate) fn leader(&self) -> Option<MachineIndex> {
         (0..self.machines.len()).find(|node| self.follows(*node, *node) && self.has_quorum(*node))
     }
 
     pub(crate) fn leading_clusters(&self) -> usize {
-        let leads = |node: &At| self.follows(*node, *node) && self.has_quorum(*node);
+        let leads = |node: &MachineIndex| self.follows(*node, *node) && self.has_quorum(*node);
         let leaders = (0..self.machines.len()).filter(leads);
         let mut clusters: Vec<u32> =
             leaders.filter_map(|node| Some(self.log(node)?.cluster)).collect();
@@ -245,7 +248,7 @@ impl World {
 
     /// A client writes. Only some members have it on disk when the client is told that it is safe.
     pub(crate) fn write(&mut self) {
-        if self.writes == u64::BITS || self.full_with.is_some() {
+        if self.writes == u64::BITS || self.exceeded_quota.is_some() {
             return;
         }
         let Some(leader) = self.leader() else { return };
@@ -258,7 +261,7 @@ impl World {
     }
 
     /// Puts a leader's new log on a random majority.
-    fn append(&mut self, leader: At, log: Log) {
+    fn append(&mut self, leader: MachineIndex, log: Log) {
         self.machines[leader].disk = Some(log);
         let all = self.machines.len();
         let first = self.random.below(all);
@@ -278,18 +281,18 @@ impl World {
         }
     }
 
-    pub(crate) fn restart(&mut self, node: At) {
+    pub(crate) fn restart(&mut self, node: MachineIndex) {
         self.machines[node].unit = Unit::Stopped;
         self.start(node);
     }
 
-    pub(crate) fn start(&mut self, node: At) {
+    pub(crate) fn start(&mut self, node: MachineIndex) {
         let machine = self.machines[node];
-        if machine.runs() || !machine.on {
+        if machine.is_running() || !machine.powered_on {
             return;
         }
-        let refuses = Self::is_wrong(machine.setup)
-            || !machine.has_address(machine.listens)
+        let refuses = Self::is_invalid(machine.settings_version)
+            || !machine.has_address(machine.listen_address)
             || machine.disk.as_ref().is_some_and(|log| log.damaged);
         let disk = machine.disk.or_else(|| match machine.settings {
             _ if refuses => None,
@@ -300,22 +303,23 @@ impl World {
         let machine = &mut self.machines[node];
         machine.unit = if disk.is_some() && !refuses { Unit::Running } else { Unit::Failed };
         (machine.disk, machine.leader, machine.hangs) = (disk, None, false);
-        (machine.runs_with, machine.runs_release) = (machine.setup, machine.release);
-        machine.runs_accepting = machine.accepts;
-        (machine.runs_at, machine.ready) = (machine.listens, false);
+        (machine.running_settings, machine.running_release) =
+            (machine.settings_version, machine.release);
+        machine.running_trusted_cas = machine.trusted_cas;
+        (machine.running_address, machine.ready) = (machine.listen_address, false);
 
         self.skip_a_version(node);
         self.settle();
     }
 
     /// Two minor versions apart, the older members die, and cannot be started again.
-    fn skip_a_version(&mut self, node: At) {
-        let release = self.machines[node].runs_release;
-        if !self.machines[node].runs() {
+    fn skip_a_version(&mut self, node: MachineIndex) {
+        let release = self.machines[node].running_release;
+        if !self.machines[node].is_running() {
             return;
         }
         for other in 0..self.machines.len() {
-            if self.connected(node, other) && self.machines[other].runs_release + 2 <= release {
+            if self.connected(node, other) && self.machines[other].running_release + 2 <= release {
                 let machine = &mut self.machines[other];
                 machine.unit = Unit::Failed;
                 machine.disk = machine.disk.map(|log| Log { damaged: true, ..log });
@@ -324,16 +328,16 @@ impl World {
     }
 
     /// A new member of a new cluster, unless a peer says that this member exists already.
-    fn bootstrap(&mut self, node: At, urls: u32) -> Option<Log> {
+    fn bootstrap(&mut self, node: MachineIndex, urls: u32) -> Option<Log> {
         let address = self.machines[node].address;
         let own = FIRST_ID + u32::from(address);
         let peer = self.peer(node, urls).and_then(|peer| self.log(peer)).map(|log| log.members);
         if peer.is_some_and(|members| members.get(own).is_some_and(|member| member.started)) {
             return None;
         }
-        let members = first_members(urls);
+        let members = initial_members(urls);
         let index = u32::try_from(members.all().len()).unwrap();
-        self.check_memory(node, urls, own);
+        self.check_vote_without_log(node, urls, own);
         Some(Log {
             cluster: urls,
             member: own,
@@ -347,7 +351,7 @@ impl World {
     }
 
     /// A new member with an empty log, or one that has lost it.
-    fn join(&mut self, node: At, urls: u32) -> Option<Log> {
+    fn join(&mut self, node: MachineIndex, urls: u32) -> Option<Log> {
         let address = self.machines[node].address;
         let peer = *self.log(self.peer(node, urls)?)?;
         let own = peer.members.all().iter().find(|member| member.address == address)?;
@@ -355,7 +359,7 @@ impl World {
         if peer.members.urls() != urls || panics {
             return None;
         }
-        self.check_memory(node, peer.cluster, own.id);
+        self.check_vote_without_log(node, peer.cluster, own.id);
         let (cluster, member, members) = (peer.cluster, own.id, peer.members);
         Some(Log {
             cluster,
@@ -370,46 +374,46 @@ impl World {
     }
 
     /// Finds a running etcd at one of these URLs that can provide the member list.
-    fn peer(&self, node: At, urls: u32) -> Option<At> {
+    fn peer(&self, node: MachineIndex, urls: u32) -> Option<MachineIndex> {
         let machine = &self.machines[node];
         (0..self.machines.len()).find(|other| {
             let peer = &self.machines[*other];
-            let cut = machine.cut & 1 << other != 0
-                || peer.cut & 1 << node != 0
-                || machine.accepts & 1 << peer.signed_by == 0
-                || peer.runs_accepting & 1 << machine.signed_by == 0;
-            *other != node && peer.is_listening() && !cut && urls & 1 << peer.runs_at != 0
+            let cut = machine.cut_links & 1 << other != 0
+                || peer.cut_links & 1 << node != 0
+                || machine.trusted_cas & 1 << peer.signed_by == 0
+                || peer.running_trusted_cas & 1 << machine.signed_by == 0;
+            *other != node && peer.is_listening() && !cut && urls & 1 << peer.running_address != 0
         })
     }
 
     /// A member that has had a log must not vote without it.
-    fn check_memory(&mut self, node: At, cluster: u32, member: u32) {
+    fn check_vote_without_log(&mut self, node: MachineIndex, cluster: u32, member: u32) {
         let had = |log: &Log| {
             log.cluster == cluster && log.members.get(member).is_some_and(|own| own.started)
         };
         let known = (0..self.machines.len()).any(|node| self.log(node).is_some_and(had));
-        if known && self.machines[node].vouched {
+        if known && self.machines[node].converged {
             self.fail("9: a member votes without its memory");
         }
     }
 
-    pub(crate) fn add(&mut self, address: Address, learner: bool) -> Result<(), Refused> {
-        let leader = self.leader().ok_or(Refused::NoQuorum)?;
-        let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
+    pub(crate) fn add(&mut self, address: Address, learner: bool) -> Result<(), MembershipError> {
+        let leader = self.leader().ok_or(MembershipError::NoQuorum)?;
+        let mut log = *self.log(leader).ok_or(MembershipError::NoQuorum)?;
         let voters = log.members.voters().count();
         let up = self.voters(&log.members, |node| self.seems_to_follow(node, leader));
         if log.members.all().iter().any(|member| member.address == address) {
-            return Err(Refused::Exists);
+            return Err(MembershipError::Exists);
         }
-        if learner && self.machines[leader].runs_release == 0 {
-            return Err(Refused::NoLearners);
+        if learner && self.machines[leader].running_release == 0 {
+            return Err(MembershipError::NoLearners);
         }
         if learner && log.members.all().iter().any(|member| member.learner) {
-            return Err(Refused::TooManyLearners);
+            return Err(MembershipError::TooManyLearners);
         }
         let needed = if self.strict { voters } else { usize::midpoint(voters, 1) + 1 };
         if up < needed.min(voters) {
-            return Err(Refused::Unhealthy);
+            return Err(MembershipError::Unhealthy);
         }
         self.last_id += 1;
         log.members.add(Member { id: self.last_id, address, started: false, learner });
@@ -417,46 +421,46 @@ impl World {
         Ok(())
     }
 
-    pub(crate) fn promote(&mut self, id: u32) -> Result<(), Refused> {
-        let leader = self.leader().ok_or(Refused::NoQuorum)?;
-        let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
+    pub(crate) fn promote(&mut self, id: u32) -> Result<(), MembershipError> {
+        let leader = self.leader().ok_or(MembershipError::NoQuorum)?;
+        let mut log = *self.log(leader).ok_or(MembershipError::NoQuorum)?;
         let in_sync = (0..self.machines.len()).any(|node| {
             self.follows(node, leader) && self.log(node).is_some_and(|log| log.member == id)
         });
-        log.members.get_mut(id).ok_or(Refused::NotFound)?.learner = false;
+        log.members.get_mut(id).ok_or(MembershipError::NotFound)?.learner = false;
         if !in_sync {
-            return Err(Refused::NotInSync);
+            return Err(MembershipError::NotInSync);
         }
         self.change_members(leader, log);
         Ok(())
     }
 
-    pub(crate) fn remove(&mut self, id: u32) -> Result<(), Refused> {
-        let leader = self.leader().ok_or(Refused::NoQuorum)?;
-        let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
-        log.members.get(id).ok_or(Refused::NotFound)?;
+    pub(crate) fn remove(&mut self, id: u32) -> Result<(), MembershipError> {
+        let leader = self.leader().ok_or(MembershipError::NoQuorum)?;
+        let mut log = *self.log(leader).ok_or(MembershipError::NoQuorum)?;
+        log.members.get(id).ok_or(MembershipError::NotFound)?;
         log.members.remove(id);
         if self.voters(&log.members, |node| self.seems_to_follow(node, leader))
             < log.members.quorum()
         {
-            return Err(Refused::Unhealthy);
+            return Err(MembershipError::Unhealthy);
         }
         self.change_members(leader, log);
         Ok(())
     }
 
-    pub(crate) fn update(&mut self, id: u32, address: Address) -> Result<(), Refused> {
-        let leader = self.leader().ok_or(Refused::NoQuorum)?;
-        let mut log = *self.log(leader).ok_or(Refused::NoQuorum)?;
+    pub(crate) fn update(&mut self, id: u32, address: Address) -> Result<(), MembershipError> {
+        let leader = self.leader().ok_or(MembershipError::NoQuorum)?;
+        let mut log = *self.log(leader).ok_or(MembershipError::NoQuorum)?;
         if log.members.all().iter().any(|member| member.address == address) {
-            return Err(Refused::Exists);
+            return Err(MembershipError::Exists);
         }
-        log.members.get_mut(id).ok_or(Refused::NotFound)?.address = address;
+        log.members.get_mut(id).ok_or(MembershipError::NotFound)?.address = address;
         self.change_members(leader, log);
         Ok(())
     }
 
-    fn change_members(&mut self, leader: At, mut log: Log) {
+    fn change_members(&mut self, leader: MachineIndex, mut log: Log) {
         // A disk from before can be a quorum by its own list, and only its data shows that. Nothing
         // that quorate reads would tell it from others, so such backups are left out.
         self.machines.iter_mut().for_each(|machine| machine.backup = None);

@@ -1,11 +1,11 @@
 //! Faults and edits that can happen between two runs of quorate.
 
 use super::{
-    etcd::first_members,
+    etcd::initial_members,
     history::up,
     names::RELEASES,
     operator::Operator,
-    world::{Address, At, Log, Machine, Query, SOMEONE_ELSES, Settings, Unit, World},
+    world::{Address, FOREIGN_CLUSTER, Log, Machine, MachineIndex, Query, Settings, Unit, World},
 };
 
 type Event = fn(&mut World, &mut Operator);
@@ -16,26 +16,28 @@ const EVENTS: [(&str, Event); 33] = [
     ("a disk comes from a backup", |world, _| roll_back(world)),
     ("a log is damaged", |world, _| damage_log(world)),
     ("a machine is replaced by a fresh one", |world, _| {
-        let machine = world.pick();
+        let machine = world.random_machine();
         *machine = Machine::new(machine.address);
     }),
-    ("a machine is off", |world, _| world.pick().on = false),
+    ("a machine is off", |world, _| world.random_machine().powered_on = false),
     ("power cut", |world, _| cut_power(world)),
     ("all etcd are stopped", |world, _| stop_all(world)),
     ("during maintenance, a disk comes from a backup", |world, _| {
         stop_all(world);
         roll_back(world);
     }),
-    ("quorate does not reach a machine", |world, _| world.pick().reachable = false),
+    ("quorate does not reach a machine", |world, _| world.random_machine().reachable = false),
     ("the other members do not reach a machine", |world, _| cut_off(world)),
     ("an etcd hangs", |world, _| hang(world)),
     ("during maintenance, a machine is cloned", clone_machine),
     ("a node in the file has data of another cluster", add_foreign_data),
     ("a member is forced to start alone", |world, _| force_new_cluster(world)),
     ("the file has a setting that etcd rejects", |_, operator| {
-        operator.setup += 2 - operator.setup % 3;
+        operator.settings_version += 2 - operator.settings_version % 3;
     }),
-    ("the database is full", |world, operator| world.full_with = Some(operator.setup)),
+    ("the database is full", |world, operator| {
+        world.exceeded_quota = Some(operator.settings_version)
+    }),
     ("somebody runs up with an older file", run_up_with_older_file),
     ("two nodes swap addresses", swap_addresses),
     ("a node has a new address, also in the file", change_address),
@@ -54,8 +56,8 @@ const EVENTS: [(&str, Event); 33] = [
         world.valid_from = operator.certificate;
     }),
     ("there are new certificates", |_, operator| operator.certificate += 1),
-    ("there is a new CA", change_authority),
-    ("the settings change", |_, operator| operator.setup += 1),
+    ("there is a new CA", change_ca),
+    ("the settings change", |_, operator| operator.settings_version += 1),
     ("the file names a newer version", |world, operator| {
         let newer = operator.release + 1 + world.random.below(2);
         operator.release = newer.min(RELEASES.len() - 1);
@@ -63,14 +65,14 @@ const EVENTS: [(&str, Event); 33] = [
 ];
 
 /// The first event whose name contains `words`, or a random one.
-pub(crate) fn happen(world: &mut World, operator: &mut Operator, words: Option<&str>) {
+pub(crate) fn apply_event(world: &mut World, operator: &mut Operator, words: Option<&str>) {
     let named =
         words.map(|words| EVENTS.iter().position(|(name, _)| name.contains(words)).unwrap());
     let (name, event) = EVENTS[named.unwrap_or_else(|| world.random.below(EVENTS.len()))];
-    world.tell(|| name.to_owned());
+    world.record(|| name.to_owned());
     // A second address expires. Those that are in use are assumed to last until the next run.
     for machine in &mut world.machines {
-        machine.second_address.take_if(|second| *second != machine.listens);
+        machine.second_address.take_if(|second| *second != machine.listen_address);
     }
     event(world, operator);
     world.settle();
@@ -79,10 +81,10 @@ pub(crate) fn happen(world: &mut World, operator: &mut Operator, words: Option<&
 
 /// During a run, one time in `times`, a member dies or hangs.
 pub(crate) fn fail_member(world: &mut World, times: usize) {
-    if world.calm || !world.random.one_in(times) {
+    if world.faults_disabled || !world.random.one_in(times) {
         return;
     }
-    let Some(node) = any(world, Machine::runs) else { return };
+    let Some(node) = random_machine(world, Machine::is_running) else { return };
     if world.random.one_in(2) {
         world.machines[node].hangs = true;
         world.disturb(|| "hangs".to_owned());
@@ -95,60 +97,60 @@ pub(crate) fn fail_member(world: &mut World, times: usize) {
 
 /// One time in `times`, a query to one machine times out from now on.
 pub(crate) fn time_out(world: &mut World, times: usize) {
-    if world.calm || !world.random.one_in(times) {
+    if world.faults_disabled || !world.random.one_in(times) {
         return;
     }
     let query = [Query::Survey, Query::Status, Query::Revision][world.random.below(3)];
     let node = world.random.below(world.machines.len());
     (world.timeout, world.quiet) = (Some((node, query)), false);
-    world.tell(|| format!("  {query:?} times out on machine {node}"));
+    world.record(|| format!("  {query:?} times out on machine {node}"));
 }
 
 /// systemd starts what is enabled.
-pub(crate) fn boot(world: &mut World, node: At) {
+pub(crate) fn boot(world: &mut World, node: MachineIndex) {
     let machine = &mut world.machines[node];
-    if machine.on && machine.enabled && machine.unit != Unit::Running {
+    if machine.powered_on && machine.enabled && machine.unit != Unit::Running {
         machine.unit = Unit::Stopped;
         world.start(node);
     }
 }
 
-pub(crate) fn mount(world: &mut World, node: At) {
+pub(crate) fn mount(world: &mut World, node: MachineIndex) {
     if world.machines[node].disk.is_none() {
         world.machines[node].disk = world.machines[node].unmounted.take();
     }
 }
 
-fn any(world: &mut World, fits: impl Fn(&Machine) -> bool) -> Option<At> {
-    let all: Vec<At> =
+fn random_machine(world: &mut World, fits: impl Fn(&Machine) -> bool) -> Option<MachineIndex> {
+    let all: Vec<MachineIndex> =
         (0..world.machines.len()).filter(|node| fits(&world.machines[*node])).collect();
     let found = (!all.is_empty()).then(|| all[world.random.below(all.len())]);
-    world.tell(|| format!("  {found:?}"));
+    world.record(|| format!("  {found:?}"));
     found
 }
 
 /// Stops a machine, changes its disk, and starts it again.
-fn reboot(world: &mut World, node: At, change: impl Fn(&mut Machine)) {
+fn reboot(world: &mut World, node: MachineIndex, change: impl Fn(&mut Machine)) {
     world.machines[node].unit = Unit::Stopped;
     change(&mut world.machines[node]);
     boot(world, node);
 }
 
 fn lose_disk(world: &mut World, comes_back: bool) {
-    let Some(node) = any(world, |machine| machine.disk.is_some()) else { return };
+    let Some(node) = random_machine(world, |machine| machine.disk.is_some()) else { return };
     reboot(world, node, |machine| {
         machine.unmounted = machine.disk.take().filter(|_| comes_back);
     });
 }
 
 fn roll_back(world: &mut World) {
-    let Some(node) = any(world, |machine| machine.backup.is_some()) else { return };
+    let Some(node) = random_machine(world, |machine| machine.backup.is_some()) else { return };
     world.rolled_back = true;
     reboot(world, node, |machine| (machine.disk, machine.unmounted) = (machine.backup, None));
 }
 
 fn damage_log(world: &mut World) {
-    let Some(node) = any(world, |machine| machine.disk.is_some()) else { return };
+    let Some(node) = random_machine(world, |machine| machine.disk.is_some()) else { return };
     reboot(world, node, |machine| {
         machine.disk = machine.disk.map(|log| Log { damaged: true, ..log });
     });
@@ -157,11 +159,11 @@ fn damage_log(world: &mut World) {
 /// Some machines stay off.
 fn cut_power(world: &mut World) {
     for machine in &mut world.machines {
-        (machine.on, machine.unit, machine.leader) = (false, Unit::Stopped, None);
+        (machine.powered_on, machine.unit, machine.leader) = (false, Unit::Stopped, None);
     }
     let first = world.random.below(world.machines.len());
     for node in (first..world.machines.len()).chain(0..first) {
-        world.machines[node].on = !world.random.one_in(6);
+        world.machines[node].powered_on = !world.random.one_in(6);
         boot(world, node);
     }
 }
@@ -173,10 +175,10 @@ fn stop_all(world: &mut World) {
 }
 
 fn clone_machine(world: &mut World, operator: &mut Operator) {
-    world.over = true;
+    world.needs_manual_repair = true;
     stop_all(world);
-    let original = any(world, |machine| machine.disk.is_some());
-    let copy = any(world, |machine| machine.disk.is_none());
+    let original = random_machine(world, |machine| machine.disk.is_some());
+    let copy = random_machine(world, |machine| machine.disk.is_none());
     if let (Some(original), Some(copy)) = (original, copy) {
         let address = world.machines[copy].address;
         world.machines[copy] = Machine { address, ..world.machines[original] };
@@ -191,8 +193,8 @@ fn add_foreign_data(world: &mut World, operator: &mut Operator) {
         world.machine(*address).filter(|node| world.machines[*node].disk.is_none())
     });
     if let Some(node) = node {
-        let members = first_members(1 << world.machines[node].address);
-        let (cluster, member) = (SOMEONE_ELSES, u32::MAX);
+        let members = initial_members(1 << world.machines[node].address);
+        let (cluster, member) = (FOREIGN_CLUSTER, u32::MAX);
         let log = Log {
             cluster,
             member,
@@ -203,18 +205,19 @@ fn add_foreign_data(world: &mut World, operator: &mut Operator) {
             members,
             damaged: false,
         };
-        (world.machines[node].disk, world.over) = (Some(log), true);
+        (world.machines[node].disk, world.needs_manual_repair) = (Some(log), true);
     }
 }
 
 fn force_new_cluster(world: &mut World) {
     let can_start = |m: &Machine| {
-        m.on && m.has_address(m.listens)
-            && !World::is_wrong(m.setup)
+        m.powered_on
+            && m.has_address(m.listen_address)
+            && !World::is_invalid(m.settings_version)
             && m.disk.is_some_and(|log| !log.damaged)
     };
-    let Some(node) = any(world, can_start) else { return };
-    world.over = true;
+    let Some(node) = random_machine(world, can_start) else { return };
+    world.needs_manual_repair = true;
     world.start_alone(node);
 }
 
@@ -230,12 +233,12 @@ fn run_up_with_older_file(world: &mut World, operator: &mut Operator) {
 
 fn cut_off(world: &mut World) {
     let node = world.random.below(world.machines.len());
-    world.machines[node].cut = !(1 << node);
+    world.machines[node].cut_links = !(1 << node);
 }
 
 fn hang(world: &mut World) {
-    let machine = world.pick();
-    machine.hangs = machine.runs();
+    let machine = world.random_machine();
+    machine.hangs = machine.is_running();
 }
 
 /// Members that have never run are known by nothing but their addresses.
@@ -249,7 +252,7 @@ fn is_half_moved(world: &World) -> bool {
     let Some(newest) = logs.max_by_key(|log| (log.term, log.index)) else { return false };
     world.machines.iter().any(|machine| {
         let own = machine.disk.as_ref().and_then(|log| newest.members.get(log.member));
-        own.is_some_and(|own| own.address != machine.listens)
+        own.is_some_and(|own| own.address != machine.listen_address)
     })
 }
 
@@ -258,7 +261,7 @@ fn swap_addresses(world: &mut World, operator: &mut Operator) {
     if are_addresses_needed(operator) {
         return;
     }
-    world.tell(|| format!("  {a} {b}"));
+    world.record(|| format!("  {a} {b}"));
     world.moved_twice |= is_half_moved(world);
     for machine in &mut world.machines {
         machine.address = match machine.address {
@@ -282,7 +285,7 @@ fn change_address_of(node: usize, world: &mut World, operator: &mut Operator) {
         return;
     }
     if let Some(moved) = world.machine(old) {
-        world.tell(|| format!("  {old} {new}"));
+        world.record(|| format!("  {old} {new}"));
         world.moved_twice |= is_half_moved(world);
         world.machines[moved].address = new;
         operator.change_file(|file| file[node] = new);
@@ -294,23 +297,25 @@ fn remove_by_hand(world: &mut World) {
     let members = log.members.all();
     if members.len() > 1 {
         let id = members[world.random.below(members.len())].id;
-        world.tell(|| format!("  {id}"));
+        world.record(|| format!("  {id}"));
         let _ = world.remove(id);
     }
 }
 
 fn add_by_hand(world: &mut World) {
-    let (address, learner) = (world.pick().address, world.random.one_in(2));
+    let (address, learner) = (world.random_machine().address, world.random.one_in(2));
     let _ = world.add(address, learner);
 }
 
 /// Not before all members have the last one.
-fn change_authority(world: &mut World, operator: &mut Operator) {
+fn change_ca(world: &mut World, operator: &mut Operator) {
     let mut members = world.machines.iter().filter(|machine| machine.disk.is_some());
-    let current = 1 << operator.authority;
-    if members.all(|machine| machine.accepts == current && machine.runs_accepting == current) {
+    let current = 1 << operator.ca;
+    if members
+        .all(|machine| machine.trusted_cas == current && machine.running_trusted_cas == current)
+    {
         operator.certificate += 1;
-        operator.authority += 1;
+        operator.ca += 1;
     }
 }
 
@@ -341,8 +346,9 @@ fn replace_file(world: &mut World, operator: &mut Operator) {
 
 fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
     // With nothing but fresh machines in the file, nothing would lead to the cluster.
-    let joined =
-        |node: At| matches!(world.machines[node].settings, Settings::Join(_) | Settings::Joined);
+    let joined = |node: MachineIndex| {
+        matches!(world.machines[node].settings, Settings::Join(_) | Settings::Joined)
+    };
     let mut nodes = operator.file.iter().filter_map(|node| world.machine(*node));
     if operator.lock.is_some() && nodes.any(joined) {
         let mut colleague = Operator { known: None, lock: None, ..operator.clone() };
@@ -351,7 +357,7 @@ fn run_up_elsewhere(world: &mut World, operator: &mut Operator) {
 }
 
 fn replace_machine(world: &mut World, operator: &mut Operator) {
-    let unreachable = |machine: &Machine| !machine.on || !machine.reachable;
-    let found = any(world, |machine| unreachable(machine) && machine.disk.is_some());
+    let unreachable = |machine: &Machine| !machine.powered_on || !machine.reachable;
+    let found = random_machine(world, |machine| unreachable(machine) && machine.disk.is_some());
     operator.replace = found.and_then(|node| world.log(node)).map(|log| log.member);
 }

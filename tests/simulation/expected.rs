@@ -4,33 +4,33 @@ use quorate::plan::{Action, Reason};
 
 use super::{
     members::{Member, Members},
-    operator::{Ended, Operator},
-    world::{At, Settings, World},
+    operator::{Operator, RunOutcome},
+    world::{MachineIndex, Settings, World},
 };
 
 /// Whether only the operator can help: a member that is not in the file lacks a valid certificate, or is not
 /// at its listed address. Or nobody can go back to such an address, because another machine has it or
 /// the certificate for it has expired.
-pub(crate) fn needs_person(world: &World, operator: &Operator, ended: Ended) -> bool {
+pub(crate) fn needs_manual_repair(world: &World, operator: &Operator, ended: RunOutcome) -> bool {
     // A node remembers only one old address.
     if world.moved_twice && world.leader().is_none() {
         return true;
     }
     let reason = match ended {
-        Ended::Left(reason) | Ended::Refused(reason) => reason,
-        Ended::Failed(Action::AddSecondAddress) => Reason::Disconnected,
+        RunOutcome::Blocked(reason) | RunOutcome::Refused(reason) => reason,
+        RunOutcome::Failed(Action::AddSecondAddress) => Reason::Disconnected,
         _ => return false,
     };
     let logs = || (0..world.machines.len()).filter_map(|node| Some((node, world.log(node)?)));
     let Some((_, newest)) = logs().max_by_key(|(_, log)| (log.term, log.index)) else {
         return false;
     };
-    let new_ca = 1 << operator.authority;
+    let new_ca = 1 << operator.ca;
     let members = || logs().filter_map(|(node, log)| Some((node, newest.members.get(log.member)?)));
     let stuck = members().any(|(node, own)| {
         let machine = &world.machines[node];
-        let trusted = machine.accepts == new_ca && machine.signed_by == operator.authority;
-        let cut_off = machine.runs() && (world.is_expired(node) || !trusted);
+        let trusted = machine.trusted_cas == new_ca && machine.signed_by == operator.ca;
+        let cut_off = machine.is_running() && (world.is_expired(node) || !trusted);
         !operator.file.contains(&machine.address) && (cut_off || own.address != machine.address)
     });
     let taken = members().any(|(node, own)| {
@@ -42,7 +42,11 @@ pub(crate) fn needs_person(world: &World, operator: &Operator, ended: Ended) -> 
 
 /// Whether enough voters of the newest member list have their data, or have never had any, on machines
 /// that quorate finds.
-pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At) -> bool) -> bool {
+pub(crate) fn can_serve(
+    world: &World,
+    operator: &Operator,
+    reached: impl Fn(MachineIndex) -> bool,
+) -> bool {
     // A setup can only be finished with the file that it was started with.
     let begun = operator.lock.is_none();
     let is_other = world.clusters().any(|cluster| cluster != operator.urls());
@@ -58,19 +62,20 @@ pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At)
     if logs().any(|(_, log)| log.writes & world.lost != 0) {
         return false;
     }
-    let never_ran = |node: At| match world.machines[node].settings {
+    let never_ran = |node: MachineIndex| match world.machines[node].settings {
         Settings::New(_) => true,
         Settings::Unwritten => operator.lock.is_none(),
         Settings::Join(_) | Settings::Joined => false,
     };
-    let in_file = |node: At| operator.file.contains(&world.machines[node].address) && reached(node);
+    let in_file =
+        |node: MachineIndex| operator.file.contains(&world.machines[node].address) && reached(node);
     let Some((_, newest)) = logs().max_by_key(|(_, log)| (log.term, log.index)) else {
-        let fresh = |node: At| reached(node) && never_ran(node);
+        let fresh = |node: MachineIndex| reached(node) && never_ran(node);
         return begun
             && operator.file.iter().all(|address| world.machine(*address).is_some_and(fresh));
     };
     let known = known_addresses(world, operator);
-    let answers = |node: At| {
+    let answers = |node: MachineIndex| {
         world.machines[node].is_active()
             && world.machines[node].is_listening()
             && known & 1 << world.machines[node].address != 0
@@ -80,11 +85,12 @@ pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At)
         let listed = newest.members.get(log.member);
         listed.is_some_and(|listed| listed.address != world.machines[node].address)
     });
-    let is_unused =
-        |node: At| world.log(node).is_none() && world.machines[node].settings != Settings::Joined;
+    let is_unused = |node: MachineIndex| {
+        world.log(node).is_none() && world.machines[node].settings != Settings::Joined
+    };
     let has_data = |member: &&Member| {
-        let found = |node: At| reached(node) && (answers(node) || in_file(node));
-        let can_start = |node: At| {
+        let found = |node: MachineIndex| reached(node) && (answers(node) || in_file(node));
+        let can_start = |node: MachineIndex| {
             !member.started && !moved && in_file(node) && (never_ran(node) || is_unused(node))
         };
         logs().any(|(node, log)| log.member == member.id && !log.damaged && found(node))
@@ -106,10 +112,9 @@ pub(crate) fn can_serve(world: &World, operator: &Operator, reached: impl Fn(At)
 /// As bits: the addresses in the file, in the lock, and in the lists of members that run on its nodes.
 fn known_addresses(world: &World, operator: &Operator) -> u32 {
     let file = operator.urls();
-    let running = world
-        .machines
-        .iter()
-        .filter(|machine| machine.runs() && machine.reachable && file & 1 << machine.address != 0);
+    let running = world.machines.iter().filter(|machine| {
+        machine.is_running() && machine.reachable && file & 1 << machine.address != 0
+    });
     let lists = running.filter_map(|machine| machine.disk.as_ref()).map(|log| &log.members);
     let stored = operator.lock.as_ref().map(|lock| &lock.members);
     lists.chain(stored).fold(file, |known, members| known | members.urls())

@@ -2,7 +2,7 @@
 
 use super::world::Address;
 
-const MOST: usize = 12;
+const MAX_MEMBERS: usize = 12;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Member {
@@ -14,7 +14,7 @@ pub(crate) struct Member {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Members {
-    all: [Member; MOST],
+    all: [Member; MAX_MEMBERS],
     len: usize,
 }
 

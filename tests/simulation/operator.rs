@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
-    plan::{Action, Decision, Kind, Plan, Reason, Reconciler, Round, Rules},
+    plan::{Action, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
     steps::{
         Facts, Request,
         reconcile::{Assessment, Inputs, KnownCluster, Stage, stages},
@@ -12,8 +12,8 @@ use quorate::{
 };
 
 use super::{
-    actions::Work,
-    checks::{check_still_serving, check_unforeseen, serving},
+    actions::RoundRunner,
+    checks::{check_still_serving, check_unplanned, serving_voters},
     events::time_out,
     members::Members,
     names::{self, member_name, members_of, release_of},
@@ -30,17 +30,17 @@ pub(crate) struct Operator {
     pub(crate) older: Option<Box<Self>>,
     pub(crate) is_outdated: bool,
     /// Which settings are in the cluster file. [`World::is_wrong`] says with which etcd does not start.
-    pub(crate) setup: u8,
+    pub(crate) settings_version: u8,
     /// Which certificates are on this computer.
     pub(crate) certificate: u8,
     /// The CA that signed them.
-    pub(crate) authority: u8,
+    pub(crate) ca: u8,
     /// The place of the wanted release in [`names::RELEASES`].
     pub(crate) release: usize,
     /// `cluster.lock`.
     pub(crate) known: Option<KnownCluster>,
     /// `cluster.lock` in the model's terms.
-    pub(crate) lock: Option<Locked>,
+    pub(crate) lock: Option<ModelLock>,
     /// The member for `quorate replace`.
     pub(crate) replace: Option<u32>,
     pub(crate) request: Request,
@@ -48,15 +48,15 @@ pub(crate) struct Operator {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct Locked {
+pub(crate) struct ModelLock {
     pub(crate) members: Members,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ended {
+pub(crate) enum RunOutcome {
     NoChanges,
     /// The remaining problem needs manual repair.
-    Left(Reason),
+    Blocked(Reason),
     Refused(Reason),
     /// The next change is not in the plan that was approved.
     NotApproved,
@@ -83,9 +83,9 @@ impl Operator {
             serial: 1,
             older: None,
             is_outdated: false,
-            setup: 0,
+            settings_version: 0,
             certificate: 0,
-            authority: 0,
+            ca: 0,
             release: 2,
             known: None,
             lock: None,
@@ -107,35 +107,36 @@ impl Operator {
     }
 
     pub(crate) fn digest(&self) -> Digest {
-        let content = (self.urls(), self.setup, self.certificate, self.release);
+        let content = (self.urls(), self.settings_version, self.certificate, self.release);
         Digest::of(format!("{content:?}").as_bytes())
     }
 
-    pub(crate) fn up(&mut self, world: &mut World, crash: Crash) -> Ended {
+    pub(crate) fn up(&mut self, world: &mut World, crash: Crash) -> RunOutcome {
         let replace = self.replace.map(|id| member_name(id).parse().unwrap());
         self.request = Request { replace, recover: self.request.recover, ..Request::default() };
         (world.crash, world.disturbed) = (crash, false);
         world.settle();
-        let served = serving(world);
+        let served = serving_voters(world);
         time_out(world, 8);
         let ended = self.run(world).unwrap_or_else(|ended| ended);
         world.timeout = None;
         world.settle();
-        if ended != Ended::Crashed {
+        if ended != RunOutcome::Crashed {
             check_still_serving(world, &served);
         }
-        self.lock = self.known.as_ref().map(|known| Locked { members: members_of(&known.members) });
+        self.lock =
+            self.known.as_ref().map(|known| ModelLock { members: members_of(&known.members) });
         ended
     }
 
     /// Calls the product in the same order as `engine/coordinator/reconcile.rs`.
-    fn run(&mut self, world: &mut World) -> Result<Ended, Ended> {
+    fn run(&mut self, world: &mut World) -> Result<RunOutcome, RunOutcome> {
         let cluster = &names::cluster(&self.file);
         let (mut view, plan) = self.review(world, cluster);
         if let Some(reason) = plan.refusal() {
-            return Err(Ended::Refused(reason));
+            return Err(RunOutcome::Refused(reason));
         }
-        if plan.has(Kind::SetUp) {
+        if plan.has(ChangeKind::SetUp) {
             return self.set_up(world, cluster, &view, &plan);
         }
         let mut reconciler = Reconciler::new(&plan);
@@ -145,38 +146,44 @@ impl Operator {
             match reconciler.decide(view.assessment.situation()) {
                 Decision::Run(round) => {
                     let stages = stages(cluster, &view.assessment, &view.facts, &round);
-                    let stages = &stages.ok_or(Ended::Left(Reason::NoQuorum))?;
-                    let done =
-                        Work { operator: self, view: &view, round: &round, stages }.run(world);
-                    if let Err(Ended::Failed(_)) = done {
+                    let stages = &stages.ok_or(RunOutcome::Blocked(Reason::NoQuorum))?;
+                    let done = RoundRunner { operator: self, view: &view, round: &round, stages }
+                        .run(world);
+                    if let Err(RunOutcome::Failed(_)) = done {
                         self.store_lock(&mut self.assess(world, cluster));
                     }
                     done?;
                     patient = true;
                     time_out(world, 40);
                 }
-                Decision::Stop(reason) if reconciler.has_foreseen(reason) => {
-                    return Err(Ended::Left(reason));
+                Decision::Stop(reason) if reconciler.is_expected(reason) => {
+                    return Err(RunOutcome::Blocked(reason));
                 }
                 Decision::Stop(_) if patient => (patient, world.timeout) = (false, None),
                 Decision::Stop(reason) => {
-                    world.tell(|| format!("  unforeseen: {}", describe(&view.assessment.plan())));
+                    world.record(|| format!("  unforeseen: {}", describe(&view.assessment.plan())));
                     let is_beyond = reason == Reason::NotReviewed;
-                    if is_beyond || plan.left.is_none() {
-                        check_unforeseen(world);
+                    if is_beyond || plan.blocker.is_none() {
+                        check_unplanned(world);
                     }
-                    return Err(if is_beyond { Ended::NotApproved } else { Ended::Left(reason) });
+                    return Err(if is_beyond {
+                        RunOutcome::NotApproved
+                    } else {
+                        RunOutcome::Blocked(reason)
+                    });
                 }
-                Decision::Done if self.agree_to_removals(&view) => return Err(Ended::NotApproved),
+                Decision::Done if self.agree_to_removals(&view) => {
+                    return Err(RunOutcome::NotApproved);
+                }
                 Decision::Done => {
-                    self.vouch(world);
-                    return Ok(Ended::NoChanges);
+                    self.check_converged(world);
+                    return Ok(RunOutcome::NoChanges);
                 }
             }
             view = self.assess(world, cluster);
         }
         world.fail("19: a circle");
-        Err(Ended::Crashed)
+        Err(RunOutcome::Crashed)
     }
 
     /// A new cluster runs the setup on all nodes, and gets its lock from the verification.
@@ -186,15 +193,15 @@ impl Operator {
         cluster: &Cluster,
         view: &View,
         plan: &Plan,
-    ) -> Result<Ended, Ended> {
-        let (change, actions) = (&plan.changes[0], Kind::SetUp.rounds()[0]);
+    ) -> Result<RunOutcome, RunOutcome> {
+        let (change, actions) = (&plan.changes[0], ChangeKind::SetUp.rounds()[0]);
         let round = &Round { change: change.clone(), actions, nodes: change.nodes.clone() };
         let stage = |name: &MemberName| (name.clone(), Stage::new(change, actions.to_vec()));
         let stages = &view.facts.keys().map(stage).collect();
-        Work { operator: self, view, round, stages }.run(world)?;
+        RoundRunner { operator: self, view, round, stages }.run(world)?;
         self.store_lock(&mut self.assess(world, cluster));
-        let is_verified = self.known.is_some() && serving(world).len() == self.file.len();
-        if is_verified { Ok(Ended::NoChanges) } else { Err(Ended::Failed(Action::Start)) }
+        let is_verified = self.known.is_some() && serving_voters(world).len() == self.file.len();
+        if is_verified { Ok(RunOutcome::NoChanges) } else { Err(RunOutcome::Failed(Action::Start)) }
     }
 
     fn assess(&self, world: &mut World, cluster: &Cluster) -> View {
@@ -217,12 +224,12 @@ impl Operator {
                 continue;
             }
             let plan = view.assessment.plan();
-            world.tell_state();
-            world.tell(|| format!("  plan for {:?}: {}", self.file, describe(&plan)));
-            if plan.left == Some(Reason::Circle) {
+            world.record_state();
+            world.record(|| format!("  plan for {:?}: {}", self.file, describe(&plan)));
+            if plan.blocker == Some(Reason::Cycle) {
                 world.fail("19: a circle");
             }
-            if !plan.left.is_some_and(|reason| self.agree(world, cluster, reason)) {
+            if !plan.blocker.is_some_and(|reason| self.agree(world, cluster, reason)) {
                 world.quiet = world.is_predictable();
                 return (view, plan);
             }
@@ -231,7 +238,7 @@ impl Operator {
 
     /// Names the members that are not in the file. False if there are no more.
     fn agree_to_removals(&mut self, view: &View) -> bool {
-        let others = view.assessment.existing.iter().flat_map(|existing| existing.others());
+        let others = view.assessment.existing.iter().flat_map(|existing| existing.extra_members());
         let ids = others.map(|member| member.id.to_string());
         let new: Vec<_> = ids.filter(|id| !self.request.remove.contains(id)).collect();
         self.request.remove.extend_from_slice(&new);
@@ -249,8 +256,9 @@ impl Operator {
                 request.move_aside.insert(cluster.members[node].name.clone())
             }
             Reason::UnknownRevision(node) if request.recover => {
-                let running =
-                    world.machine(self.file[node]).filter(|node| world.machines[*node].runs());
+                let running = world
+                    .machine(self.file[node])
+                    .filter(|node| world.machines[*node].is_running());
                 let Some(node) = running else { return false };
                 world.machines[node].unit = Unit::Stopped;
                 true
@@ -263,10 +271,10 @@ impl Operator {
     }
 
     /// Edits the version in the file as a refusal advises.
-    pub(crate) fn follow_advice(&mut self, ended: Ended) {
-        let (Ended::Left(reason) | Ended::Refused(reason)) = ended else { return };
+    pub(crate) fn follow_advice(&mut self, ended: RunOutcome) {
+        let (RunOutcome::Blocked(reason) | RunOutcome::Refused(reason)) = ended else { return };
         match reason {
-            Reason::OtherVersion(cluster) => {
+            Reason::IncompatibleVersion(cluster) => {
                 self.release = self.release.clamp(release_of(cluster), release_of(cluster) + 1);
             }
             Reason::NeedsVersion { cluster, .. } => self.release = release_of(cluster),
@@ -278,5 +286,5 @@ impl Operator {
 
 fn describe(plan: &Plan) -> String {
     let changes = plan.changes.iter().map(|change| format!("{:?}{:?} ", change.kind, change.nodes));
-    format!("{}left {:?}", changes.collect::<String>(), plan.left)
+    format!("{}left {:?}", changes.collect::<String>(), plan.blocker)
 }

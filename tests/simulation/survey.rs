@@ -11,10 +11,10 @@ use quorate::{
     plan::{Access, Certificate, Trust},
     steps::{
         Facts,
-        reconcile::addresses_to_ask,
-        start::STARTED,
+        reconcile::addresses_to_query,
+        start::START_TASK,
         survey::{
-            facts::{Data, Running, Tls},
+            facts::{Data, RunningEtcd, Tls},
             process::{Process, UNIT},
         },
     },
@@ -23,7 +23,7 @@ use quorate::{
 use super::{
     names::{RELEASES, SAMPLE, address_of, cluster_id, host, member_id, member_list},
     operator::Operator,
-    world::{At, Machine, Query, Settings, Unit, World},
+    world::{Machine, MachineIndex, Query, Settings, Unit, World},
 };
 
 const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
@@ -37,7 +37,8 @@ impl Operator {
     pub(crate) fn survey(&self, world: &World, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
         let mut etcd = Etcd::default();
         etcd.version = Some(RELEASES[self.release]);
-        etcd.settings.insert("quota-backend-bytes".into(), quota_bytes(self.setup).to_string());
+        etcd.settings
+            .insert("quota-backend-bytes".into(), quota_bytes(self.settings_version).to_string());
         let etcd = Arc::new(etcd);
         let (mut reached, mut unreachable) = (Vec::new(), Vec::new());
         for (member, address) in cluster.members.iter().zip(&self.file) {
@@ -52,37 +53,40 @@ impl Operator {
             self.examine(world, node, &mut facts);
             if facts.owner().is_some() {
                 let known = self.known.as_ref();
-                let others = addresses_to_ask(cluster, &facts, known, &unreachable, self.rules);
+                let others = addresses_to_query(cluster, &facts, known, &unreachable, self.rules);
                 let others = others.into_iter().filter_map(|to| world.listener(address_of(to)));
-                let others = others.filter(|other| world.can_ask(node, *other));
-                facts.others = others.filter_map(|other| status(world, other)).collect();
+                let others = others.filter(|other| world.can_query(node, *other));
+                facts.remote_members = others.filter_map(|other| status(world, other)).collect();
             }
             all.insert(name, facts);
         }
         all
     }
 
-    fn examine(&self, world: &World, node: At, facts: &mut Facts) {
+    fn examine(&self, world: &World, node: MachineIndex, facts: &mut Facts) {
         let machine = &world.machines[node];
         let Some(log) = &machine.disk else { return };
-        facts.data = Some(Data::Of(member_id(log.member), cluster_id(log.cluster)));
+        facts.data = Some(Data::Member(member_id(log.member), cluster_id(log.cluster)));
         facts.never_written = !machine.is_active() && log.revision == 1;
         facts.tls = Some(self.tls(world, node));
         facts.drift = Some(self.drift(machine));
         let revision =
             (world.timeout != Some((node, Query::Revision))).then(|| log.revision.into());
-        if !machine.runs() {
+        if !machine.is_running() {
             facts.inspection.revision = revision;
             // Only etcd can tell, and only when it starts.
-            if log.damaged && machine.unit == Unit::Failed && !World::is_wrong(machine.runs_with) {
+            if log.damaged
+                && machine.unit == Unit::Failed
+                && !World::is_invalid(machine.running_settings)
+            {
                 facts.inspection.failures.push("walpb: crc mismatch".to_owned());
             }
             return;
         }
-        facts.inspection.ca_changed = machine.accepts != machine.runs_accepting;
-        let accepts_us = machine.runs_accepting & 1 << self.authority != 0;
+        facts.inspection.ca_changed = machine.trusted_cas != machine.running_trusted_cas;
+        let accepts_us = machine.running_trusted_cas & 1 << self.ca != 0;
         let distrust = (!accepts_us).then(|| "unknown certificate authority".to_owned());
-        facts.running = status(world, node).map(|etcd| Running { distrust, ..etcd });
+        facts.running = status(world, node).map(|etcd| RunningEtcd { tls_error: distrust, ..etcd });
         let has_list = facts.running.as_ref().is_some_and(|etcd| !etcd.members.is_empty());
         if !has_list && accepts_us && responds(world, node) {
             facts.peer_members = Some(member_list(&log.members));
@@ -90,46 +94,47 @@ impl Operator {
         }
     }
 
-    fn tls(&self, world: &World, node: At) -> Tls {
-        let (machine, ours) = (&world.machines[node], 1 << self.authority);
-        let others = (0..8).filter(|ca| machine.accepts & !ours & 1 << ca != 0);
+    fn tls(&self, world: &World, node: MachineIndex) -> Tls {
+        let (machine, ours) = (&world.machines[node], 1 << self.ca);
+        let others = (0..8).filter(|ca| machine.trusted_cas & !ours & 1 << ca != 0);
         Tls {
-            trust: match machine.accepts {
+            trust: match machine.trusted_cas {
                 accepts if accepts & !ours == 0 => Trust::New,
                 accepts if accepts & ours != 0 => Trust::Both,
                 _ => Trust::Old,
             },
-            certificate: if world.is_expired(node) || machine.accepts == 0 {
+            certificate: if world.is_expired(node) || machine.trusted_cas == 0 {
                 Certificate::Unusable
-            } else if machine.signed_by != self.authority {
+            } else if machine.signed_by != self.ca {
                 Certificate::OldCa
             } else if machine.certificate == self.certificate {
                 Certificate::Current
             } else {
                 Certificate::Differs
             },
-            has_same_cas: machine.accepts == ours,
+            has_same_cas: machine.trusted_cas == ours,
             other_cas: others.map(|ca: u8| ca.to_string()).collect(),
             other_names: BTreeSet::new(),
         }
     }
 
     fn drift(&self, machine: &Machine) -> BTreeMap<TaskId, Vec<String>> {
-        let written = (machine.setup, machine.listens) == (self.setup, machine.address);
+        let written = (machine.settings_version, machine.listen_address)
+            == (self.settings_version, machine.address);
         let probes = [
-            (Step::Certificates, "ca", machine.accepts == 1 << self.authority),
+            (Step::Certificates, "ca", machine.trusted_cas == 1 << self.ca),
             (Step::Certificates, "certificate", machine.certificate == self.certificate),
             (Step::Configure, "settings", written),
             (Step::Start, "enabled", machine.enabled),
             (Step::Start, "finish", machine.replaced.is_none()),
-            (Step::Start, STARTED, machine.runs_as(self.setup, machine.address)),
+            (Step::Start, START_TASK, machine.runs_as(self.settings_version, machine.address)),
         ];
         let failed = probes.iter().filter(|(.., holds)| !holds);
         failed.map(|(step, name, _)| (TaskId::new(*step, name), Vec::new())).collect()
     }
 }
 
-fn files_and_unit(world: &World, node: At, etcd: &Arc<Etcd>) -> Facts {
+fn files_and_unit(world: &World, node: MachineIndex, etcd: &Arc<Etcd>) -> Facts {
     let machine = &world.machines[node];
     let addresses = [machine.address].into_iter().chain(machine.second_address);
     let installed = machine.installed.then(|| RELEASES[machine.release]);
@@ -143,7 +148,7 @@ fn files_and_unit(world: &World, node: At, etcd: &Arc<Etcd>) -> Facts {
         pid: 1,
         executable: "/opt/etcd/current/etcd".to_owned(),
         unit: Some(UNIT.to_owned()),
-        settings: entry(PEER_URLS, &host(machine.runs_at).peer_url),
+        settings: entry(PEER_URLS, &host(machine.running_address).peer_url),
         ignores_env_file: false,
         unreadable: BTreeSet::new(),
     };
@@ -155,11 +160,11 @@ fn files_and_unit(world: &World, node: At, etcd: &Arc<Etcd>) -> Facts {
         offered: etcd.version,
         etcd: Arc::clone(etcd),
         unit: entry(key, value),
-        process: machine.runs().then(process),
+        process: machine.is_running().then(process),
         settings_lines: settings_lines(machine),
         unmounted: in_fstab.then(|| "/var/lib/etcd".to_owned()),
         interrupted: machine.replaced.is_some(),
-        applied: machine.applied.map(|note| world.notes[note].clone()),
+        applied: machine.applied.map(|note| world.file_versions[note].clone()),
         ..Facts::default()
     }
 }
@@ -178,14 +183,14 @@ fn settings_lines(machine: &Machine) -> Vec<String> {
         Settings::Joined => ("existing", "itself"),
     };
     vec![
-        format!("{PEER_URLS}={}", host(machine.listens).peer_url),
+        format!("{PEER_URLS}={}", host(machine.listen_address).peer_url),
         format!("ETCD_INITIAL_CLUSTER={members}"),
         format!("ETCD_INITIAL_CLUSTER_STATE={state}"),
         format!("ETCD_INITIAL_CLUSTER_TOKEN={}", SAMPLE.token),
     ]
 }
 
-fn responds(world: &World, node: At) -> bool {
+fn responds(world: &World, node: MachineIndex) -> bool {
     let machine = &world.machines[node];
     machine.is_listening()
         && !machine.hangs
@@ -194,24 +199,24 @@ fn responds(world: &World, node: At) -> bool {
 }
 
 /// etcd answers clients only once it has found a quorum. A learner answers nothing but its status.
-fn status(world: &World, node: At) -> Option<Running> {
+fn status(world: &World, node: MachineIndex) -> Option<RunningEtcd> {
     let machine = &world.machines[node];
     let log = world.log(node).filter(|_| machine.ready && responds(world, node))?;
     let learns = log.members.get(log.member).is_some_and(|own| own.learner);
     let quorum = machine.leader.is_some() && !learns;
-    Some(Running {
+    Some(RunningEtcd {
         cluster: cluster_id(log.cluster),
         id: member_id(log.member),
-        version: Some(RELEASES[machine.runs_release]),
+        version: Some(RELEASES[machine.running_release]),
         index: log.index.into(),
         members: if quorum { member_list(&log.members) } else { Vec::new() },
         leader: machine.leader.and_then(|leader| Some(member_id(world.log(leader)?.member))),
         quorum,
         revision: Some(log.revision.into()),
-        db_bytes: world.full_with.map_or(0, quota_bytes),
-        is_full: world.full_with.is_some(),
+        db_bytes: world.exceeded_quota.map_or(0, quota_bytes),
+        is_full: world.exceeded_quota.is_some(),
         is_corrupt: false,
         access: Access::Open,
-        distrust: None,
+        tls_error: None,
     })
 }

@@ -6,9 +6,9 @@ use super::{members::Members, names::cluster_id, operator::Crash, random::Random
 
 pub(crate) type Address = u8;
 /// A cluster that is not the operator's.
-pub(crate) const SOMEONE_ELSES: u32 = 0;
+pub(crate) const FOREIGN_CLUSTER: u32 = 0;
 /// A machine's place in the world.
-pub(crate) type At = usize;
+pub(crate) type MachineIndex = usize;
 
 #[expect(clippy::struct_excessive_bools, reason = "each can change by itself")]
 pub(crate) struct World {
@@ -28,28 +28,28 @@ pub(crate) struct World {
     pub(crate) moved_twice: bool,
     pub(crate) last_id: u32,
     /// The cluster needs manual repair.
-    pub(crate) over: bool,
+    pub(crate) needs_manual_repair: bool,
     /// The database is larger than the quota of these settings and all before.
-    pub(crate) full_with: Option<u8>,
+    pub(crate) exceeded_quota: Option<u8>,
     /// Certificates before this one have expired.
     pub(crate) valid_from: u8,
     /// All machines work, and since the last plan only quorate has changed anything.
     pub(crate) quiet: bool,
     /// Nothing else happens while quorate runs.
-    pub(crate) calm: bool,
+    pub(crate) faults_disabled: bool,
     /// A member has failed during this run, through no fault of quorate's.
     pub(crate) disturbed: bool,
     pub(crate) crash: Crash,
-    pub(crate) timeout: Option<(At, Query)>,
+    pub(crate) timeout: Option<(MachineIndex, Query)>,
     /// etcd rejects wrong settings on scratch data already, not only on the real data.
-    pub(crate) rehearsal_notices: bool,
+    pub(crate) rehearsal_detects_errors: bool,
     /// A data disk that is not mounted shows in fstab.
     pub(crate) uses_fstab: bool,
     /// Every note about the applied cluster file that a node ever got.
-    pub(crate) notes: Vec<FileVersion>,
+    pub(crate) file_versions: Vec<FileVersion>,
     /// The first violated invariant.
     pub(crate) failure: Option<&'static str>,
-    pub(crate) story: Option<Vec<String>>,
+    pub(crate) trace: Option<Vec<String>>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -57,11 +57,11 @@ pub(crate) struct World {
 pub(crate) struct Machine {
     pub(crate) address: Address,
     pub(crate) second_address: Option<Address>,
-    pub(crate) on: bool,
+    pub(crate) powered_on: bool,
     /// quorate can log in.
     pub(crate) reachable: bool,
     /// Machines that it has no connection to, as bits.
-    pub(crate) cut: u16,
+    pub(crate) cut_links: u16,
     pub(crate) disk: Option<Log>,
     /// The data directory's disk, while it is not mounted.
     pub(crate) unmounted: Option<Log>,
@@ -71,31 +71,31 @@ pub(crate) struct Machine {
     pub(crate) enabled: bool,
     /// The disk hangs: connections stay open, but etcd writes and answers nothing.
     pub(crate) hangs: bool,
-    pub(crate) leader: Option<At>,
+    pub(crate) leader: Option<MachineIndex>,
     pub(crate) settings: Settings,
     /// The address that they name.
-    pub(crate) listens: Address,
+    pub(crate) listen_address: Address,
     /// Which settings it has, and which the running etcd has read.
-    pub(crate) setup: u8,
-    pub(crate) runs_with: u8,
+    pub(crate) settings_version: u8,
+    pub(crate) running_settings: u8,
     pub(crate) certificate: u8,
     /// The CA that signed it, and those that are accepted: as bits, in the file and by etcd.
     pub(crate) signed_by: u8,
-    pub(crate) accepts: u8,
-    pub(crate) runs_accepting: u8,
+    pub(crate) trusted_cas: u8,
+    pub(crate) running_trusted_cas: u8,
     /// The release that is installed, and the one that runs.
     pub(crate) release: usize,
-    pub(crate) runs_release: usize,
+    pub(crate) running_release: usize,
     /// quorate said that nothing is left to do here.
-    pub(crate) vouched: bool,
+    pub(crate) converged: bool,
     pub(crate) installed: bool,
     /// The address that the running etcd has read.
-    pub(crate) runs_at: Address,
+    pub(crate) running_address: Address,
     /// etcd has found a quorum since it started.
     pub(crate) ready: bool,
     /// The files that an unfinished switch has replaced.
     pub(crate) replaced: Option<Files>,
-    /// An index into [`World::notes`].
+    /// An index into [`World::file_versions`].
     pub(crate) applied: Option<usize>,
     /// The cluster file with which quorate last changed it.
     pub(crate) file: u64,
@@ -120,9 +120,9 @@ pub(crate) enum Query {
 /// The fields of a [`Machine`] that a switch replaces.
 #[derive(Clone, Copy)]
 pub(crate) struct Files {
-    pub(crate) setup: u8,
-    pub(crate) listens: Address,
-    pub(crate) accepts: u8,
+    pub(crate) settings_version: u8,
+    pub(crate) listen_address: Address,
+    pub(crate) trusted_cas: u8,
     pub(crate) release: usize,
 }
 
@@ -152,22 +152,35 @@ pub(crate) struct Log {
 
 impl Machine {
     pub(crate) fn new(address: Address) -> Self {
-        Self { address, listens: address, on: true, reachable: true, ..Self::default() }
+        Self {
+            address,
+            listen_address: address,
+            powered_on: true,
+            reachable: true,
+            ..Self::default()
+        }
     }
 
     /// etcd runs with these settings, and with the CA file and the release that are in place.
     pub(crate) fn runs_as(&self, setup: u8, address: Address) -> bool {
-        self.runs()
-            && (self.runs_with, self.runs_at) == (setup, address)
-            && (self.runs_accepting, self.runs_release) == (self.accepts, self.release)
+        self.is_running()
+            && (self.running_settings, self.running_address) == (setup, address)
+            && (self.running_trusted_cas, self.running_release) == (self.trusted_cas, self.release)
     }
 
     /// Returns the files that were in place.
-    pub(crate) fn put(&mut self, files: Files) -> Files {
-        let Self { setup, listens, accepts, release, .. } = *self;
-        (self.setup, self.listens) = (files.setup, files.listens);
-        (self.accepts, self.release) = (files.accepts, files.release);
-        Files { setup, listens, accepts, release }
+    pub(crate) fn swap_files(&mut self, files: Files) -> Files {
+        let Self {
+            settings_version: setup,
+            listen_address: listens,
+            trusted_cas: accepts,
+            release,
+            ..
+        } = *self;
+        (self.settings_version, self.listen_address) =
+            (files.settings_version, files.listen_address);
+        (self.trusted_cas, self.release) = (files.trusted_cas, files.release);
+        Files { settings_version: setup, listen_address: listens, trusted_cas: accepts, release }
     }
 
     pub(crate) fn has_address(&self, address: Address) -> bool {
@@ -176,15 +189,15 @@ impl Machine {
 
     /// An etcd whose address is gone is stranded: it reaches nobody, and nobody reaches it.
     pub(crate) fn is_listening(&self) -> bool {
-        self.runs() && self.has_address(self.runs_at)
+        self.is_running() && self.has_address(self.running_address)
     }
 
     pub(crate) fn is_active(&self) -> bool {
-        self.runs() && self.ready
+        self.is_running() && self.ready
     }
 
-    pub(crate) fn runs(&self) -> bool {
-        self.on && matches!(self.unit, Unit::Running)
+    pub(crate) fn is_running(&self) -> bool {
+        self.powered_on && matches!(self.unit, Unit::Running)
     }
 }
 
@@ -193,13 +206,13 @@ impl World {
         let strict = random.one_in(2);
         let machines = (0..machines).map(Machine::new);
         Self {
-            rehearsal_notices: random.one_in(2),
+            rehearsal_detects_errors: random.one_in(2),
             uses_fstab: random.one_in(2),
             random,
             disturbed: false,
             crash: None,
             timeout: None,
-            notes: Vec::new(),
+            file_versions: Vec::new(),
             machines: machines.collect(),
             acknowledged: 0,
             lost: 0,
@@ -209,13 +222,13 @@ impl World {
             rolled_back: false,
             moved_twice: false,
             last_id: 100,
-            over: false,
-            full_with: None,
+            needs_manual_repair: false,
+            exceeded_quota: None,
             valid_from: 0,
             quiet: true,
-            calm: false,
+            faults_disabled: false,
             failure: None,
-            story: None,
+            trace: None,
         }
     }
 
@@ -224,14 +237,14 @@ impl World {
     }
 
     /// Any machine.
-    pub(crate) fn pick(&mut self) -> &mut Machine {
+    pub(crate) fn random_machine(&mut self) -> &mut Machine {
         let node = self.random.below(self.machines.len());
-        self.tell(|| format!("  {node}"));
+        self.record(|| format!("  {node}"));
         &mut self.machines[node]
     }
 
-    pub(crate) fn tell(&mut self, line: impl FnOnce() -> String) {
-        if let Some(story) = &mut self.story {
+    pub(crate) fn record(&mut self, line: impl FnOnce() -> String) {
+        if let Some(story) = &mut self.trace {
             story.push(line());
         }
     }
@@ -241,25 +254,25 @@ impl World {
     }
 
     pub(crate) fn is_ours(&self, cluster: ClusterId) -> bool {
-        self.clusters().any(|id| id != SOMEONE_ELSES && cluster_id(id) == cluster)
+        self.clusters().any(|id| id != FOREIGN_CLUSTER && cluster_id(id) == cluster)
     }
 
     pub(crate) fn disturb(&mut self, what: impl FnOnce() -> String) {
         (self.disturbed, self.quiet) = (true, false);
-        self.tell(|| format!("  {}", what()));
+        self.record(|| format!("  {}", what()));
     }
 
-    pub(crate) fn tell_state(&mut self) {
-        let Some(story) = &mut self.story else { return };
+    pub(crate) fn record_state(&mut self) {
+        let Some(story) = &mut self.trace else { return };
         for (node, m) in self.machines.iter().enumerate() {
             let Some(log) = &m.disk else { continue };
             let list = log.members.all().iter().map(|m| format!(" {}@{}", m.id, m.address));
             let flags = [
-                (!m.on, " off"),
+                (!m.powered_on, " off"),
                 (!m.reachable, " unreachable"),
                 (m.hangs, " hangs"),
-                (m.cut != 0, " cut"),
-                (m.runs() && !m.ready, " activating"),
+                (m.cut_links != 0, " cut"),
+                (m.is_running() && !m.ready, " activating"),
                 (m.leader.is_some(), " serves"),
                 (log.damaged, " damaged"),
             ];
@@ -282,8 +295,8 @@ impl World {
             let own = m.disk.as_ref().and_then(|log| log.members.get(log.member));
             let is_in_place = own.is_some_and(|own| m.has_address(own.address));
             !m.hangs
-                && m.cut == 0
-                && (!m.runs()
+                && m.cut_links == 0
+                && (!m.is_running()
                     || m.leader.is_some() && is_in_place && m.certificate >= self.valid_from)
         };
         !self.rolled_back
@@ -294,37 +307,37 @@ impl World {
 
     /// The cluster serves, and has all revisions of the data at that address.
     pub(crate) fn is_superseded(&self, address: Address) -> bool {
-        let revision = |node: Option<At>| Some(self.log(node?)?.revision);
+        let revision = |node: Option<MachineIndex>| Some(self.log(node?)?.revision);
         revision(self.machine(address)) <= revision(self.leader())
     }
 
-    pub(crate) fn is_surveyed(&self, node: At) -> bool {
-        self.machines[node].on
+    pub(crate) fn is_surveyed(&self, node: MachineIndex) -> bool {
+        self.machines[node].powered_on
             && self.machines[node].reachable
             && self.timeout != Some((node, Query::Survey))
     }
 
     /// The machine whose etcd listens at an address.
-    pub(crate) fn listener(&self, address: Address) -> Option<At> {
-        self.machines.iter().position(|m| m.is_listening() && m.runs_at == address)
+    pub(crate) fn listener(&self, address: Address) -> Option<MachineIndex> {
+        self.machines.iter().position(|m| m.is_listening() && m.running_address == address)
     }
 
     /// Whether etcdctl on one machine gets through to the etcd on another.
-    pub(crate) fn can_ask(&self, from: At, to: At) -> bool {
+    pub(crate) fn can_query(&self, from: MachineIndex, to: MachineIndex) -> bool {
         let (client, server) = (&self.machines[from], &self.machines[to]);
-        client.cut & 1 << to == 0
-            && server.cut & 1 << from == 0
-            && client.accepts & 1 << server.signed_by != 0
-            && server.runs_accepting & 1 << client.signed_by != 0
+        client.cut_links & 1 << to == 0
+            && server.cut_links & 1 << from == 0
+            && client.trusted_cas & 1 << server.signed_by != 0
+            && server.running_trusted_cas & 1 << client.signed_by != 0
             && !self.is_expired(from)
     }
 
-    pub(crate) fn is_expired(&self, node: At) -> bool {
+    pub(crate) fn is_expired(&self, node: MachineIndex) -> bool {
         self.machines[node].certificate < self.valid_from
     }
 
     /// Some settings are wrong: etcd does not start with them.
-    pub(crate) fn is_wrong(setup: u8) -> bool {
+    pub(crate) fn is_invalid(setup: u8) -> bool {
         setup % 3 == 2
     }
 
@@ -336,17 +349,17 @@ impl World {
     }
 
     /// The running machine that has an address.
-    pub(crate) fn machine(&self, address: Address) -> Option<At> {
-        self.machines.iter().position(|machine| machine.address == address && machine.on)
+    pub(crate) fn machine(&self, address: Address) -> Option<MachineIndex> {
+        self.machines.iter().position(|machine| machine.address == address && machine.powered_on)
     }
 
     /// The longest log of those whose etcd runs.
     pub(crate) fn newest_running(&self) -> Option<&Log> {
-        let running = self.machines.iter().filter(|machine| machine.runs());
+        let running = self.machines.iter().filter(|machine| machine.is_running());
         running.filter_map(|machine| machine.disk.as_ref()).max_by_key(|log| log.index)
     }
 
-    pub(crate) fn log(&self, node: At) -> Option<&Log> {
+    pub(crate) fn log(&self, node: MachineIndex) -> Option<&Log> {
         self.machines[node].disk.as_ref()
     }
 }

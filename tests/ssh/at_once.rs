@@ -12,33 +12,35 @@ use quorate::{
     engine::{Connector, connector::ssh::SshConnector},
     ssh::{
         Cancel,
-        prompt::{PresentedHostKey, Prompt, Prompter, Reply, Standing},
+        prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
     },
 };
 
 use super::{client::TIMEOUT, server::Server};
 
 /// Waits until all hosts have prompted, and then accepts the listed fingerprints.
-struct Gathering {
-    all: usize,
-    right: Vec<String>,
-    asked: Mutex<Vec<Prompt>>,
-    more: Condvar,
+struct BarrierPrompter {
+    host_count: usize,
+    accepted: Vec<String>,
+    prompts: Mutex<Vec<Prompt>>,
+    prompt_added: Condvar,
     seen: Mutex<Vec<PresentedHostKey>>,
 }
 
-impl Prompter for Gathering {
+impl Prompter for BarrierPrompter {
     fn ask(&self, ask: &Prompt) -> Option<Reply> {
-        let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut asked = self.prompts.lock().unwrap_or_else(PoisonError::into_inner);
         asked.push(ask.clone());
-        self.more.notify_all();
+        self.prompt_added.notify_all();
         let Prompt::HostKey { fingerprint, .. } = ask else { return None };
-        let waited = self.more.wait_timeout_while(asked, TIMEOUT, |asked| asked.len() < self.all);
+        let waited = self
+            .prompt_added
+            .wait_timeout_while(asked, TIMEOUT, |asked| asked.len() < self.host_count);
         assert!(!waited.unwrap().1.timed_out(), "they wait for each other");
-        Some(if self.right.contains(fingerprint) { Reply::Yes } else { Reply::No })
+        Some(if self.accepted.contains(fingerprint) { Reply::Yes } else { Reply::No })
     }
 
-    fn saw(&self, seen: &PresentedHostKey) {
+    fn report_host_key(&self, seen: &PresentedHostKey) {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).push(seen.clone());
     }
 }
@@ -52,14 +54,14 @@ fn fingerprint(server: &Server) -> String {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn keys_of_several_machines_are_asked_about_at_once() {
-    let servers = [Server::with(""), Server::with(""), Server::with("")];
+    let servers = [Server::with_config(""), Server::with_config(""), Server::with_config("")];
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("known_hosts");
-    let prompter = Arc::new(Gathering {
-        all: servers.len(),
-        right: servers[..2].iter().map(fingerprint).collect(),
-        asked: Mutex::default(),
-        more: Condvar::new(),
+    let prompter = Arc::new(BarrierPrompter {
+        host_count: servers.len(),
+        accepted: servers[..2].iter().map(fingerprint).collect(),
+        prompts: Mutex::default(),
+        prompt_added: Condvar::new(),
         seen: Mutex::default(),
     });
     let connect = SshConnector::new(Login::default(), Arc::clone(&prompter) as Arc<_>, false);
@@ -87,7 +89,7 @@ fn keys_of_several_machines_are_asked_about_at_once() {
     let error = results[2].as_ref().err().unwrap();
     assert_eq!(error.finding.id, "host-key-unknown");
     let seen = prompter.seen.lock().unwrap().clone();
-    assert!(seen.iter().all(|seen| seen.standing == Standing::New), "{seen:?}");
+    assert!(seen.iter().all(|seen| seen.status == HostKeyStatus::New), "{seen:?}");
     assert_eq!(seen.len(), 3, "each host has shown its key");
 
     // ssh-keygen must find the entries.
@@ -102,6 +104,8 @@ fn keys_of_several_machines_are_asked_about_at_once() {
     // The key is now known, so there is no second prompt, and its location is reported.
     connect.connect(&members[0], &Cancel::default()).map(drop).unwrap();
     let seen = prompter.seen.lock().unwrap();
-    assert!(matches!(&seen.last().unwrap().standing, Standing::Known(index) if index.file == file));
-    assert_eq!(prompter.asked.lock().unwrap().len(), 3);
+    assert!(
+        matches!(&seen.last().unwrap().status, HostKeyStatus::Known(index) if index.file == file)
+    );
+    assert_eq!(prompter.prompts.lock().unwrap().len(), 3);
 }

@@ -8,9 +8,9 @@ use std::{
 use quorate::{
     cluster::Secret,
     ssh::{
-        Answer, Call, Cancel, Host, HostError,
+        Call, Cancel, Host, HostError, ScriptOutput,
         connect::{ConnectError, HostSpec},
-        keys::Keys,
+        keys::KeyCache,
         prompt::{Prompt, Prompter, Reply},
         ssh_host::SshHost,
     },
@@ -50,11 +50,11 @@ pub(crate) fn secret(text: &str) -> Reply {
 }
 
 pub(crate) fn connect(spec: &HostSpec, prompter: &FakePrompter) -> Result<SshHost, ConnectError> {
-    SshHost::connect(spec, &Keys::default(), prompter, &Cancel::default())
+    SshHost::connect(spec, &KeyCache::default(), prompter, &Cancel::default())
 }
 
 /// Runs a script as root.
-pub(crate) fn run(host: &mut dyn Host, text: &str) -> Result<Answer, HostError> {
-    let call = Call { text: text.as_bytes(), root: true, limit: TIMEOUT };
+pub(crate) fn run(host: &mut dyn Host, text: &str) -> Result<ScriptOutput, HostError> {
+    let call = Call { script: text.as_bytes(), as_root: true, timeout: TIMEOUT };
     host.run(&[call], &mut |_, _, _| {}).map(|mut answers| answers.remove(0))
 }

@@ -10,14 +10,14 @@ use std::{
 use quorate::ssh::{
     Cancel,
     connect::{ConnectError, HostSpec},
-    keys::Keys,
+    keys::KeyCache,
     ssh_host::SshHost,
 };
 
 use super::client::{FakePrompter, TIMEOUT};
 use crate::support::hostile::{Hostile, Talks};
 
-const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 /// A spec for `server` that accepts any host key.
 fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
@@ -35,12 +35,12 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
 
 /// Cancels a login after a delay. Returns its error, and how long the cancellation took.
 fn login(flood: Talks, cancelled_after: Duration) -> (ConnectError, Duration) {
-    let (server, folder) = (Hostile::start(HERE, flood), tempfile::tempdir().unwrap());
+    let (server, folder) = (Hostile::start(LOOPBACK, flood), tempfile::tempdir().unwrap());
     let (spec, cancel) = (spec(&server, &folder), Cancel::default());
     let (stop, (done, ended)) = (cancel.clone(), mpsc::channel());
     // Not joined: an endless login must fail this test, not hang it.
     thread::spawn(move || {
-        let result = SshHost::connect(&spec, &Keys::default(), &FakePrompter::default(), &stop);
+        let result = SshHost::connect(&spec, &KeyCache::default(), &FakePrompter::default(), &stop);
         drop(done.send(result.err()));
     });
     let early = ended.recv_timeout(cancelled_after);

@@ -30,7 +30,7 @@ fn an_unknown_key_is_asked_about_once_and_remembered() {
         assert!(matches!(error, ConnectError::HostKeyUnknown { .. }), "{error}");
     }
     let prompter = FakePrompter::with_replies([Reply::Yes]);
-    let fingerprint = connect(&spec, &prompter).unwrap().connected.fingerprint;
+    let fingerprint = connect(&spec, &prompter).unwrap().connection_info.fingerprint;
     match prompter.prompts().as_slice() {
         [Prompt::HostKey { fingerprint: shown, key_type, replaces, .. }] => {
             assert_eq!((shown, key_type.as_str()), (&fingerprint, "ssh-ed25519"));

@@ -36,7 +36,7 @@ fn subprocess_to_the_target() {
     spec.host = "target".to_owned();
     spec.port = None;
     let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
-    assert_eq!(ssh.connected.address, None, "there is a proxy");
+    assert_eq!(ssh.connection_info.address, None, "there is a proxy");
     assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");
     let flood = run(&mut ssh, "yes 0123456789abcde | head -c 2000000 | cksum").unwrap();
     assert_eq!(flood.status, 0);

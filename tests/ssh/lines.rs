@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use quorate::ssh::{Answer, Call, Cancel, Host, HostError, Stream, keys::Keys, ssh_host::SshHost};
+use quorate::ssh::{
+    Call, Cancel, Host, HostError, ScriptOutput, Stream, keys::KeyCache, ssh_host::SshHost,
+};
 
 use super::{
     client::{FakePrompter, TIMEOUT, connect, run},
@@ -17,13 +19,13 @@ fn a_flood_on_stderr_neither_hangs_nor_fills_memory() {
     let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
     let text = b"yes 0123456789abcde | head -c 12000000 >&2; echo done";
     let mut lines = [0_usize; 2];
-    let calls = [Call { text, root: true, limit: TIMEOUT }];
+    let calls = [Call { script: text, as_root: true, timeout: TIMEOUT }];
     let answers = ssh
         .run(&calls, &mut |_, stream, _| lines[usize::from(stream == Stream::Err)] += 1)
         .unwrap();
     assert_eq!(lines, [1, 750_000]);
     assert_eq!(answers[0].stdout, "done\n");
-    assert!(answers[0].stderr.len() <= Answer::KEPT);
+    assert!(answers[0].stderr.len() <= ScriptOutput::MAX_CAPTURED_BYTES);
 }
 
 #[test]
@@ -35,7 +37,10 @@ fn a_silent_script_times_out_and_the_next_one_runs() {
         let limit = Duration::from_millis(300);
         quickest(Duration::from_secs(2), || {
             let started_at = Instant::now();
-            let ended = ssh.run(&[Call { text: b"sleep 5", root: true, limit }], &mut |_, _, _| {});
+            let ended = ssh.run(
+                &[Call { script: b"sleep 5", as_root: true, timeout: limit }],
+                &mut |_, _, _| {},
+            );
             assert_eq!(ended, Err(HostError::TimedOut { after: limit }));
             let took = started_at.elapsed();
             assert_eq!(run(&mut ssh, "echo again").unwrap().stdout, "again\n");
@@ -51,9 +56,9 @@ fn a_running_script_can_be_canceled() {
     quickest(Duration::from_secs(2), || {
         let cancel = Cancel::default();
         let (spec, prompter) = (server.spec("root"), FakePrompter::default());
-        let mut ssh = SshHost::connect(&spec, &Keys::default(), &prompter, &cancel).unwrap();
+        let mut ssh = SshHost::connect(&spec, &KeyCache::default(), &prompter, &cancel).unwrap();
         let started_at = Instant::now();
-        let call = Call { text: b"echo started; sleep 20", root: true, limit: TIMEOUT };
+        let call = Call { script: b"echo started; sleep 20", as_root: true, timeout: TIMEOUT };
         // The first line of output shows that the script is running.
         let ended = ssh.run(&[call], &mut |_, _, _| cancel.cancel());
         assert_eq!(ended, Err(HostError::Cancelled));
@@ -68,7 +73,7 @@ fn scripts_in_a_batch_are_isolated() {
     let mut ssh = connect(&server.spec("carol"), &FakePrompter::default()).unwrap();
     let texts =
         ["cat; exit 4", "X=1; cd /; trap 'exit 9' EXIT", "exit 5", "echo \"${X-unset}\"; printf x"];
-    let calls = texts.map(|text| Call { text: text.as_bytes(), root: true, limit: TIMEOUT });
+    let calls = texts.map(|text| Call { script: text.as_bytes(), as_root: true, timeout: TIMEOUT });
     let mut seen = Vec::new();
     let answers = ssh.run(&calls, &mut |i, _, line| seen.push((i, line.to_owned()))).unwrap();
     assert_eq!(answers.iter().map(|a| a.status).collect::<Vec<_>>(), [4, 9, 5, 0]);

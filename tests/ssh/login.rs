@@ -8,8 +8,8 @@ use std::{
 
 use quorate::ssh::{
     Call, Cancel, Host,
-    connect::{ConnectError, HostSpec, RootBy, With},
-    keys::Keys,
+    connect::{AuthMethod, ConnectError, HostSpec, RootAccess},
+    keys::KeyCache,
     prompt::{Prompt, Prompter, Reply},
     ssh_host::SshHost,
 };
@@ -21,7 +21,7 @@ use super::{
 };
 
 /// sshd settings: keyboard-interactive first, keyboard-interactive only, and password only.
-const ASKING: [&str; 3] = [
+const PASSWORD_CONFIGS: [&str; 3] = [
     "",
     "PasswordAuthentication no\nKbdInteractiveAuthentication yes\n",
     "KbdInteractiveAuthentication no\n",
@@ -31,13 +31,15 @@ const ASKING: [&str; 3] = [
 #[ignore = "needs root and sshd: run scripts/test"]
 fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
     let server = Server::start();
-    for (user, root) in [("root", RootBy::Login), ("bob", RootBy::Sudo), ("carol", RootBy::Sudo)] {
+    for (user, root) in
+        [("root", RootAccess::Login), ("bob", RootAccess::Sudo), ("carol", RootAccess::Sudo)]
+    {
         let mut ssh = connect(&server.spec(user), &FakePrompter::default()).unwrap();
-        assert_eq!((ssh.connected.user.as_str(), ssh.connected.root), (user, root));
+        assert_eq!((ssh.connection_info.user.as_str(), ssh.connection_info.root), (user, root));
         let answer = run(&mut ssh, "id -un; echo to stderr >&2; exit 3").unwrap();
         let output = (answer.status, answer.stdout.as_str(), answer.stderr.as_str());
         assert_eq!(output, (3, "root\n", "to stderr\n"), "{user}");
-        let call = Call { text: b"id -un", root: false, limit: TIMEOUT };
+        let call = Call { script: b"id -un", as_root: false, timeout: TIMEOUT };
         let answers = ssh.run(&[call], &mut |_, _, _| {}).unwrap();
         assert_eq!(answers[0].stdout.trim(), user);
     }
@@ -46,15 +48,19 @@ fn root_and_sudo_without_a_password_work_whatever_the_shell_is() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_password_is_asked_for_where_no_key_helps() {
-    for config in ASKING {
-        let server = Server::with(&format!("{config}PubkeyAuthentication no"));
+    for config in PASSWORD_CONFIGS {
+        let server = Server::with_config(&format!("{config}PubkeyAuthentication no"));
         let prompter =
             FakePrompter::with_replies([secret("wrong"), secret(PASSWORD), secret(PASSWORD)]);
         let ssh = connect(&server.spec("alice"), &prompter).unwrap();
-        assert_eq!(ssh.connected.root, RootBy::SudoPassword);
+        assert_eq!(ssh.connection_info.root, RootAccess::SudoPassword);
         let (user, host) = ("alice".to_owned(), "127.0.0.1".to_owned());
-        let password =
-            |again| Prompt::Password { user: user.clone(), host: host.clone(), hop: false, again };
+        let password = |again| Prompt::Password {
+            user: user.clone(),
+            host: host.clone(),
+            is_jump_host: false,
+            is_retry: again,
+        };
         assert_eq!(prompter.prompts()[..2], [password(false), password(true)], "{config}");
     }
 }
@@ -64,16 +70,25 @@ fn a_password_is_asked_for_where_no_key_helps() {
 fn a_one_time_code_is_asked_in_the_servers_words() {
     // Most servers also offer password authentication, which cannot deliver the code.
     for config in ["", "PasswordAuthentication no\n"] {
-        let server = Server::with(&format!("{config}PubkeyAuthentication no"));
+        let server = Server::with_config(&format!("{config}PubkeyAuthentication no"));
         let prompter = FakePrompter::with_replies([PASSWORD, "000000", PASSWORD, CODE].map(secret));
         let ssh = connect(&server.spec("erin"), &prompter).unwrap();
-        assert_eq!((ssh.connected.with.clone(), ssh.connected.root), (With::Answers, RootBy::Sudo));
+        assert_eq!(
+            (ssh.connection_info.auth_method.clone(), ssh.connection_info.root),
+            (AuthMethod::KeyboardInteractive, RootAccess::Sudo)
+        );
         let (user, host, hop) = ("erin".to_owned(), "127.0.0.1".to_owned(), false);
         let asked = [false, true].map(|again| {
             let (user, host) = (user.clone(), host.clone());
             let prompt = "One-time password (OATH) for `erin':".to_owned();
-            let code = Prompt::Interactive { host: host.clone(), hop, prompt, echo: false, again };
-            [Prompt::Password { user, host, hop, again }, code]
+            let code = Prompt::Interactive {
+                host: host.clone(),
+                is_jump_host: hop,
+                prompt,
+                echo: false,
+                is_retry: again,
+            };
+            [Prompt::Password { user, host, is_jump_host: hop, is_retry: again }, code]
         });
         assert_eq!(prompter.prompts(), asked.concat(), "{config}");
     }
@@ -82,21 +97,22 @@ fn a_one_time_code_is_asked_in_the_servers_words() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_key_and_a_password_are_given_where_both_are_wanted() {
-    let server = Server::with("AuthenticationMethods publickey,password");
+    let server = Server::with_config("AuthenticationMethods publickey,password");
     let prompter = FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]);
     let ssh = connect(&server.spec("alice"), &prompter).unwrap();
-    assert_eq!(ssh.connected.root, RootBy::SudoPassword);
+    assert_eq!(ssh.connection_info.root, RootAccess::SudoPassword);
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn an_answer_that_came_too_late_is_used_on_a_new_connection() {
-    for config in ASKING {
-        let server = Server::with(&format!("{config}PubkeyAuthentication no\nLoginGraceTime 1"));
+    for config in PASSWORD_CONFIGS {
+        let server =
+            Server::with_config(&format!("{config}PubkeyAuthentication no\nLoginGraceTime 1"));
         too_late(&server.spec("alice"));
     }
     // Keys rejected earlier must not make the timeout look like MaxAuthTries.
-    let server = Server::with("LoginGraceTime 4");
+    let server = Server::with_config("LoginGraceTime 4");
     let keys = ["one", "two", "three"].map(|name| server.file(name));
     for key in &keys {
         keygen(key, "ed25519", "");
@@ -114,21 +130,23 @@ fn subprocess_with_keys_that_are_refused() {
 
 fn too_late(spec: &HostSpec) {
     let port = spec.port.unwrap();
-    let slow =
-        Slow { person: FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]), port };
-    let ssh = SshHost::connect(spec, &Keys::default(), &slow, &Cancel::default()).unwrap();
-    assert_eq!(ssh.connected.user, "alice");
+    let slow = SlowPrompter {
+        person: FakePrompter::with_replies([secret(PASSWORD), secret(PASSWORD)]),
+        port,
+    };
+    let ssh = SshHost::connect(spec, &KeyCache::default(), &slow, &Cancel::default()).unwrap();
+    assert_eq!(ssh.connection_info.user, "alice");
     let asked = slow.person.prompts();
     assert!(matches!(asked.as_slice(), [Prompt::Password { .. }, Prompt::SudoPassword { .. }]));
 }
 
 /// Answers a login question only after the server has hung up.
-struct Slow {
+struct SlowPrompter {
     person: FakePrompter,
     port: u16,
 }
 
-impl Prompter for Slow {
+impl Prompter for SlowPrompter {
     fn ask(&self, ask: &Prompt) -> Option<Reply> {
         while matches!(ask, Prompt::Password { .. }) && !hung_up(self.port) {
             thread::yield_now();
@@ -148,8 +166,9 @@ fn hung_up(port: u16) -> bool {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice() {
-    for config in ASKING {
-        let server = Server::with(&format!("{config}PubkeyAuthentication no\nMaxAuthTries 2"));
+    for config in PASSWORD_CONFIGS {
+        let server =
+            Server::with_config(&format!("{config}PubkeyAuthentication no\nMaxAuthTries 2"));
         let prompter = FakePrompter::with_replies([secret("a"), secret("b"), secret("c")]);
         let error = connect(&server.spec("alice"), &prompter).err().unwrap().to_string();
         assert!(error.contains("MaxAuthTries"), "{config}: {error}");
@@ -160,7 +179,7 @@ fn a_server_that_takes_no_more_attempts_is_told_so_and_no_answer_is_sent_twice()
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_refused_login_says_what_was_tried_and_what_is_wanted() {
-    let server = Server::with("PasswordAuthentication no\nKbdInteractiveAuthentication no");
+    let server = Server::with_config("PasswordAuthentication no\nKbdInteractiveAuthentication no");
     std::fs::write(server.file("authorized"), "").unwrap();
     let error = connect(&server.spec("bob"), &FakePrompter::default()).err().unwrap().to_string();
     assert!(error.starts_with("127.0.0.1 rejected the login as bob: tried the key "), "{error}");
@@ -174,16 +193,16 @@ fn a_passphrase_is_asked_once_for_two_hosts() {
     let mut spec = server.spec("bob");
     spec.identity = Some(server.file("locked"));
     let prompter = FakePrompter::with_replies([secret("wrong"), secret("open sesame")]);
-    let keys = Keys::default();
+    let keys = KeyCache::default();
     thread::scope(|scope| {
         for _ in 0..2 {
             scope.spawn(|| {
                 let ssh = SshHost::connect(&spec, &keys, &prompter, &Cancel::default()).unwrap();
-                assert_eq!(ssh.connected.user, "bob");
+                assert_eq!(ssh.connection_info.user, "bob");
             });
         }
     });
-    let passphrase = |again| Prompt::Passphrase { file: server.file("locked"), again };
+    let passphrase = |again| Prompt::Passphrase { file: server.file("locked"), is_retry: again };
     assert_eq!(prompter.prompts(), [passphrase(false), passphrase(true)]);
 }
 
@@ -214,7 +233,9 @@ fn connection_errors_are_distinguished() {
         drop(io::copy(&mut peer, &mut io::sink()));
     });
     match at(port, "127.0.0.1") {
-        ConnectError::NotSsh { said: output, .. } => assert_eq!(output, "HTTP/1.1 400 Bad Request"),
+        ConnectError::NotSsh { banner: output, .. } => {
+            assert_eq!(output, "HTTP/1.1 400 Bad Request")
+        }
         other => panic!("{other}"),
     }
     web.join().unwrap();
@@ -225,7 +246,7 @@ fn connection_errors_are_distinguished() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_server_with_too_many_logins_is_tried_again() {
-    let server = Server::with("MaxStartups 1\nLoginGraceTime 3");
+    let server = Server::with_config("MaxStartups 1\nLoginGraceTime 3");
     // This connection occupies the only slot until sshd times it out.
     let mut first = TcpStream::connect(server.address).unwrap();
     first.read_exact(&mut [0; 4]).unwrap();

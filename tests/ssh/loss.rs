@@ -17,7 +17,7 @@ use crate::support::quickest::quickest;
 fn twenty_scripts_take_one_round_trip() {
     let server = Server::start();
     let mut ssh = proxy::connect_with_latency(&server);
-    let call = Call { text: b"true", root: true, limit: TIMEOUT };
+    let call = Call { script: b"true", as_root: true, timeout: TIMEOUT };
     let start = Instant::now();
     let answers = ssh.run(&[call; 20], &mut |_, _, _| {}).unwrap();
     let elapsed = start.elapsed();
@@ -31,13 +31,14 @@ fn a_peer_that_vanishes_is_given_up_at_the_deadline() {
     let (limit, disconnect_timeout) = (Duration::from_secs(1), Duration::from_secs(1));
     // The script and the disconnect each have their own timeout.
     quickest(limit + disconnect_timeout, || {
-        let server = Server::with("");
+        let server = Server::with_config("");
         let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
         for pid in server.sessions() {
             kill_process(pid, Signal::STOP).unwrap();
         }
         let started_at = Instant::now();
-        let ended = ssh.run(&[Call { text: b"true", root: true, limit }], &mut |_, _, _| {});
+        let ended =
+            ssh.run(&[Call { script: b"true", as_root: true, timeout: limit }], &mut |_, _, _| {});
         assert_eq!(ended, Err(HostError::TimedOut { after: limit }));
         drop(ssh);
         started_at.elapsed()
@@ -49,11 +50,11 @@ fn a_peer_that_vanishes_is_given_up_at_the_deadline() {
 fn a_connection_cut_in_mid_output_is_lost_and_not_a_success() {
     let server = Server::start();
     let cut_down = Some(200_000);
-    let spec = proxy::before(&server, Link { cut_down, ..Link::default() });
+    let spec = proxy::spec_through(&server, Link { cut_down, ..Link::default() });
     let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
     let mut lines = 0;
     let text = b"yes 0123456789abcde | head -c 1000000; exit 0";
-    let calls = [Call { text, root: true, limit: TIMEOUT }];
+    let calls = [Call { script: text, as_root: true, timeout: TIMEOUT }];
     let ended = ssh.run(&calls, &mut |_, _, _| lines += 1);
     assert!(matches!(ended, Err(HostError::Lost { .. })), "{ended:?}");
     assert!((1..62_500).contains(&lines), "{lines}");
@@ -72,7 +73,7 @@ fn a_truncated_script_never_runs() {
         "a line of a file\n".repeat(12_000),
     );
     for cut in [6_000, 40_000, 80_000, 120_000, 160_000, 200_000] {
-        let spec = proxy::before(&server, Link { cut_up: Some(cut), ..Link::default() });
+        let spec = proxy::spec_through(&server, Link { cut_up: Some(cut), ..Link::default() });
         let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
         let ended = run(&mut ssh, &text);
         assert!(matches!(ended, Err(HostError::Lost { .. })), "cut at {cut}: {ended:?}");

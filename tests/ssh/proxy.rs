@@ -14,7 +14,7 @@ pub(crate) use crate::support::link::Link;
 pub(crate) const ROUND_TRIP: Duration = Duration::from_secs(3);
 
 /// Returns the spec for one root login through `link`.
-pub(crate) fn before(server: &Server, link: Link) -> HostSpec {
+pub(crate) fn spec_through(server: &Server, link: Link) -> HostSpec {
     spec_at(server, link.to(server.address))
 }
 

@@ -92,7 +92,7 @@ fn type_secret(session: &mut Session, title: &str, secret: &str) {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_no_typed_secret_is_logged_or_exported() {
-    let server = Server::with("AuthenticationMethods publickey,password");
+    let server = Server::with_config("AuthenticationMethods publickey,password");
     let state = tempfile::tempdir().unwrap();
     let file = cluster(&server);
     let secrets = secrets(&server);

@@ -18,7 +18,7 @@ use tempfile::TempDir;
 /// alice's login and sudo password. erin logs in with it too, plus a one-time code.
 pub(crate) const PASSWORD: &str = "correct horse";
 /// erin's HOTP secret, and below it her first code (RFC 4226, appendix D).
-const CODES: &str = "3132333435363738393031323334353637383930";
+const HOTP_SECRET: &str = "3132333435363738393031323334353637383930";
 pub(crate) const CODE: &str = "755224";
 
 /// Creates the users, then execs sshd. `$1` is the folder, `$2` the password, `$3` the HOTP secret.
@@ -68,16 +68,16 @@ pub(crate) struct Server {
 
 impl Server {
     pub(crate) fn start() -> Self {
-        Self::with("")
+        Self::with_config("")
     }
 
     /// Starts sshd with extra configuration lines.
-    pub(crate) fn with(config: &str) -> Self {
-        Self::at("127.0.0.1", config)
+    pub(crate) fn with_config(config: &str) -> Self {
+        Self::start_at("127.0.0.1", config)
     }
 
     /// Starts sshd on the given loopback address.
-    pub(crate) fn at(ip: &str, config: &str) -> Self {
+    pub(crate) fn start_at(ip: &str, config: &str) -> Self {
         assert!(rustix::process::geteuid().is_root(), "a test sshd needs root");
         let folder = tempfile::tempdir().unwrap();
         // The test users must be able to read their authorized keys.
@@ -104,14 +104,14 @@ impl Server {
         let mut child = Command::new("env")
             .args(["--default-signal=INT", "unshare", "-m", "sh", "-c", SETUP, "sh"])
             .arg(folder.path())
-            .args([PASSWORD, CODES])
+            .args([PASSWORD, HOTP_SECRET])
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::piped())
             .process_group(0)
             .spawn()
             .unwrap();
-        listening(child.stderr.take().unwrap());
+        wait_until_listening(child.stderr.take().unwrap());
         Self { folder, address, child }
     }
 
@@ -151,7 +151,7 @@ impl Server {
         first.into_iter().chain(second).map(pid).collect()
     }
 
-    fn end(&mut self) {
+    fn kill(&mut self) {
         let sessions = self.sessions();
         drop(self.child.kill());
         drop(self.child.wait());
@@ -163,12 +163,12 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        self.end();
+        self.kill();
     }
 }
 
 /// Waits until sshd is listening, then drains its log so that it never blocks.
-fn listening(log: ChildStderr) {
+fn wait_until_listening(log: ChildStderr) {
     let mut lines = BufReader::new(log).lines().map_while(Result::ok);
     let mut output = String::new();
     for line in lines.by_ref() {

@@ -18,13 +18,13 @@ use quorate::ssh::connect::HostSpec;
 
 const SIZE: Size = Size { cols: 80, rows: 24 };
 
-struct Screen {
+struct RemoteShell {
     handle: ShellHandle,
     events: Receiver<ShellEvent>,
     seen: String,
 }
 
-impl Screen {
+impl RemoteShell {
     /// Opens a shell whose channel buffers `capacity` chunks of output.
     fn open(spec: HostSpec, prompter: FakePrompter, capacity: usize) -> Self {
         let (tx, events) = mpsc::sync_channel(capacity);
@@ -44,13 +44,13 @@ impl Screen {
         event.unwrap_or_else(|error| panic!("{error} after {:?}", self.seen))
     }
 
-    fn types(&self, keys: &str) {
+    fn press(&self, keys: &str) {
         self.handle.send(ShellInput::Keys(keys.as_bytes().to_vec()));
     }
 
     /// Reads until the output contains `text`.
     #[track_caller]
-    fn until(&mut self, text: &str) {
+    fn wait_for(&mut self, text: &str) {
         while !self.seen.contains(text) {
             match self.event() {
                 ShellEvent::Output(bytes) => self.seen.push_str(&String::from_utf8_lossy(&bytes)),
@@ -59,7 +59,7 @@ impl Screen {
         }
     }
 
-    fn end(&mut self) -> ShellEnd {
+    fn wait_for_exit(&mut self) -> ShellEnd {
         loop {
             match self.event() {
                 ShellEvent::Output(bytes) => self.seen.push_str(&String::from_utf8_lossy(&bytes)),
@@ -74,15 +74,15 @@ impl Screen {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn keys_go_in_and_the_echo_comes_back_and_a_new_size_is_seen() {
     let server = Server::start();
-    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 16);
-    remote.types("echo $((6*7))-$TERM-$(id -un); stty size\r");
-    remote.until("42-xterm-256color-root");
-    remote.until("24 80");
+    let mut remote = RemoteShell::open(server.spec("root"), FakePrompter::default(), 16);
+    remote.press("echo $((6*7))-$TERM-$(id -un); stty size\r");
+    remote.wait_for("42-xterm-256color-root");
+    remote.wait_for("24 80");
     remote.handle.send(ShellInput::Resize(Size { cols: 101, rows: 37 }));
-    remote.types("stty size\r");
-    remote.until("37 101");
-    remote.types("exit 7\r");
-    assert_eq!(remote.end(), ShellEnd::Exit(Exit::Status(7)));
+    remote.press("stty size\r");
+    remote.wait_for("37 101");
+    remote.press("exit 7\r");
+    assert_eq!(remote.wait_for_exit(), ShellEnd::Exit(Exit::Status(7)));
 }
 
 #[test]
@@ -93,10 +93,10 @@ fn another_user_becomes_root_through_sudo_and_the_password_is_not_seen() {
         ("bob", FakePrompter::default()),
         ("alice", FakePrompter::with_replies([secret(PASSWORD)])),
     ] {
-        let mut remote = Screen::open(server.spec(user), prompter, 16);
-        remote.types("echo $((6*7))-$(id -un)-$HOME; exit 0\r");
-        remote.until("42-root-/root");
-        assert_eq!(remote.end(), ShellEnd::Exit(Exit::Status(0)));
+        let mut remote = RemoteShell::open(server.spec(user), prompter, 16);
+        remote.press("echo $((6*7))-$(id -un)-$HOME; exit 0\r");
+        remote.wait_for("42-root-/root");
+        assert_eq!(remote.wait_for_exit(), ShellEnd::Exit(Exit::Status(0)));
         assert!(!remote.seen.contains(PASSWORD) && !remote.seen.contains("[[password"));
     }
 }
@@ -105,23 +105,23 @@ fn another_user_becomes_root_through_sudo_and_the_password_is_not_seen() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn ctrl_c_reaches_the_program_there() {
     let server = Server::start();
-    quickest(Duration::from_secs(2), || stopped_and_closed(&server).0);
-    quickest(Duration::from_secs(1), || stopped_and_closed(&server).1);
+    quickest(Duration::from_secs(2), || time_interrupt_and_close(&server).0);
+    quickest(Duration::from_secs(1), || time_interrupt_and_close(&server).1);
 }
 
 /// Returns how long it takes to interrupt a command, and to close the shell.
-fn stopped_and_closed(server: &Server) -> (Duration, Duration) {
-    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 16);
+fn time_interrupt_and_close(server: &Server) -> (Duration, Duration) {
+    let mut remote = RemoteShell::open(server.spec("root"), FakePrompter::default(), 16);
     // The child prints the marker itself. An earlier Ctrl-C would reach bash, which would continue.
     let sleeps = "sh -c 'echo a$((1))b; exec sleep 60'; echo \"ended with $?\"";
-    remote.types(&format!("PS1=\"ready$((1))>\"; {sleeps}\r"));
-    remote.until("a1b");
+    remote.press(&format!("PS1=\"ready$((1))>\"; {sleeps}\r"));
+    remote.wait_for("a1b");
     let started_at = Instant::now();
-    remote.types("\x03");
+    remote.press("\x03");
     // An interactive bash drops the rest of the line. Input before the next prompt may be lost.
-    remote.until("ready1>");
-    remote.types("echo \"ended $((100+30))\"\r");
-    remote.until("ended 130");
+    remote.wait_for("ready1>");
+    remote.press("echo \"ended $((100+30))\"\r");
+    remote.wait_for("ended 130");
     let stopped = started_at.elapsed();
     let (closing, handle) = (Instant::now(), remote.handle);
     handle.join();
@@ -135,11 +135,11 @@ fn stopped_and_closed(server: &Server) -> (Duration, Duration) {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_flood_gets_backpressure_and_loses_no_output() {
     let server = Server::start();
-    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 2);
+    let mut remote = RemoteShell::open(server.spec("root"), FakePrompter::default(), 2);
     let done = server.file("all-written");
     let then = format!("touch {}; exit 3", done.display());
-    remote.types(&format!("stty -opost; PS1=; yes 0123456789abcde | head -c 50000000; {then}\r"));
-    remote.until("0123456789abcde\n");
+    remote.press(&format!("stty -opost; PS1=; yes 0123456789abcde | head -c 50000000; {then}\r"));
+    remote.wait_for("0123456789abcde\n");
     let mut bytes = remote.seen.len();
     let end = loop {
         match remote.event() {
@@ -159,17 +159,17 @@ fn a_flood_gets_backpressure_and_loses_no_output() {
 fn a_lost_connection_and_a_killed_shell_are_reported() {
     let server = Server::start();
     let cut_down = Some(200_000);
-    let spec = proxy::before(&server, Link { cut_down, ..Link::default() });
-    let mut remote = Screen::open(spec, FakePrompter::default(), 16);
-    remote.types("yes\r");
-    assert!(matches!(remote.end(), ShellEnd::Lost(_)));
+    let spec = proxy::spec_through(&server, Link { cut_down, ..Link::default() });
+    let mut remote = RemoteShell::open(spec, FakePrompter::default(), 16);
+    remote.press("yes\r");
+    assert!(matches!(remote.wait_for_exit(), ShellEnd::Lost(_)));
 
-    let mut remote = Screen::open(server.spec("root"), FakePrompter::default(), 16);
-    remote.types("echo p''id-$$-${#TMPDIR}-ends\r");
-    remote.until("pid-");
-    remote.until("-0-ends\r\n");
+    let mut remote = RemoteShell::open(server.spec("root"), FakePrompter::default(), 16);
+    remote.press("echo p''id-$$-${#TMPDIR}-ends\r");
+    remote.wait_for("pid-");
+    remote.wait_for("-0-ends\r\n");
     let at = remote.seen.rfind("pid-").unwrap();
     let pid: i32 = remote.seen[at + 4..].split('-').next().unwrap().parse().unwrap();
     kill_process(rustix::process::Pid::from_raw(pid).unwrap(), Signal::KILL).unwrap();
-    assert_eq!(remote.end(), ShellEnd::Exit(Exit::Signal("KILL".to_owned())));
+    assert_eq!(remote.wait_for_exit(), ShellEnd::Exit(Exit::Signal("KILL".to_owned())));
 }

@@ -4,8 +4,8 @@ use std::{fs, thread};
 
 use quorate::ssh::{
     Cancel,
-    connect::{ConnectError, RootBy},
-    keys::Keys,
+    connect::{ConnectError, RootAccess},
+    keys::KeyCache,
     prompt::{Prompt, Prompter, Reply},
     ssh_host::SshHost,
     sudo::SudoError,
@@ -17,7 +17,7 @@ use super::{
 };
 
 fn password(again: bool) -> Prompt {
-    Prompt::SudoPassword { user: "alice".into(), host: "127.0.0.1".into(), again }
+    Prompt::SudoPassword { user: "alice".into(), host: "127.0.0.1".into(), is_retry: again }
 }
 
 #[test]
@@ -26,7 +26,7 @@ fn a_wrong_password_is_asked_again_and_never_tried_twice() {
     let server = Server::start();
     let prompter = FakePrompter::with_replies([secret("wrong"), secret(PASSWORD)]);
     let mut ssh = connect(&server.spec("alice"), &prompter).unwrap();
-    assert_eq!(ssh.connected.root, RootBy::SudoPassword);
+    assert_eq!(ssh.connection_info.root, RootAccess::SudoPassword);
     assert_eq!(prompter.prompts(), [password(false), password(true)]);
     let answer = run(&mut ssh, "cat; id -un; ps -ef | grep '[s]udo'").unwrap();
     assert!(answer.stdout.starts_with("root\n"), "{}", answer.stdout);
@@ -44,17 +44,17 @@ fn sudo_that_gives_no_root_says_why() {
         Ok(_) => panic!("{user} became root"),
     };
     let nobody = FakePrompter::default();
-    assert_eq!(sudo("alice", &nobody), SudoError::NobodyToAsk { user: "alice".into() });
+    assert_eq!(sudo("alice", &nobody), SudoError::PasswordRequired { user: "alice".into() });
     let declines = FakePrompter::with_replies([Reply::No]);
     assert_eq!(sudo("alice", &declines), SudoError::Declined);
     let wrong = FakePrompter::with_replies([secret("a"), secret("b"), secret("c")]);
-    assert_eq!(sudo("alice", &wrong), SudoError::Wrong { user: "alice".into() });
+    assert_eq!(sudo("alice", &wrong), SudoError::WrongPassword { user: "alice".into() });
 }
 
 /// Delays its first reply until sudo has timed out.
-struct Slow(FakePrompter);
+struct SlowPrompter(FakePrompter);
 
-impl Prompter for Slow {
+impl Prompter for SlowPrompter {
     fn ask(&self, ask: &Prompt) -> Option<Reply> {
         let waits = || {
             let all = fs::read_dir("/proc").unwrap().flatten();
@@ -74,8 +74,9 @@ fn a_password_that_came_too_late_for_sudo_is_given_to_a_new_one() {
     let server = Server::start();
     // The unit is minutes. One second is sudo's minimum.
     server.sudoers("Defaults passwd_timeout=0.02");
-    let slow = Slow(FakePrompter::with_replies([secret(PASSWORD)]));
-    let ssh = SshHost::connect(&server.spec("alice"), &Keys::default(), &slow, &Cancel::default());
-    assert_eq!(ssh.unwrap().connected.root, RootBy::SudoPassword);
+    let slow = SlowPrompter(FakePrompter::with_replies([secret(PASSWORD)]));
+    let ssh =
+        SshHost::connect(&server.spec("alice"), &KeyCache::default(), &slow, &Cancel::default());
+    assert_eq!(ssh.unwrap().connection_info.root, RootAccess::SudoPassword);
     assert_eq!(slow.0.prompts(), [password(false)]);
 }

@@ -15,7 +15,7 @@ use quorate::{
     cluster::Secret,
     ssh::{
         Host, HostError,
-        https::{PathError, Request, TlsClient},
+        https::{HttpsError, Request, TlsClient},
         ssh_host::SshHost,
     },
 };
@@ -29,7 +29,7 @@ use super::{
 };
 use crate::support::quickest::quickest;
 
-const HERE: [u8; 4] = [127, 0, 0, 1];
+const LOOPBACK: [u8; 4] = [127, 0, 0, 1];
 
 fn get(path: &str) -> Request {
     Request { method: "GET", path: path.to_owned(), body: None }
@@ -52,14 +52,14 @@ fn serve(authority: &Authority, ip: [u8; 4], version: SslVersion) -> SocketAddr 
         while let Ok((peer, _)) = listener.accept() {
             // Some tests expect the handshake to fail.
             if let Ok(stream) = tls.accept(peer) {
-                drop(answer(stream));
+                drop(handle_connection(stream));
             }
         }
     });
     address
 }
 
-fn answer(stream: impl std::io::Read + Write) -> std::io::Result<()> {
+fn handle_connection(stream: impl std::io::Read + Write) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     loop {
         let mut line = String::new();
@@ -85,17 +85,17 @@ fn answer(stream: impl std::io::Read + Write) -> std::io::Result<()> {
 }
 
 fn client(authority: &Authority, issuer: &Authority) -> TlsClient {
-    let (cert, key) = issuer.issue(HERE);
+    let (cert, key) = issuer.issue(LOOPBACK);
     let key = Secret::new(key.private_key_to_pem_pkcs8().unwrap());
     TlsClient::new(&authority.cert.to_pem().unwrap(), &cert.to_pem().unwrap(), &key).unwrap()
 }
 
-fn ask(
+fn fetch(
     ssh: &mut SshHost,
     client: &TlsClient,
     to: SocketAddr,
     path: &str,
-) -> Result<String, PathError> {
+) -> Result<String, HttpsError> {
     let wire = ssh.dial(to, Duration::from_secs(1)).unwrap();
     let response = client.send(wire, to.ip(), &get(path))?;
     assert_eq!(response.status, 200);
@@ -110,11 +110,14 @@ fn requests_go_through_a_node_with_certificates_on_both_sides() {
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
-        let to = serve(&authority, HERE, version);
+        let to = serve(&authority, LOOPBACK, version);
         quickest(Duration::from_secs(2), || {
             let started_at = Instant::now();
             for i in 0..20 {
-                assert_eq!(ask(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
+                assert_eq!(
+                    fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(),
+                    format!("/{i}")
+                );
             }
             started_at.elapsed()
         });
@@ -124,7 +127,7 @@ fn requests_go_through_a_node_with_certificates_on_both_sides() {
             assert_eq!(connection.send(&get(path)).unwrap().body, body.as_bytes());
         }
         drop(connection);
-        assert_eq!(ask(&mut ssh, &client, to, "/silent"), Err(PathError::TimedOut));
+        assert_eq!(fetch(&mut ssh, &client, to, "/silent"), Err(HttpsError::TimedOut));
         assert_eq!(run(&mut ssh, "echo still here").unwrap().stdout, "still here\n");
     }
 }
@@ -137,8 +140,8 @@ fn a_ca_file_without_its_root_is_enough() {
     let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     let issuing = Authority::new("root").intermediate("issuing");
     for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
-        let to = serve(&issuing, HERE, version);
-        assert_eq!(ask(&mut ssh, &client(&issuing, &issuing), to, "/").unwrap(), "/");
+        let to = serve(&issuing, LOOPBACK, version);
+        assert_eq!(fetch(&mut ssh, &client(&issuing, &issuing), to, "/").unwrap(), "/");
     }
 }
 
@@ -150,19 +153,22 @@ fn request_all(
 ) -> (Vec<Option<String>>, Duration) {
     let start = Instant::now();
     let wires = ssh.dial_all(servers, TIMEOUT);
-    let handshakes: Vec<_> =
-        wires.into_iter().map(|wire| Some(client.greet(wire.ok()?, HERE.into()))).collect();
+    let handshakes: Vec<_> = wires
+        .into_iter()
+        .map(|wire| Some(client.start_handshake(wire.ok()?, LOOPBACK.into())))
+        .collect();
     let connections = handshakes.into_iter().enumerate().map(|(i, handshake)| {
-        let mut connection = handshake?.unwrap().open().unwrap();
+        let mut connection = handshake?.unwrap().finish().unwrap();
         for path in [format!("/{i}"), "/again".to_owned()] {
-            connection.ask(&get(&path)).unwrap();
+            connection.write_request(&get(&path)).unwrap();
         }
         Some(connection)
     });
     let connections: Vec<_> = connections.collect();
     let bodies = connections.into_iter().map(|connection| {
         let mut connection = connection?;
-        let bodies = [connection.answer().unwrap().body, connection.answer().unwrap().body];
+        let bodies =
+            [connection.read_response().unwrap().body, connection.read_response().unwrap().body];
         Some(String::from_utf8(bodies.concat()).unwrap())
     });
     (bodies.collect(), start.elapsed())
@@ -175,9 +181,9 @@ fn requests_to_several_servers_share_round_trips() {
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
     let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let mut to = [(); 5].map(|()| serve(&authority, HERE, SslVersion::TLS1_3));
+    let mut to = [(); 5].map(|()| serve(&authority, LOOPBACK, SslVersion::TLS1_3));
     to[1] = closed_port;
-    let single = [serve(&authority, HERE, SslVersion::TLS1_3)];
+    let single = [serve(&authority, LOOPBACK, SslVersion::TLS1_3)];
     let [first, second] = [(); 2].map(|()| connect_with_latency(&server));
     // Measured side by side, so that both run under the same load.
     let ((_, one), (bodies, five)) = thread::scope(|scope| {
@@ -201,15 +207,15 @@ fn requests_to_several_servers_share_round_trips() {
 fn where_nothing_is_forwarded_bash_on_the_node_connects() {
     let authority = Authority::new("ours");
     let client = client(&authority, &authority);
-    let to = serve(&authority, HERE, SslVersion::TLS1_3);
+    let to = serve(&authority, LOOPBACK, SslVersion::TLS1_3);
     let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     for setting in ["AllowTcpForwarding no", "DisableForwarding yes"] {
-        let server = Server::with(setting);
+        let server = Server::with_config(setting);
         let mut ssh = connect(&server.spec("bob"), &FakePrompter::default()).unwrap();
         for i in 0..20 {
-            assert_eq!(ask(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
+            assert_eq!(fetch(&mut ssh, &client, to, &format!("/{i}")).unwrap(), format!("/{i}"));
         }
-        assert_eq!(ask(&mut ssh, &client, to, "/silent"), Err(PathError::TimedOut));
+        assert_eq!(fetch(&mut ssh, &client, to, "/silent"), Err(HttpsError::TimedOut));
         let error = ssh.dial(closed_port, TIMEOUT).err().unwrap();
         assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed_port), "{error}");
         let HostError::Unreachable { reason, .. } = &error else { panic!("{error}") };
@@ -224,12 +230,12 @@ fn a_tls_error_names_the_side_that_refused() {
     let server = Server::start();
     let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     let (authority, stranger) = (Authority::new("ours"), Authority::new("theirs"));
-    let mut refused = |client: &TlsClient, to| match ask(&mut ssh, client, to, "/") {
-        Err(PathError::Tls { from_peer, reason, .. }) => (from_peer, reason),
+    let mut refused = |client: &TlsClient, to| match fetch(&mut ssh, client, to, "/") {
+        Err(HttpsError::Tls { from_peer, reason, .. }) => (from_peer, reason),
         other => panic!("{other:?}"),
     };
     for version in [SslVersion::TLS1_2, SslVersion::TLS1_3] {
-        let to = serve(&authority, HERE, version);
+        let to = serve(&authority, LOOPBACK, version);
         let (from_peer, reason) = refused(&client(&authority, &stranger), to);
         assert!(from_peer && reason.contains("unknown ca"), "{reason}");
         let (from_peer, reason) = refused(&client(&stranger, &authority), to);
@@ -244,7 +250,7 @@ fn a_tls_error_names_the_side_that_refused() {
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_tunnel_to_a_closed_port_is_unreachable() {
     let closed_port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let server = Server::with("");
+    let server = Server::with_config("");
     let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     let error = ssh.dial(closed_port, TIMEOUT).err().unwrap();
     assert!(matches!(error, HostError::Unreachable { to, .. } if to == closed_port), "{error}");
@@ -264,7 +270,7 @@ fn the_session_survives_a_tunnel_timeout() {
     while let Ok(socket) = TcpStream::connect_timeout(&silent, timeout) {
         waiting.push(socket);
     }
-    let server = Server::with("");
+    let server = Server::with_config("");
     let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
     for _ in 0..2 {
         let error = ssh.dial(silent, timeout).err().unwrap();
@@ -275,7 +281,7 @@ fn the_session_survives_a_tunnel_timeout() {
         full.accept().unwrap();
     }
     let authority = Authority::new("ours");
-    let to = serve(&authority, HERE, SslVersion::TLS1_3);
+    let to = serve(&authority, LOOPBACK, SslVersion::TLS1_3);
     let wire = ssh.dial(to, TIMEOUT).unwrap();
     let response = client(&authority, &authority).send(wire, to.ip(), &get("/after")).unwrap();
     assert_eq!(response.body, b"/after");

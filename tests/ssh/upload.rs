@@ -24,7 +24,7 @@ use crate::support::quickest::quickest;
 
 /// Larger than the 2 MiB channel window, and not a multiple of any buffer size.
 const BYTES: usize = 5_000_001;
-const TO: &str = "/run/quorate/sent/a release.tar.gz";
+const REMOTE_PATH: &str = "/run/quorate/sent/a release.tar.gz";
 
 /// A file of bytes that do not repeat.
 fn file(server: &Server, name: &str, seed: u32) -> (PathBuf, Digest) {
@@ -47,14 +47,14 @@ fn send(ssh: &mut SshHost, from: &PathBuf, to: &str) -> (Result<(), HostError>, 
 }
 
 /// Returns the remote file's SHA-256, owner and mode, and its folder's owner and mode.
-fn arrived(ssh: &mut SshHost) -> String {
+fn remote_state(ssh: &mut SshHost) -> String {
     let text = format!(
-        "sha256sum <'{TO}'; stat -c '%U %a' '{TO}' \"$(dirname '{TO}')\"; ls \"$(dirname '{TO}')\""
+        "sha256sum <'{REMOTE_PATH}'; stat -c '%U %a' '{REMOTE_PATH}' \"$(dirname '{REMOTE_PATH}')\"; ls \"$(dirname '{REMOTE_PATH}')\""
     );
     run(ssh, &text).unwrap().stdout
 }
 
-fn whole(digest: &Digest) -> String {
+fn expected_state(digest: &Digest) -> String {
     format!("{digest}  -\nroot 600\nroot 700\na release.tar.gz\n")
 }
 
@@ -66,14 +66,14 @@ fn a_file_arrives_as_it_is_where_only_root_can_read_it() {
     for (user, replies) in [("root", vec![]), ("bob", vec![]), ("alice", vec![secret(PASSWORD)])] {
         let mut ssh = connect(&server.spec(user), &FakePrompter::with_replies(replies)).unwrap();
         run(&mut ssh, "rm -rf /run/quorate").unwrap();
-        let (came, progress) = send(&mut ssh, &from, TO);
+        let (came, progress) = send(&mut ssh, &from, REMOTE_PATH);
         assert_eq!(came, Ok(()), "{user}");
-        assert_eq!(arrived(&mut ssh), whole(&digest), "{user}");
+        assert_eq!(remote_state(&mut ssh), expected_state(&digest), "{user}");
         assert!(progress.is_sorted() && progress.len() > 10, "{progress:?}");
         assert_eq!(progress.last(), Some(&(BYTES as u64)));
         // A second upload sends nothing.
-        assert_eq!(send(&mut ssh, &from, TO), (Ok(()), vec![]));
-        assert_eq!(arrived(&mut ssh), whole(&digest), "{user}");
+        assert_eq!(send(&mut ssh, &from, REMOTE_PATH), (Ok(()), vec![]));
+        assert_eq!(remote_state(&mut ssh), expected_state(&digest), "{user}");
     }
 }
 
@@ -101,8 +101,8 @@ fn subprocess_to_the_target() {
     spec.host = "target".to_owned();
     spec.port = None;
     let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
-    assert_eq!(send(&mut ssh, &from, TO).0, Ok(()));
-    assert_eq!(arrived(&mut ssh), whole(&Digest::of(&bytes)));
+    assert_eq!(send(&mut ssh, &from, REMOTE_PATH).0, Ok(()));
+    assert_eq!(remote_state(&mut ssh), expected_state(&Digest::of(&bytes)));
 }
 
 #[test]
@@ -113,9 +113,9 @@ fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
     let (other, other_digest) = file(&server, "other", 2);
     for (second, digest, continues) in [(&from, digest, true), (&other, other_digest, false)] {
         let cut_up = Some(3_000_000);
-        let spec = proxy::before(&server, Link { cut_up, ..Link::default() });
+        let spec = proxy::spec_through(&server, Link { cut_up, ..Link::default() });
         let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
-        let (came, _) = send(&mut ssh, &from, TO);
+        let (came, _) = send(&mut ssh, &from, REMOTE_PATH);
         assert!(matches!(came, Err(HostError::Lost { .. })), "{came:?}");
         drop(ssh);
         // The partial file is on disk once sshd has no sessions.
@@ -123,11 +123,15 @@ fn a_file_continues_after_a_lost_connection_unless_it_is_another() {
             thread::yield_now();
         }
         let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
-        assert_ne!(run(&mut ssh, &format!("[ -e '{TO}' ]")).unwrap().status, 0, "not whole");
-        let (came, progress) = send(&mut ssh, second, TO);
+        assert_ne!(
+            run(&mut ssh, &format!("[ -e '{REMOTE_PATH}' ]")).unwrap().status,
+            0,
+            "not whole"
+        );
+        let (came, progress) = send(&mut ssh, second, REMOTE_PATH);
         assert_eq!(came, Ok(()));
         assert_eq!(progress[0] > 500_000, continues, "{progress:?}");
-        assert_eq!(arrived(&mut ssh), whole(&digest));
+        assert_eq!(remote_state(&mut ssh), expected_state(&digest));
         run(&mut ssh, "rm -rf /run/quorate").unwrap();
     }
 }
@@ -140,7 +144,7 @@ fn an_upload_that_hangs_ends_at_once_when_it_is_stopped() {
     quickest(Duration::from_secs(1), || {
         let mut ssh = connect(&server.spec("root"), &FakePrompter::default()).unwrap();
         let (stop, (progress_tx, progress_rx)) = (Cancel::default(), mpsc::channel());
-        let upload = Upload { from: &from, bytes: BYTES as u64, to: TO, stop: &stop };
+        let upload = Upload { from: &from, bytes: BYTES as u64, to: REMOTE_PATH, stop: &stop };
         thread::scope(|scope| {
             let upload = scope.spawn(|| {
                 let mut sessions = server.sessions();
@@ -174,12 +178,12 @@ fn a_file_that_has_no_place_there_says_why_and_leaves_nothing() {
         ("/proc/none/release", "No such file or directory"),
     ] {
         let (came, _) = send(&mut ssh, &from, to);
-        let Err(HostError::NotUploaded(reason)) = came else { panic!("{came:?}") };
+        let Err(HostError::UploadFailed(reason)) = came else { panic!("{came:?}") };
         assert!(reason.contains(why), "{reason}");
         assert_eq!(run(&mut ssh, &format!("ls -d {to}*")).unwrap().stdout, "");
     }
-    let (came, _) = send(&mut ssh, &server.file("none"), TO);
-    let Err(HostError::NotUploaded(reason)) = came else { panic!("{came:?}") };
+    let (came, _) = send(&mut ssh, &server.file("none"), REMOTE_PATH);
+    let Err(HostError::UploadFailed(reason)) = came else { panic!("{came:?}") };
     assert!(
         reason.ends_with("none cannot be read: No such file or directory (os error 2)"),
         "{reason}"

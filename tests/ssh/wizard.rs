@@ -46,7 +46,7 @@ fn home(servers: &[Server], extra_config: &str) -> TempDir {
 }
 
 /// Returns the host key fingerprints, as the servers' consoles would print them.
-fn consoles(servers: &[Server]) -> String {
+fn fingerprints(servers: &[Server]) -> String {
     let fingerprint = |server: &Server| {
         let file = server.file("host_key.pub");
         let keygen = Command::new("ssh-keygen").arg("-lf").arg(file).output();
@@ -56,7 +56,7 @@ fn consoles(servers: &[Server]) -> String {
 }
 
 /// Types `secret` into the field `label`, which must show one dot per character.
-fn give(session: &mut Session, label: &str, secret: &str) {
+fn enter_secret(session: &mut Session, label: &str, secret: &str) {
     let prompt = format!("▸ {label}");
     session.wait_for(&prompt);
     session.press(secret);
@@ -67,7 +67,7 @@ fn give(session: &mut Session, label: &str, secret: &str) {
 }
 
 /// Continues from Access to the review, keeping the defaults.
-fn on_to_review(session: &mut Session) {
+fn continue_to_review(session: &mut Session) {
     session.press("\r");
     session.wait_for("Without a folder, quorate creates");
     session.press("\r");
@@ -79,17 +79,17 @@ fn on_to_review(session: &mut Session) {
 }
 
 /// Returns to the wizard, checks that the answers are kept, and quits.
-fn back_and_out(session: &mut Session) {
+fn go_back_and_quit(session: &mut Session) {
     session.press("\x1b");
     session.wait_for("Saved in         ./icc-etcd");
     session.press("q");
     session.wait_for_exit();
 }
 
-fn mistyped_once(session: &mut Session, label: &str, right: &str) {
-    give(session, label, MISTYPED);
+fn mistype_then_enter(session: &mut Session, label: &str, right: &str) {
+    enter_secret(session, label, MISTYPED);
     session.wait_for("That did not work");
-    give(session, label, right);
+    enter_secret(session, label, right);
     session.wait_until_gone("That did not work");
 }
 
@@ -110,7 +110,7 @@ fn run_logs(state: &Path) -> String {
 }
 
 /// Starts the wizard in `home`, and opens the Nodes page.
-fn at_nodes(home: &Path) -> Session {
+fn open_nodes_page(home: &Path) -> Session {
     let state = home.join("state");
     let path = format!("{}/bin:{}", home.display(), env::var("PATH").unwrap());
     let environment =
@@ -123,12 +123,12 @@ fn at_nodes(home: &Path) -> Session {
     session
 }
 
-fn through_the_wizard(config: &str) {
+fn assert_wizard_leaks_nothing(config: &str) {
     let ips = ["127.0.9.1", "127.0.9.2", "127.0.9.3"];
-    let servers = ips.map(|ip| Server::at(ip, config));
+    let servers = ips.map(|ip| Server::start_at(ip, config));
     let home = home(&servers, "User alice");
     let state = home.path().join("state");
-    let mut session = at_nodes(home.path());
+    let mut session = open_nodes_page(home.path());
     session.press("\x1b[200~etcd-1 etcd-2 etcd-3\x1b[201~");
     session.wait_until("three new hosts", 1, |screen| screen.matches("! new").count() == 3);
     session.press("\r");
@@ -137,10 +137,10 @@ fn through_the_wizard(config: &str) {
     session.wait_for("Log in as     alice                ✓ from ~/.ssh/config");
     // All host keys are prompted for before any secret.
     session.wait_for("Continue (3 keys left)");
-    session.press(&format!("\x1b[200~{}\x1b[201~", consoles(&servers).replace('\n', "\r")));
-    mistyped_once(&mut session, "Passphrase", PASSPHRASE);
-    mistyped_once(&mut session, "Password", PASSWORD);
-    mistyped_once(&mut session, "sudo password", PASSWORD);
+    session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
+    mistype_then_enter(&mut session, "Passphrase", PASSPHRASE);
+    mistype_then_enter(&mut session, "Password", PASSWORD);
+    mistype_then_enter(&mut session, "sudo password", PASSWORD);
     session.wait_for("with root access. Nothing was changed.");
     for words in [
         "With          ~/.ssh/id_icc        ✓ passphrase asked once",
@@ -153,8 +153,8 @@ fn through_the_wizard(config: &str) {
     assert_eq!(known.lines().count(), 3, "{known}");
 
     // The run reuses the secrets without prompting.
-    on_to_review(&mut session);
-    back_and_out(&mut session);
+    continue_to_review(&mut session);
+    go_back_and_quit(&mut session);
 
     let kept = files(&state);
     let log = run_logs(&state);
@@ -179,13 +179,13 @@ fn through_the_wizard(config: &str) {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_secrets_typed_on_the_access_page_are_not_stored() {
-    through_the_wizard("AuthenticationMethods publickey,password");
+    assert_wizard_leaks_nothing("AuthenticationMethods publickey,password");
 }
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn promise_6_keyboard_interactive_replies_are_not_stored() {
-    through_the_wizard(
+    assert_wizard_leaks_nothing(
         "KbdInteractiveAuthentication yes\nAuthenticationMethods publickey,keyboard-interactive",
     );
 }
@@ -194,25 +194,25 @@ fn promise_6_keyboard_interactive_replies_are_not_stored() {
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
 fn a_refused_name_is_answered_on_the_page_and_goes_into_the_cluster_file() {
-    let server = Server::at("127.0.9.4", "AuthenticationMethods publickey\nAllowUsers bob");
+    let server = Server::start_at("127.0.9.4", "AuthenticationMethods publickey\nAllowUsers bob");
     let servers = [server];
     let home = home(&servers, "");
-    let mut session = at_nodes(home.path());
+    let mut session = open_nodes_page(home.path());
     session.press("\x1b[200~etcd-1\x1b[201~");
     session.wait_for("! new");
     session.press("\r");
     session.wait_for("Continue (1 key left)");
-    session.press(&format!("\x1b[200~{}\x1b[201~", consoles(&servers).replace('\n', "\r")));
-    give(&mut session, "Passphrase", PASSPHRASE);
+    session.press(&format!("\x1b[200~{}\x1b[201~", fingerprints(&servers).replace('\n', "\r")));
+    enter_secret(&mut session, "Passphrase", PASSPHRASE);
     session.wait_for("▸ Log in as     root                 ! your name on this computer");
     session.press("bob\r");
     session.wait_for("with root access. Nothing was changed.");
     let screen = session.text();
     assert!(screen.contains("Log in as     bob                  ✓ as you typed"), "{screen}");
-    on_to_review(&mut session);
+    continue_to_review(&mut session);
     let file = fs::read_to_string(home.path().join("icc-etcd/cluster.toml")).unwrap();
     assert!(file.contains("[ssh]\nuser = \"bob\""), "{file}");
-    back_and_out(&mut session);
+    go_back_and_quit(&mut session);
     // The run logged in as the cluster file's user.
     let log = run_logs(&home.path().join("state"));
     assert!(log.contains("\"is\":\"connected\"") && log.contains("bob"), "{log}");

@@ -13,11 +13,11 @@ use std::{
 use clap::Subcommand;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
-use self::table::rows;
+use self::table::print_checks;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::{refused, wrong},
+        error::{refusal_error, usage_error},
         support::{
             artifacts::move_aside,
             find::{LoadedCluster, find},
@@ -32,7 +32,7 @@ use crate::{
 };
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Certs {
+pub(crate) enum CertsCommand {
     /// Create the certificates that are missing, and a CA if there is none
     ///
     /// If the cluster file has `{member}` in [tls], each member gets a pair of its own, and so do the
@@ -86,10 +86,12 @@ pub(crate) enum Certs {
     },
 }
 
-pub(crate) fn certs(global: &GlobalArgs, command: &Certs) -> Result<Exit> {
+pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit> {
     match command {
-        Certs::Issue { target, into, days, new_ca } => issue(global, target, into, *days, *new_ca),
-        Certs::Renew { target, days } => {
+        CertsCommand::Issue { target, into, days, new_ca } => {
+            issue(global, target, into, *days, *new_ca)
+        }
+        CertsCommand::Renew { target, days } => {
             let loaded = find(target)?;
             for path in renew(&loaded, *days)? {
                 writeln!(io::stdout(), "{}", path.display())?;
@@ -101,29 +103,30 @@ pub(crate) fn certs(global: &GlobalArgs, command: &Certs) -> Result<Exit> {
             }
             Ok(Exit::Success)
         }
-        Certs::Inspect { target } => {
+        CertsCommand::Inspect { target } => {
             let loaded = find(target)?;
-            let paint = Paint(global.manner().colour);
+            let paint = Paint(global.output_options().color);
             let mut worst = Verdict::Ok;
             let now = jiff::Timestamp::now().as_second();
             for member in &loaded.cluster.members {
                 writeln!(io::stdout(), "{}", member.name)?;
                 let checks = inspect_files(&loaded.cluster.tls, member, now);
-                let checks = checks
-                    .map_err(|error| wrong(format!("failed to read the certificates: {error}")))?;
-                rows(&mut io::stdout(), paint, &checks)?;
+                let checks = checks.map_err(|error| {
+                    usage_error(format!("failed to read the certificates: {error}"))
+                })?;
+                print_checks(&mut io::stdout(), paint, &checks)?;
                 worst = checks.iter().map(|row| row.verdict).fold(worst, Verdict::max);
             }
             Ok(match worst {
                 Verdict::Ok => Exit::Success,
-                Verdict::Look => Exit::Look,
+                Verdict::Look => Exit::NeedsAttention,
                 Verdict::Wrong => Exit::Incomplete,
             })
         }
-        Certs::Sort { folder, target, into } => {
+        CertsCommand::Sort { folder, target, into } => {
             import::sort(global, folder, target, into.as_deref())
         }
-        Certs::Request { target, into } => import::request(target, into.as_deref()),
+        CertsCommand::Request { target, into } => import::request(target, into.as_deref()),
     }
 }
 
@@ -151,7 +154,7 @@ fn issue(
             BadAuthority::NoKey { .. } => "; to ask its CA team: quorate certs request",
             _ => "",
         };
-        refused(format!("failed to issue the certificates: {error}{advice}"))
+        refusal_error(format!("failed to issue the certificates: {error}{advice}"))
     })?;
     for name in set.names() {
         let parent = into.join(name);
@@ -189,7 +192,7 @@ pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
     let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
     let now = jiff::Timestamp::now().as_second();
     let failed = |error: &dyn Display| {
-        refused(format!("failed to renew the certificates: {error}; nothing was changed"))
+        refusal_error(format!("failed to renew the certificates: {error}; nothing was changed"))
     };
     // Check that the CAs are usable before renaming anything.
     for ca in [Some(ca.as_path()), client_ca].into_iter().flatten() {

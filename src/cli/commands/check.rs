@@ -6,14 +6,14 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        support::launch::{opened, planned, run_plain},
+        support::launch::{load_cluster, run_config, run_plain},
     },
     event::Intent,
     exit::Exit,
 };
 
 #[derive(Debug, Args)]
-pub(crate) struct Check {
+pub(crate) struct CheckArgs {
     #[command(flatten)]
     pub target: Target,
     /// Warn about certificates that expire within this many days
@@ -24,9 +24,9 @@ pub(crate) struct Check {
     pub accept_new_host_keys: bool,
 }
 
-pub(crate) fn check(global: &GlobalArgs, args: &Check) -> Result<Exit> {
-    let loaded = opened(global, &args.target)?;
-    let mut config = planned(&loaded, Intent::Check)?;
-    config.soon_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
+pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
+    let loaded = load_cluster(global, &args.target)?;
+    let mut config = run_config(&loaded, Intent::Check)?;
+    config.expiry_warning_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
     run_plain(global, &loaded, config, args.accept_new_host_keys)
 }

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use clap::Args;
 use color_eyre::eyre::Result;
 
-use crate::{cli::error::wrong, exit::Exit, findings};
+use crate::{cli::error::usage_error, exit::Exit, findings};
 
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {
@@ -27,7 +27,7 @@ pub(crate) fn explain(args: &ExplainArgs) -> Result<Exit> {
             || "; `quorate explain` lists them all".to_owned(),
             |near| format!("; did you mean {near}?"),
         );
-        return Err(wrong(format!("no finding named {id:?}{near}")));
+        return Err(usage_error(format!("no finding named {id:?}{near}")));
     };
     writeln!(out, "{}\n", known.id)?;
     writeln!(out, "Problem  {}", known.says)?;

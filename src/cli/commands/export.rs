@@ -13,24 +13,23 @@ use color_eyre::eyre::Result;
 use super::replay::open_log;
 use crate::{
     atomic_file,
-    cli::{args::GlobalArgs, error::wrong, support::artifacts},
+    cli::{args::GlobalArgs, error::usage_error, support::artifacts},
     event::Stamped,
     exit::Exit,
     export::{
-        anonymous::anonymous,
-        cast,
-        film::{RenderOptions, film, still},
-        html, report, started, svg, title, transcript,
+        anonymous, cast,
+        film::{RenderOptions, render_frames, render_still},
+        html, report, start_event, svg, title, transcript,
     },
     history::run_log_reader::{Chapter, chapters},
     screen::widgets::text::elapsed,
 };
 
 /// Limits the frame rate of an animated SVG, to keep the file small.
-const MOVING_EVERY_MS: u64 = 400;
+const MIN_FRAME_INTERVAL_MS: u64 = 400;
 
 #[derive(Debug, Args)]
-pub(crate) struct Export {
+pub(crate) struct ExportArgs {
     /// The run: "last", "demo", a day (2026-11-22), or a file
     pub log: String,
     /// The file to write: .cast, .html, .svg or .md
@@ -43,7 +42,7 @@ pub(crate) struct Export {
     pub idle: f64,
     /// For .svg: the time to show, such as 2:31 [default: the end]
     #[arg(long, value_name = "TIME", conflicts_with = "animate")]
-    pub at: Option<Moment>,
+    pub at: Option<TimeOffset>,
     /// For .svg: play the whole run, in a loop
     #[arg(long)]
     pub animate: bool,
@@ -56,7 +55,7 @@ pub(crate) struct Export {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Report {
+pub(crate) struct ReportArgs {
     /// The run: "last", "demo", a day (2026-11-22), or a file
     #[arg(default_value = "last")]
     pub log: String,
@@ -95,9 +94,9 @@ impl FromStr for Size {
 
 /// Milliseconds since the start of a run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Moment(u64);
+pub(crate) struct TimeOffset(u64);
 
-impl FromStr for Moment {
+impl FromStr for TimeOffset {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -117,22 +116,22 @@ impl FromStr for Moment {
 
 /// The output format, chosen by file extension.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum Format {
     Cast,
     Html,
     Svg,
     Md,
 }
 
-impl Kind {
-    fn of(path: &Path) -> Result<Self> {
+impl Format {
+    fn from_path(path: &Path) -> Result<Self> {
         let extension = path.extension().and_then(|e| e.to_str()).map(str::to_lowercase);
         match extension.as_deref() {
             Some("cast") => Ok(Self::Cast),
             Some("html" | "htm") => Ok(Self::Html),
             Some("svg") => Ok(Self::Svg),
             Some("md") => Ok(Self::Md),
-            _ => Err(wrong(format!(
+            _ => Err(usage_error(format!(
                 "{} needs a name that ends in .cast, .html, .svg or .md",
                 path.display()
             ))),
@@ -140,15 +139,15 @@ impl Kind {
     }
 }
 
-pub(crate) fn export(global: &GlobalArgs, args: &Export) -> Result<Exit> {
-    let kind = Kind::of(&args.out)?;
-    if kind != Kind::Svg && (args.animate || args.at.is_some()) {
-        return Err(wrong("--at and --animate work only with .svg"));
+pub(crate) fn export(global: &GlobalArgs, args: &ExportArgs) -> Result<Exit> {
+    let kind = Format::from_path(&args.out)?;
+    if kind != Format::Svg && (args.animate || args.at.is_some()) {
+        return Err(usage_error("--at and --animate work only with .svg"));
     }
     if !(0.0..=60.0).contains(&args.idle) {
-        return Err(wrong("--idle must be 0 to 60 seconds"));
+        return Err(usage_error("--idle must be 0 to 60 seconds"));
     }
-    free(&args.out, args.force)?;
+    check_output_path(&args.out, args.force)?;
     let run = Run::open(global.quiet, &args.log, args.anonymous)?;
     let Size(columns, rows) = args.size;
     #[expect(
@@ -159,20 +158,20 @@ pub(crate) fn export(global: &GlobalArgs, args: &Export) -> Result<Exit> {
     let idle_ms = (args.idle * 1000.0) as u64;
     let options = RenderOptions { columns, rows, idle_ms, ..RenderOptions::default() };
     let bytes = match kind {
-        Kind::Cast => {
+        Format::Cast => {
             let mut bytes = Vec::new();
             cast::write(&run.events, &run.chapters, &options, &mut bytes)?;
             bytes
         }
-        Kind::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
-        Kind::Svg => picture(&run, args, &options)?.into_bytes(),
-        Kind::Md => transcript::markdown(&run.events).into_bytes(),
+        Format::Html => html::page(&run.events, &run.chapters, &options)?.into_bytes(),
+        Format::Svg => render_svg(&run, args, &options)?.into_bytes(),
+        Format::Md => transcript::markdown(&run.events).into_bytes(),
     };
-    written(global, &args.out, &bytes, args.force)
+    write_and_announce(global, &args.out, &bytes, args.force)
 }
 
 /// Writes the file, and prints its path and size.
-fn written(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool) -> Result<Exit> {
+fn write_and_announce(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool) -> Result<Exit> {
     write(out, bytes, force)?;
     if !global.quiet {
         let message = format!("{}: {} kB\n", out.display(), bytes.len().div_ceil(1000));
@@ -181,42 +180,43 @@ fn written(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool) -> Result
     Ok(Exit::Success)
 }
 
-fn picture(run: &Run, args: &Export, options: &RenderOptions) -> Result<String> {
+fn render_svg(run: &Run, args: &ExportArgs, options: &RenderOptions) -> Result<String> {
     if args.animate {
-        let options = RenderOptions { every_ms: MOVING_EVERY_MS, ..options.clone() };
-        let mut animation = svg::Moving::default();
-        film(&run.events, &[], &options, |frame| {
-            animation.show(frame.at_ms, frame.picture);
+        let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
+        let mut animation = svg::Animation::default();
+        render_frames(&run.events, &[], &options, |frame| {
+            animation.push_frame(frame.at_ms, frame.buffer);
             Ok::<(), io::Error>(())
         })?;
         return Ok(animation.finish(&run.title));
     }
-    if let Some(Moment(ms)) = args.at
+    if let Some(TimeOffset(ms)) = args.at
         && ms > run.end_ms
     {
         let end = elapsed(run.end_ms);
-        return Err(wrong(format!("the run ends at {end}; choose an earlier time for --at")));
+        return Err(usage_error(format!("the run ends at {end}; choose an earlier time for --at")));
     }
-    let ms = args.at.map_or(u64::MAX, |Moment(ms)| ms);
-    Ok(svg::still(&still(&run.events, ms, options), &run.title))
+    let ms = args.at.map_or(u64::MAX, |TimeOffset(ms)| ms);
+    Ok(svg::still(&render_still(&run.events, ms, options), &run.title))
 }
 
-pub(crate) fn report(global: &GlobalArgs, args: &Report) -> Result<Exit> {
+pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(file) = &args.verify {
         let text = fs::read_to_string(file)
-            .map_err(|error| wrong(format!("failed to read {}: {error}", file.display())))?;
-        let verdict = report::verify::verify(&text)
-            .map_err(|error| wrong(format!("failed to verify {}: {error}", file.display())))?;
+            .map_err(|error| usage_error(format!("failed to read {}: {error}", file.display())))?;
+        let verdict = report::verify::verify(&text).map_err(|error| {
+            usage_error(format!("failed to verify {}: {error}", file.display()))
+        })?;
         io::stdout().write_all(verdict.to_string().as_bytes())?;
-        return Ok(if verdict.wrong.is_empty() { Exit::Success } else { Exit::Incomplete });
+        return Ok(if verdict.mismatches.is_empty() { Exit::Success } else { Exit::Incomplete });
     }
     if let Some(out) = &args.out {
-        free(out, args.force)?;
+        check_output_path(out, args.force)?;
     }
     let run = Run::open(global.quiet, &args.log, args.anonymous)?;
     let text = report::markdown(&run.events);
     if let Some(out) = &args.out {
-        return written(global, out, text.as_bytes(), args.force);
+        return write_and_announce(global, out, text.as_bytes(), args.force);
     }
     io::stdout().write_all(text.as_bytes())?;
     Ok(Exit::Success)
@@ -224,28 +224,28 @@ pub(crate) fn report(global: &GlobalArgs, args: &Report) -> Result<Exit> {
 
 /// Saves a run's report under an unused name. Tries the current directory, the home directory, and
 /// then the log's directory.
-pub(crate) fn hand_in(log: &Path) -> Result<PathBuf> {
+pub(crate) fn save_report(log: &Path) -> Result<PathBuf> {
     let run = Run::open(true, &log.display().to_string(), false)?;
     let text = report::markdown(&run.events);
     let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());
     let candidates =
         std::env::current_dir().into_iter().chain(home).chain(log.parent().map(Into::into));
-    new_file(candidates, log, &text)
+    save_report_in(candidates, log, &text)
 }
 
 /// Writes the report to the first writable directory.
-fn new_file(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
+fn save_report_in(dirs: impl Iterator<Item = PathBuf>, log: &Path, text: &str) -> Result<PathBuf> {
     let stem = log.file_stem().unwrap_or_default().to_string_lossy();
     let mut last_error = None;
     for dir in dirs {
         let name = |suffix: &str| dir.join(format!("quorate-report-{stem}{suffix}.md"));
-        let Some(path) = artifacts::free(name) else { continue };
+        let Some(path) = artifacts::unused_path(name) else { continue };
         match write(&path, text.as_bytes(), false) {
             Ok(()) => return Ok(path),
             Err(error) => last_error = Some(error),
         }
     }
-    Err(last_error.unwrap_or_else(|| wrong("no free name for it")))
+    Err(last_error.unwrap_or_else(|| usage_error("no free name for it")))
 }
 
 /// A run log, fully loaded into memory.
@@ -273,31 +273,31 @@ impl Run {
             let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
             return Ok(Self { events, chapters, end_ms: log.end_ms(), title });
         }
-        let anonymized = anonymous(&events)
-            .map_err(|error| wrong(format!("failed to remove the names: {error}")))?;
-        Ok(Self::of(anonymized, log.end_ms()))
+        let anonymized = anonymous::anonymize(&events)
+            .map_err(|error| usage_error(format!("failed to remove the names: {error}")))?;
+        Ok(Self::from_events(anonymized, log.end_ms()))
     }
 
     /// Rebuilds the chapters and title from anonymized events, since both contain names.
-    fn of(events: Vec<Stamped>, end_ms: u64) -> Self {
+    fn from_events(events: Vec<Stamped>, end_ms: u64) -> Self {
         let chapters = chapters(&events);
-        let title = started(&events).map(title).unwrap_or_default();
+        let title = start_event(&events).map(title).unwrap_or_default();
         Self { events, chapters, end_ms, title }
     }
 }
 
 /// Fails before the slow rendering if the path is unusable, or exists without `--force`.
-fn free(path: &Path, force: bool) -> Result<()> {
+fn check_output_path(path: &Path, force: bool) -> Result<()> {
     if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
-        return Err(wrong(format!("{} is a folder; add a file name", path.display())));
+        return Err(usage_error(format!("{} is a folder; add a file name", path.display())));
     }
     if let Some(folder) = path.parent().filter(|p| !p.as_os_str().is_empty() && !p.is_dir()) {
-        return Err(wrong(format!("no folder {}; nothing was written", folder.display())));
+        return Err(usage_error(format!("no folder {}; nothing was written", folder.display())));
     }
     if force || fs::symlink_metadata(path).is_err() {
         return Ok(());
     }
-    Err(wrong(format!(
+    Err(usage_error(format!(
         "{} already exists; choose another name, or replace it with --force",
         path.display()
     )))
@@ -307,7 +307,7 @@ fn free(path: &Path, force: bool) -> Result<()> {
 fn write(path: &Path, bytes: &[u8], force: bool) -> Result<()> {
     let write = if force { atomic_file::write } else { atomic_file::write_new };
     write(path, bytes)
-        .map_err(|error| wrong(format!("failed to write {}: {error}", path.display())))
+        .map_err(|error| usage_error(format!("failed to write {}: {error}", path.display())))
 }
 
 #[cfg(test)]
@@ -319,12 +319,12 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let dirs = || [dir.path().join("gone"), dir.path().to_owned()].into_iter();
         let log = Path::new("/runs/20261128T060752Z.ndjson");
-        let first = new_file(dirs(), log, "one").unwrap();
-        let second = new_file(dirs(), log, "two").unwrap();
+        let first = save_report_in(dirs(), log, "one").unwrap();
+        let second = save_report_in(dirs(), log, "two").unwrap();
         assert!(first.ends_with("quorate-report-20261128T060752Z.md"), "{}", first.display());
         assert!(second.ends_with("quorate-report-20261128T060752Z-2.md"), "{}", second.display());
         assert_eq!(fs::read_to_string(first).unwrap(), "one");
         assert_eq!(fs::read_to_string(second).unwrap(), "two");
-        assert!(new_file(dirs().take(1), log, "three").is_err());
+        assert!(save_report_in(dirs().take(1), log, "three").is_err());
     }
 }

@@ -12,7 +12,7 @@ use color_eyre::eyre::{Result, WrapErr};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::refused,
+        error::refusal_error,
         support::{
             artifacts,
             find::{LoadedCluster, find},
@@ -27,11 +27,13 @@ use crate::{
         gitignore,
         inspect::SOON,
     },
-    steps::render::kubeadm::{CONFIGURATION, FLAGS, configuration, directions, flags, refusal},
+    steps::render::kubeadm::{
+        CONFIG_FILE, FLAGS_FILE, configuration, flags, instructions, refusal,
+    },
 };
 
 #[derive(Debug, Args)]
-pub(crate) struct Kubernetes {
+pub(crate) struct KubernetesArgs {
     #[command(flatten)]
     pub target: Target,
     /// Where the files go
@@ -42,7 +44,7 @@ pub(crate) struct Kubernetes {
     pub days: u32,
 }
 
-pub(crate) fn kubernetes(global: &GlobalArgs, args: &Kubernetes) -> Result<Exit> {
+pub(crate) fn kubernetes(global: &GlobalArgs, args: &KubernetesArgs) -> Result<Exit> {
     let loaded = find(&args.target)?;
     let (cluster, etcd) = (&*loaded.cluster, &*loaded.etcd);
     let version = version(cluster, etcd);
@@ -60,7 +62,7 @@ pub(crate) fn kubernetes(global: &GlobalArgs, args: &Kubernetes) -> Result<Exit>
             cluster.name
         )?;
     }
-    let handover = hand_over(cluster, etcd, &args.into, args.days)?;
+    let handover = write_files(cluster, etcd, &args.into, args.days)?;
     for path in &handover.written {
         writeln!(io::stdout(), "{}", path.display())?;
     }
@@ -68,19 +70,23 @@ pub(crate) fn kubernetes(global: &GlobalArgs, args: &Kubernetes) -> Result<Exit>
         writeln!(io::stderr(), "\n{note}")?;
     }
     if !global.quiet {
-        write!(io::stdout(), "\n{}", directions(cluster, &args.into))?;
+        write!(io::stdout(), "\n{}", instructions(cluster, &args.into))?;
     }
-    Ok(if refusal.is_some() || handover.expiry.is_some() { Exit::Look } else { Exit::Success })
+    Ok(if refusal.is_some() || handover.expiry.is_some() {
+        Exit::NeedsAttention
+    } else {
+        Exit::Success
+    })
 }
 
 /// The default validity of the API server's certificate.
-pub(crate) const DAYS: u32 = 365;
+pub(crate) const DEFAULT_VALIDITY_DAYS: u32 = 365;
 
 /// Writes the files to the cluster's directory, and returns instructions for the TUI to show.
-pub(crate) fn connect(loaded: &LoadedCluster) -> Result<String> {
+pub(crate) fn save_for_tui(loaded: &LoadedCluster) -> Result<String> {
     let (cluster, etcd) = (&*loaded.cluster, &*loaded.etcd);
-    let into = artifacts::folder(loaded)?.join("kubernetes");
-    let note = hand_over(cluster, etcd, &into, DAYS)?.note();
+    let into = artifacts::artifact_dir(loaded)?.join("kubernetes");
+    let note = write_files(cluster, etcd, &into, DEFAULT_VALIDITY_DAYS)?.note();
     let refusal = version(cluster, etcd).and_then(refusal);
     let refusal =
         refusal.map(|message| format!("\nkubeadm will not accept this cluster:\n  {message}\n"));
@@ -89,7 +95,7 @@ pub(crate) fn connect(loaded: &LoadedCluster) -> Result<String> {
         into.display(),
         note.map(|note| format!("\n{note}\n")).unwrap_or_default(),
         refusal.unwrap_or_default(),
-        directions(cluster, &into)
+        instructions(cluster, &into)
     ))
 }
 
@@ -102,14 +108,14 @@ pub(crate) fn version(cluster: &Cluster, etcd: &Etcd) -> Option<EtcdVersion> {
     etcd.version.or_else(seen)
 }
 
-struct Handover {
+struct KubernetesFiles {
     written: Vec<PathBuf>,
     renewed: bool,
     /// A warning, if the API server's certificate expires soon.
     expiry: Option<String>,
 }
 
-impl Handover {
+impl KubernetesFiles {
     fn note(&self) -> Option<String> {
         if let Some(expiry) = &self.expiry {
             return Some(format!(
@@ -124,7 +130,7 @@ impl Handover {
 }
 
 /// Writes all files that Kubernetes needs. Existing ones stay, except an expiring certificate.
-fn hand_over(cluster: &Cluster, etcd: &Etcd, into: &Path, days: u32) -> Result<Handover> {
+fn write_files(cluster: &Cluster, etcd: &Etcd, into: &Path, days: u32) -> Result<KubernetesFiles> {
     let now = jiff::Timestamp::now().as_second();
     let expiry = || api_server_expiry(cluster, etcd.client_ca.as_deref(), into, now, days);
     let mut written = match expiry().and_then(|expiry| expiry.replacement) {
@@ -135,13 +141,14 @@ fn hand_over(cluster: &Cluster, etcd: &Etcd, into: &Path, days: u32) -> Result<H
     };
     let renewed = !written.is_empty();
     let set = for_api_server(cluster, etcd.client_ca.as_deref(), into, now, days)
-        .map_err(|error| refused(no_certificate(&error, cluster, into)))?;
-    let set = set.with(CONFIGURATION, configuration(cluster)).with(FLAGS, flags(cluster));
+        .map_err(|error| refusal_error(describe_ca_error(&error, cluster, into)))?;
+    let set = set.with(CONFIG_FILE, configuration(cluster)).with(FLAGS_FILE, flags(cluster));
     fs::create_dir_all(into).wrap_err_with(|| format!("failed to create {}", into.display()))?;
     gitignore::name_keys(into, set.keys()).wrap_err("failed to write .gitignore")?;
-    written
-        .extend(set.missing_in(into).write_set(into).map_err(|error| refused(error.to_string()))?);
-    Ok(Handover { written, renewed, expiry: expiry().map(|expiry| expiry.message) })
+    written.extend(
+        set.missing_in(into).write_set(into).map_err(|error| refusal_error(error.to_string()))?,
+    );
+    Ok(KubernetesFiles { written, renewed, expiry: expiry().map(|expiry| expiry.message) })
 }
 
 /// Moves the old pair aside and writes the new one, keeping the old key out of git.
@@ -154,7 +161,7 @@ fn replace(pair: &Set, into: &Path) -> Result<Vec<PathBuf>> {
     Ok(pair.write_set(into)?)
 }
 
-fn no_certificate(error: &BadAuthority, cluster: &Cluster, into: &Path) -> String {
+fn describe_ca_error(error: &BadAuthority, cluster: &Cluster, into: &Path) -> String {
     let advice = match error {
         BadAuthority::NoKey { .. } => format!(
             ". Ask whoever has it for a client certificate, and put it into {into} as \

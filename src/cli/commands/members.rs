@@ -7,21 +7,21 @@ use color_eyre::eyre::{Result, bail};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        support::launch::{opened, planned, run_engine},
+        support::launch::{load_cluster, run_config, run_engine},
     },
     event::{Ended, Intent, table::member_table},
     exit::Exit,
     plain::{
-        Manner, Reporter, Verbosity,
-        lines::{Paint, told},
+        OutputOptions, Reporter, Verbosity,
+        lines::{Paint, format_finding},
         summary,
     },
 };
 
 pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
-    let loaded = opened(global, target)?;
-    let config = planned(&loaded, Intent::Members)?;
-    let manner = Manner { verbosity: Verbosity::Quiet, ..global.manner() };
+    let loaded = load_cluster(global, target)?;
+    let config = run_config(&loaded, Intent::Members)?;
+    let manner = OutputOptions { verbosity: Verbosity::Quiet, ..global.output_options() };
     let mut reporter = Reporter::new(io::sink(), manner);
     let ended = run_engine(global, &loaded, config, false, &mut reporter)?;
     let responder = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
@@ -39,8 +39,9 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     }
     if ended != Ended::Well {
         let findings = reporter.state().findings.iter();
-        let lines: Vec<_> = findings.flat_map(|finding| told(finding, Paint(false))).collect();
-        bail!("{}\n{}", summary::checked(reporter.state(), ended), lines.join("\n"));
+        let lines: Vec<_> =
+            findings.flat_map(|finding| format_finding(finding, Paint(false))).collect();
+        bail!("{}\n{}", summary::check_verdict(reporter.state(), ended), lines.join("\n"));
     }
     Ok(Exit::Success)
 }

@@ -13,13 +13,13 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::refused,
+        error::refusal_error,
         support::{
             artifacts,
             find::LoadedCluster,
-            launch::{opened, planned, vault},
+            launch::{load_cluster, open_vault, run_config},
             lock_file,
-            machines::over_ssh,
+            machines::ssh_connector,
         },
     },
     cluster::{Cluster, Identity, MemberName, Release},
@@ -29,7 +29,7 @@ use crate::{
     plain::{ask, lines},
     plan::Rules,
     steps::{
-        Facts, Material, Request,
+        Facts, NodeFiles, Request,
         reconcile::{Assessment, FileVersion, Inputs},
         render::{
             plan_text::{Basis, PlanText},
@@ -39,12 +39,12 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-pub(crate) struct Plan {
+pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub target: Target,
     /// Print the plan as a script that needs only ssh
     #[arg(long = "as", value_name = "FORM")]
-    pub form: Option<Form>,
+    pub form: Option<PlanFormat>,
     /// Check the machines first, instead of assuming that they are new
     #[arg(long)]
     pub live: bool,
@@ -60,25 +60,25 @@ pub(crate) struct Plan {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Form {
+pub(crate) enum PlanFormat {
     /// A POSIX shell script
     Sh,
 }
 
-pub(crate) fn plan(global: &GlobalArgs, args: &Plan) -> Result<Exit> {
-    let loaded = opened(global, &args.target)?;
+pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
+    let loaded = load_cluster(global, &args.target)?;
     let cluster = &loaded.cluster;
-    let node_files = materials(&loaded)?;
+    let node_files = load_node_files(&loaded)?;
     let (facts, assessment, basis) = if args.live {
         let (facts, assessment) = survey(&loaded, &node_files, args.accept_new_host_keys)?;
-        (facts, Some(assessment), Basis::Asked)
+        (facts, Some(assessment), Basis::Surveyed)
     } else {
-        let assumed = Facts::assumed(args.release).wanting(&loaded.etcd);
+        let assumed = Facts::assumed(args.release).with_etcd_config(&loaded.etcd);
         let names = cluster.members.iter().map(|m| m.name.clone());
         let facts = names.map(|name| (name, assumed.clone())).collect();
         (facts, None, Basis::Assumed(args.release))
     };
-    let text = if args.form == Some(Form::Sh) {
+    let text = if args.form == Some(PlanFormat::Sh) {
         shell_script::as_sh(cluster, &node_files, &facts, basis)
     } else {
         let mut plan = PlanText::new(cluster, &node_files, &facts, basis);
@@ -87,8 +87,8 @@ pub(crate) fn plan(global: &GlobalArgs, args: &Plan) -> Result<Exit> {
         }
         if args.save {
             let plan_id = plan.number();
-            let file = artifacts::ticket(&loaded, &plan_id, &plan.ticket())
-                .map_err(|error| refused(format!("not saved: {error}")))?;
+            let file = artifacts::save_plan(&loaded, &plan_id, &plan.ticket())
+                .map_err(|error| refusal_error(format!("not saved: {error}")))?;
             let message = format!(
                 "quorate: saved as {}; to run it: quorate up {} --plan {plan_id}\n",
                 file.display(),
@@ -99,14 +99,17 @@ pub(crate) fn plan(global: &GlobalArgs, args: &Plan) -> Result<Exit> {
         if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
     };
     io::stdout().write_all(text.as_bytes())?;
-    if args.live { in_the_way(&loaded, &facts) } else { Ok(Exit::Success) }
+    if args.live { report_preflight(&loaded, &facts) } else { Ok(Exit::Success) }
 }
 
 /// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.
-fn in_the_way(loaded: &LoadedCluster, facts: &BTreeMap<MemberName, Facts>) -> Result<Exit> {
-    let Ok(config) = planned(loaded, Intent::Up) else { return Ok(Exit::Success) };
-    let (_, findings) = evaluate::before(&config, &evaluate::Overview::new(&config, facts.clone()));
-    for line in findings.iter().flat_map(|finding| lines::told(finding, lines::Paint(false))) {
+fn report_preflight(loaded: &LoadedCluster, facts: &BTreeMap<MemberName, Facts>) -> Result<Exit> {
+    let Ok(config) = run_config(loaded, Intent::Up) else { return Ok(Exit::Success) };
+    let (_, findings) =
+        evaluate::before_run(&config, &evaluate::Overview::new(&config, facts.clone()));
+    for line in
+        findings.iter().flat_map(|finding| lines::format_finding(finding, lines::Paint(false)))
+    {
         writeln!(io::stderr(), "{line}")?;
     }
     let blocked = findings.iter().any(|finding| finding.severity == Severity::Stop);
@@ -114,9 +117,9 @@ fn in_the_way(loaded: &LoadedCluster, facts: &BTreeMap<MemberName, Facts>) -> Re
 }
 
 /// Loads the files for each node. If one is missing, warns and uses placeholders.
-fn materials(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, Material>> {
+fn load_node_files(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, NodeFiles>> {
     match Vault::open(&loaded.cluster, &loaded.etcd) {
-        Ok(vault) => Ok(vault.materials().clone()),
+        Ok(vault) => Ok(vault.node_files().clone()),
         Err(VaultError::Unreadable { what, path, error })
             if error.kind() == io::ErrorKind::NotFound =>
         {
@@ -130,23 +133,23 @@ fn materials(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, Material>> {
             let members = loaded.cluster.members.iter();
             Ok(members
                 .map(|m| {
-                    (m.name.clone(), Material::assumed(key(&m.name), Arc::clone(&loaded.etcd)))
+                    (m.name.clone(), NodeFiles::placeholder(key(&m.name), Arc::clone(&loaded.etcd)))
                 })
                 .collect())
         }
         // Reopen the vault to get the same error message as the other commands.
-        Err(_) => vault(loaded).map(|vault| vault.materials().clone()),
+        Err(_) => open_vault(loaded).map(|vault| vault.node_files().clone()),
     }
 }
 
 fn survey(
     loaded: &LoadedCluster,
-    node_files: &BTreeMap<MemberName, Material>,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
     accept_new: bool,
 ) -> Result<(BTreeMap<MemberName, Facts>, Assessment)> {
-    let prompter = Arc::new(ask::OnTerminal);
+    let prompter = Arc::new(ask::TerminalPrompter);
     let known = lock_file::open(loaded)?.and_then(|lock| lock.read());
-    let connector = over_ssh(loaded, prompter, accept_new);
+    let connector = ssh_connector(loaded, prompter, accept_new);
     let mut facts = observe::survey_all(
         &loaded.cluster,
         node_files,
@@ -155,9 +158,9 @@ fn survey(
         known.as_ref(),
     )
     .map_err(|findings| {
-        let describe = |f: &Finding| lines::told(f, lines::Paint(false)).join("\n");
+        let describe = |f: &Finding| lines::format_finding(f, lines::Paint(false)).join("\n");
         let details: Vec<_> = findings.iter().map(describe).collect();
-        refused(format!("some machines could not be checked\n{}", details.join("\n")))
+        refusal_error(format!("some machines could not be checked\n{}", details.join("\n")))
     })?;
     let inputs = Inputs {
         cluster: &loaded.cluster,

@@ -12,15 +12,18 @@ use std::{
 use clap::{Args, Subcommand};
 use color_eyre::eyre::{Result, WrapErr};
 
-use super::up::{self, Up};
+use super::up::{self, UpArgs};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::{exit_of, wrong},
+        error::{exit_code_for, usage_error},
         interactive::wizard,
         support::{
-            find::FILE,
-            machines::{BuildEvent, as_root, machines, machines_up, releases, say},
+            find::CLUSTER_FILE,
+            machines::{
+                BuildEvent, print_note, resolve_source, start_machines, start_with_progress,
+                sudo_command,
+            },
         },
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
@@ -30,7 +33,7 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-pub(crate) struct Practice {
+pub(crate) struct PracticeArgs {
     #[command(flatten)]
     pub options: PracticeOptions,
     #[command(subcommand)]
@@ -84,26 +87,31 @@ pub(crate) enum PracticeCommand {
     Delete,
 }
 
-pub(crate) fn practice(global: &GlobalArgs, args: &Practice) -> Result<Exit> {
+pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit> {
     let options = options(&args.options)?;
-    let Some(command) = &args.verb else { return with_a_cluster(global, &options) };
+    let Some(command) = &args.verb else { return up_with_cluster(global, &options) };
     match command {
         PracticeCommand::Status => status(&options),
         _ if practice::needs_root() => {
             Err(sudo(global, &options)?.exec()).wrap_err("failed to start sudo")
         }
-        PracticeCommand::Up { with_parent } if global.json => told(global, &options, *with_parent),
+        PracticeCommand::Up { with_parent } if global.json => {
+            up_json(global, &options, *with_parent)
+        }
         PracticeCommand::Up { .. } => up(global, &options),
         PracticeCommand::Stop => {
             practice::stop(&options).wrap_err("failed to stop the machines")?;
-            say(global, "stopped; the disks are kept. To start them again: quorate practice up")?;
+            print_note(
+                global,
+                "stopped; the disks are kept. To start them again: quorate practice up",
+            )?;
             Ok(Exit::Success)
         }
         PracticeCommand::New { nodes } => {
             let names = nodes.iter().map(MemberName::as_str).collect::<Vec<_>>().join(", ");
-            practice::new_nodes(&options, nodes)
+            practice::recreate_machines(&options, nodes)
                 .wrap_err_with(|| format!("failed to give {names} a fresh disk"))?;
-            say(
+            print_note(
                 global,
                 &format!("fresh disk: {names}\nTo bring them back into a cluster: quorate up"),
             )?;
@@ -111,14 +119,17 @@ pub(crate) fn practice(global: &GlobalArgs, args: &Practice) -> Result<Exit> {
         }
         PracticeCommand::Delete => {
             let existed = practice::delete(&options).wrap_err("failed to delete the machines")?;
-            say(global, if existed { "deleted; nothing is left" } else { "nothing to delete" })?;
+            print_note(
+                global,
+                if existed { "deleted; nothing is left" } else { "nothing to delete" },
+            )?;
             Ok(Exit::Success)
         }
     }
 }
 
 /// Starts the machines, and sets up a cluster on them.
-fn with_a_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
+fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     if global.wants_tui() {
         return wizard::open(options, true);
     }
@@ -129,29 +140,29 @@ fn with_a_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
             return Ok(Exit::Incomplete);
         }
     } else {
-        machines_up(global, options)?;
+        start_with_progress(global, options)?;
     }
-    let cluster = Some(options.dir.join(FILE).to_string_lossy().into_owned());
-    up::up(global, &Up { target: Target { cluster }, ..Up::default() }, Request::default())
+    let cluster = Some(options.dir.join(CLUSTER_FILE).to_string_lossy().into_owned());
+    up::up(global, &UpArgs { target: Target { cluster }, ..UpArgs::default() }, Request::default())
 }
 
 /// Starts the machines, and prints the command that sets up a cluster on them.
 fn up(global: &GlobalArgs, options: &Options) -> Result<Exit> {
-    let up = machines_up(global, options)?;
+    let up = start_with_progress(global, options)?;
     for (name, address) in &up.machines {
-        say(global, &format!("{name}  {address}"))?;
+        print_note(global, &format!("{name}  {address}"))?;
     }
     let custom_dir = options.dir != Options::default().dir;
     let file = up.cluster_file.display().to_string();
     let cluster = if custom_dir { file.as_str() } else { "practice" };
     let headline =
         if up.booted == 0 { "The machines were already up" } else { "The machines are up" };
-    say(global, &format!("{headline}. To set up a cluster on them: quorate up {cluster}"))?;
+    print_note(global, &format!("{headline}. To set up a cluster on them: quorate up {cluster}"))?;
     Ok(Exit::Success)
 }
 
 /// Starts the machines, and prints progress to stdout as JSON lines.
-fn told(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<Exit> {
+fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<Exit> {
     if with_parent {
         // Exit when the parent closes stdin. The image builder dies with this process, and leaves
         // no partial image.
@@ -167,7 +178,7 @@ fn told(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<Exi
         Ok(out.flush()?)
     };
     emit(&BuildEvent::At { percent: 0, doing: "checking this computer".to_owned() })?;
-    let up = machines(global, options, &mut |percent, doing| {
+    let up = start_machines(global, options, &mut |percent, doing| {
         // Ignore a broken pipe: the parent cancels by closing stdin.
         drop(emit(&BuildEvent::At { percent, doing }));
     });
@@ -178,17 +189,21 @@ fn told(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<Exi
         }
         Err(error) => {
             emit(&BuildEvent::Failed { why: format!("{error:#}") })?;
-            Ok(exit_of(&error))
+            Ok(exit_code_for(&error))
         }
     }
 }
 
 fn options(args: &PracticeOptions) -> Result<Options> {
     let etcd = match (args.etcd, &args.etcd_source) {
-        (Some(version), source) => Some((version, releases(source.clone().unwrap_or_default())?)),
+        (Some(version), source) => {
+            Some((version, resolve_source(source.clone().unwrap_or_default())?))
+        }
         (None, None) => None,
         (None, Some(_)) => {
-            return Err(wrong("--etcd-source needs a release; add one, such as --etcd 3.6.17"));
+            return Err(usage_error(
+                "--etcd-source needs a release; add one, such as --etcd 3.6.17",
+            ));
         }
     };
     Ok(Options {
@@ -220,7 +235,7 @@ fn status(options: &Options) -> Result<Exit> {
 
 /// Builds a command that repeats the current invocation through sudo.
 fn sudo(global: &GlobalArgs, options: &Options) -> Result<Command> {
-    let mut sudo = as_root(options, global.quiet)?;
+    let mut sudo = sudo_command(options, global.quiet)?;
     sudo.args(std::env::args_os().skip(1));
     Ok(sudo)
 }

@@ -11,7 +11,7 @@ use clap::Args;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
 use crate::{
-    cli::{args::GlobalArgs, error::wrong},
+    cli::{args::GlobalArgs, error::usage_error},
     event::Ended,
     exit::Exit,
     history::{
@@ -21,7 +21,7 @@ use crate::{
     },
     plain::Reporter,
     screen::{self, Context, Model},
-    tui::{self, Showing},
+    tui::{self, ReplayOptions},
 };
 
 /// The unedited log of a real run on practice machines.
@@ -29,14 +29,14 @@ const DEMO: &[u8] = include_bytes!("../../../assets/demo/run.ndjson");
 /// The demo's captions.
 const NARRATION: &str = include_str!("../../../assets/demo/narration.toml");
 /// Longer pauses are shortened to this by default.
-pub(crate) const IDLE_MS: u64 = 2000;
+pub(crate) const MAX_IDLE_MS: u64 = 2000;
 /// How often `--follow` checks the log for new events.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How many events are indexed before the first frame. The rest are indexed during playback.
-const FIRST: usize = 20_000;
+const INITIAL_EVENTS: usize = 20_000;
 
 #[derive(Debug, Args)]
-pub(crate) struct Replay {
+pub(crate) struct ReplayArgs {
     /// The run: "last", "demo", a day (2026-11-22), or a file
     #[arg(default_value = "last")]
     pub log: String,
@@ -44,106 +44,109 @@ pub(crate) struct Replay {
     #[arg(long)]
     pub follow: bool,
     #[command(flatten)]
-    pub pace: Pace,
+    pub pace: PlaybackArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Pace {
+pub(crate) struct PlaybackArgs {
     /// The speed; 2 is twice as fast
-    #[arg(long, default_value_t = 1.0, value_parser = speed)]
+    #[arg(long, default_value_t = 1.0, value_parser = parse_speed)]
     pub speed: f64,
     /// The longest pause, in seconds; 0 keeps the original pauses
-    #[arg(long, default_value_t = 2.0, value_parser = seconds, value_name = "SECONDS")]
+    #[arg(long, default_value_t = 2.0, value_parser = parse_seconds, value_name = "SECONDS")]
     pub idle: f64,
     /// Pause at each chapter
     #[arg(long)]
     pub stops: bool,
 }
 
-fn speed(text: &str) -> Result<f64, String> {
+fn parse_speed(text: &str) -> Result<f64, String> {
     let speed = text.parse().ok().filter(|speed| (0.25..=16.0).contains(speed));
     speed.ok_or_else(|| "must be a number from 0.25 to 16".to_owned())
 }
 
-fn seconds(text: &str) -> Result<f64, String> {
+fn parse_seconds(text: &str) -> Result<f64, String> {
     let seconds = text.parse().ok().filter(|seconds| (0.0..=86_400.0).contains(seconds));
     seconds.ok_or_else(|| "must be a number of seconds, such as 2 or 0.5".to_owned())
 }
 
-pub(crate) fn replay(global: &GlobalArgs, args: &Replay) -> Result<Exit> {
+pub(crate) fn replay(global: &GlobalArgs, args: &ReplayArgs) -> Result<Exit> {
     if args.log == "demo" {
         return demo(global, &args.pace);
     }
-    let path = find::log(&args.log).map_err(|error| wrong(error.to_string()))?;
-    let max_events = if global.wants_tui() && !args.follow { FIRST } else { usize::MAX };
-    let log = RunLogReader::begin(&path, max_events).map_err(|error| refused(error, &path))?;
-    show(global, log, beside(&path)?, &args.pace, args.follow)
+    let path = find::log(&args.log).map_err(|error| usage_error(error.to_string()))?;
+    let max_events = if global.wants_tui() && !args.follow { INITIAL_EVENTS } else { usize::MAX };
+    let log =
+        RunLogReader::open_partial(&path, max_events).map_err(|error| open_error(error, &path))?;
+    play(global, log, read_narration(&path)?, &args.pace, args.follow)
 }
 
 /// Opens the log that `query` selects: `last`, `demo`, a date or a path.
 pub(crate) fn open_log(query: &str) -> Result<RunLogReader> {
     if query == "demo" {
-        return RunLogReader::of(DEMO).wrap_err("failed to read the recording");
+        return RunLogReader::from_bytes(DEMO).wrap_err("failed to read the recording");
     }
-    open(&find::log(query).map_err(|error| wrong(error.to_string()))?)
+    open(&find::log(query).map_err(|error| usage_error(error.to_string()))?)
 }
 
 fn open(path: &Path) -> Result<RunLogReader> {
-    RunLogReader::open(path).map_err(|error| refused(error, path))
+    RunLogReader::open(path).map_err(|error| open_error(error, path))
 }
 
-fn refused(error: RunLogError, path: &Path) -> Report {
+fn open_error(error: RunLogError, path: &Path) -> Report {
     match error {
-        RunLogError::Io(error) => wrong(format!("failed to open {}: {error}", path.display())),
-        other => wrong(other.to_string()),
+        RunLogError::Io(error) => {
+            usage_error(format!("failed to open {}: {error}", path.display()))
+        }
+        other => usage_error(other.to_string()),
     }
 }
 
 /// Opens the bundled recording and its captions.
-pub(crate) fn recorded() -> Result<(RunLogReader, Narration)> {
-    let narration = Narration::read(NARRATION).wrap_err("failed to read the captions")?;
+pub(crate) fn open_demo() -> Result<(RunLogReader, Narration)> {
+    let narration = Narration::parse(NARRATION).wrap_err("failed to read the captions")?;
     Ok((open_log("demo")?, narration))
 }
 
 /// Opens a run log and its captions, if any.
-pub(crate) fn again(log: &Path) -> Result<(RunLogReader, Narration)> {
-    Ok((open(log)?, beside(log)?))
+pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration)> {
+    Ok((open(log)?, read_narration(log)?))
 }
 
-pub(crate) fn demo(global: &GlobalArgs, pace: &Pace) -> Result<Exit> {
-    let (log, narration) = recorded()?;
-    show(global, log, narration, pace, false)
+pub(crate) fn demo(global: &GlobalArgs, pace: &PlaybackArgs) -> Result<Exit> {
+    let (log, narration) = open_demo()?;
+    play(global, log, narration, pace, false)
 }
 
 /// Plays the demo in the wizard's terminal session.
-pub(crate) fn watch(terminal: &mut tui::Session) -> Result<Exit> {
-    let (log, narration) = recorded()?;
-    let pace = Pace { speed: 1.0, idle: 2.0, stops: false };
-    on_screen(terminal, log, narration, &pace, false)
+pub(crate) fn play_demo(terminal: &mut tui::Session) -> Result<Exit> {
+    let (log, narration) = open_demo()?;
+    let pace = PlaybackArgs { speed: 1.0, idle: 2.0, stops: false };
+    play_in_tui(terminal, log, narration, &pace, false)
 }
 
 /// Reads captions from the `.toml` file next to a log, if there is one.
-fn beside(log: &Path) -> Result<Narration> {
+fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
     match fs::read_to_string(&path) {
-        Ok(text) => Narration::read(&text).map_err(|error| {
-            wrong(format!("{} is not a file with captions: {error}", path.display()))
+        Ok(text) => Narration::parse(&text).map_err(|error| {
+            usage_error(format!("{} is not a file with captions: {error}", path.display()))
         }),
         Err(_) => Ok(Narration::default()),
     }
 }
 
-fn show(
+fn play(
     global: &GlobalArgs,
     log: RunLogReader,
     narration: Narration,
-    pace: &Pace,
+    pace: &PlaybackArgs,
     follow: bool,
 ) -> Result<Exit> {
     if global.wants_tui() {
-        on_screen(&mut tui::Session::default(), log, narration, pace, follow)
+        play_in_tui(&mut tui::Session::default(), log, narration, pace, follow)
     } else {
-        lines(global, log, follow)
+        play_plain(global, log, follow)
     }
 }
 
@@ -152,21 +155,27 @@ fn show(
     clippy::cast_sign_loss,
     reason = "clap checks the range"
 )]
-fn on_screen(
+fn play_in_tui(
     terminal: &mut tui::Session,
     log: RunLogReader,
     narration: Narration,
-    pace: &Pace,
+    pace: &PlaybackArgs,
     follow: bool,
 ) -> Result<Exit> {
     let idle = (pace.idle > 0.0).then_some((pace.idle * 1000.0) as u64);
     let speed = (pace.speed * 100.0) as u32;
-    let showing =
-        Showing { narration, idle, speed, stops: pace.stops, follows: follow, from: None };
+    let showing = ReplayOptions {
+        narration,
+        max_idle_ms: idle,
+        speed_percent: speed,
+        pause_at_chapters: pace.stops,
+        follow,
+        start_chapter: None,
+    };
     let zone = jiff::tz::TimeZone::system();
     let started_at = log.started().at.parse().unwrap_or_else(|_| jiff::Timestamp::now());
     let model = Model::from(Context {
-        look: tui::look(|name| std::env::var(name).ok()),
+        appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(started_at)),
         ..Context::default()
     });
@@ -176,20 +185,20 @@ fn on_screen(
 }
 
 /// Prints the run as text or JSON, without pauses. With `follow`, waits for the run to end.
-fn lines(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Result<Exit> {
-    let mut reporter = Reporter::new(io::stdout(), global.manner());
+fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Result<Exit> {
+    let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let mut events = log.events(0);
     loop {
         for stamped in events.by_ref() {
-            reporter.tell(&stamped.wrap_err("failed to read the log")?)?;
+            reporter.report(&stamped.wrap_err("failed to read the log")?)?;
         }
         if !follow || log.ended().is_some() {
             break;
         }
-        thread::sleep(LOOK);
-        log.grow().wrap_err("failed to read the log")?;
+        thread::sleep(POLL_INTERVAL);
+        log.refresh().wrap_err("failed to read the log")?;
     }
-    reporter.end(log.ended().unwrap_or(Ended::Incomplete))?;
+    reporter.finish(log.ended().unwrap_or(Ended::Incomplete))?;
     if !global.quiet && !global.json {
         for note in log.notes() {
             io::Write::write_all(&mut io::stderr(), format!("quorate: {note}\n").as_bytes())?;

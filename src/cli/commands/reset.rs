@@ -8,8 +8,8 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::refused,
-        support::launch::{opened, planned, run_plain},
+        error::refusal_error,
+        support::launch::{load_cluster, run_config, run_plain},
     },
     cluster::ClusterName,
     event::Intent,
@@ -19,7 +19,7 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-pub(crate) struct Reset {
+pub(crate) struct ResetArgs {
     #[command(flatten)]
     pub target: Target,
     /// Also remove the packages
@@ -30,8 +30,8 @@ pub(crate) struct Reset {
     pub confirm: Option<ClusterName>,
 }
 
-pub(crate) fn reset(global: &GlobalArgs, args: &Reset) -> Result<Exit> {
-    let loaded = opened(global, &args.target)?;
+pub(crate) fn reset(global: &GlobalArgs, args: &ResetArgs) -> Result<Exit> {
+    let loaded = load_cluster(global, &args.target)?;
     let name = &loaded.cluster.name;
     let answer = match &args.confirm {
         Some(confirm) => confirm.to_string(),
@@ -41,14 +41,14 @@ pub(crate) fn reset(global: &GlobalArgs, args: &Reset) -> Result<Exit> {
             loaded.cluster.members.len()
         ))
         .ok_or_else(|| {
-            refused(format!("no terminal to ask for confirmation; use --confirm {name}"))
+            refusal_error(format!("no terminal to ask for confirmation; use --confirm {name}"))
         })?,
     };
     if answer.trim() != name.as_str() {
-        return Err(refused(format!("{answer:?} is not {name}; nothing was changed")));
+        return Err(refusal_error(format!("{answer:?} is not {name}; nothing was changed")));
     }
-    let mut config = planned(&loaded, Intent::Reset)?;
-    config.go = true;
-    config.request = Arc::new(Request { packages: args.packages, ..Request::default() });
+    let mut config = run_config(&loaded, Intent::Reset)?;
+    config.approved = true;
+    config.request = Arc::new(Request { remove_packages: args.packages, ..Request::default() });
     run_plain(global, &loaded, config, false)
 }

@@ -14,11 +14,11 @@ use color_eyre::eyre::{Result, WrapErr};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::wrong,
+        error::usage_error,
         support::{
             find::{LoadedCluster, find},
-            launch::vault,
-            machines::over_ssh,
+            launch::open_vault,
+            machines::ssh_connector,
         },
     },
     cluster::{Member, MemberName},
@@ -37,9 +37,9 @@ use crate::{
 };
 
 /// Shown for a task that has no one-line command.
-const WHOLE_FILE: &str = "(the whole file: quorate plan --as sh)";
+const WHOLE_FILE_HINT: &str = "(the whole file: quorate plan --as sh)";
 /// In terminal columns.
-const WIDE: usize = 76;
+const LESSON_WIDTH: usize = 76;
 
 #[derive(Debug, Args)]
 pub(crate) struct ShellArgs {
@@ -55,10 +55,10 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
     let member = loaded.member(&args.node)?;
     let plain_terminal = io::stdin().is_terminal() && !global.wants_tui() && !global.quiet;
     if global.plain || plain_terminal {
-        let paint = Paint(global.manner().colour);
-        let text = above(&loaded, member, paint).unwrap_or_else(|error| {
+        let paint = Paint(global.output_options().color);
+        let text = next_lesson(&loaded, member, paint).unwrap_or_else(|error| {
             // Open the shell anyway. ssh reports connection problems itself.
-            format!("{} Cannot tell which step is next: {error}\n\n", paint.look("!"))
+            format!("{} Cannot tell which step is next: {error}\n\n", paint.yellow("!"))
         });
         io::stderr().write_all(text.as_bytes())?;
     }
@@ -80,17 +80,17 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
 }
 
 /// Probes the node, and returns the lesson for its first unfinished step.
-fn above(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<String> {
-    let connector = over_ssh(loaded, Arc::new(ask::OnTerminal), false);
-    let (name, vault) = (&member.name, vault(loaded)?);
-    let files = vault.material(name).ok_or_else(|| {
-        wrong(
+fn next_lesson(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<String> {
+    let connector = ssh_connector(loaded, Arc::new(ask::TerminalPrompter), false);
+    let (name, vault) = (&member.name, open_vault(loaded)?);
+    let files = vault.files_for(name).ok_or_else(|| {
+        usage_error(
             "the cluster file names no \
                                                              certificate for it",
         )
     })?;
-    let observed = observe::first_open(&loaded.cluster, member, files, &connector)
-        .map_err(|finding| wrong(format!("{} {}", finding.says, finding.cause)))?;
+    let observed = observe::first_incomplete_step(&loaded.cluster, member, files, &connector)
+        .map_err(|finding| usage_error(format!("{} {}", finding.says, finding.cause)))?;
     let Some(observed) = observed else {
         let example = lesson(Step::Verify).by_hand.into_iter().find_map(|block| match block {
             Block::Code(line) => Some(line.replace('\n', "\n    ")),
@@ -99,13 +99,18 @@ fn above(loaded: &LoadedCluster, member: &Member, paint: Paint) -> Result<String
         let example = example.unwrap_or_default();
         return Ok(format!(
             "{} All steps are done on {name}. Try it:\n    {example}\n\n",
-            paint.good("✓")
+            paint.green("✓")
         ));
     };
-    Ok(told(loaded, member, &observed, paint))
+    Ok(format_lesson(loaded, member, &observed, paint))
 }
 
-fn told(loaded: &LoadedCluster, member: &Member, observed: &ObservedStep, paint: Paint) -> String {
+fn format_lesson(
+    loaded: &LoadedCluster,
+    member: &Member,
+    observed: &ObservedStep,
+    paint: Paint,
+) -> String {
     let (step, lesson) = (observed.step, lesson(observed.step));
     let position =
         Step::BOOTSTRAP.iter().position(|s| *s == step).map_or(0, |position| position + 1);
@@ -115,12 +120,14 @@ fn told(loaded: &LoadedCluster, member: &Member, observed: &ObservedStep, paint:
         lesson.title,
         member.name
     );
-    let mut out = format!("{}\n", paint.strong(&title));
-    let rationale = lesson.why.iter().find_map(|block| match block {
+    let mut out = format!("{}\n", paint.bold(&title));
+    let rationale = lesson.purpose.iter().find_map(|block| match block {
         Block::Text(rationale) => Some(rationale.replace('\n', " ").replace('*', "")),
         Block::Code(_) => None,
     });
-    for line in text::wrap(&in_short(&rationale.unwrap_or_default()), WIDE, "  ", "  ") {
+    for line in
+        text::wrap(&first_sentences(&rationale.unwrap_or_default()), LESSON_WIDTH, "  ", "  ")
+    {
         out = out + &line + "\n";
     }
     let mut commands = Vec::new();
@@ -128,29 +135,30 @@ fn told(loaded: &LoadedCluster, member: &Member, observed: &ObservedStep, paint:
         let Some(item) = checklist_item(&task.plan()) else { continue };
         let output = differences.first().map_or("", String::as_str);
         let (sign, detail) =
-            if *done { (paint.good("✓"), item.looks) } else { (paint.bad("✗"), output) };
+            if *done { (paint.green("✓"), item.check) } else { (paint.red("✗"), output) };
         // Writing to a String cannot fail.
-        let _ = writeln!(out, "  {sign} {:24} {detail}", item.so);
+        let _ = writeln!(out, "  {sign} {:24} {detail}", item.goal);
         if !done {
-            commands.push(item.line.unwrap_or_else(|| WHOLE_FILE.to_owned()));
+            commands.push(item.command.unwrap_or_else(|| WHOLE_FILE_HINT.to_owned()));
         }
     }
     let output: Vec<_> =
         observed.tasks.iter().flat_map(|(.., differences)| differences.clone()).collect();
-    for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.beside) {
-        let _ = writeln!(out, "  {} {} {}", paint.look("!"), mistake.says, mistake.remedy);
+    for mistake in common_mistakes::find(&loaded.cluster, member, &output, &observed.mistake_output)
+    {
+        let _ = writeln!(out, "  {} {} {}", paint.yellow("!"), mistake.says, mistake.remedy);
     }
     let commands = format!("Type this, or do it your own way:   {}", commands.join("; "));
-    let commands = text::wrap(&commands, WIDE, "  ", "    ").join("\n");
+    let commands = text::wrap(&commands, LESSON_WIDTH, "  ", "    ").join("\n");
     format!("{out}{commands}\n  To check again, type exit and run the same command.\n\n")
 }
 
 /// Keeps the sentences that fit in two lines, so that the lesson and the login banner fit on
 /// screen.
-fn in_short(rationale: &str) -> String {
+fn first_sentences(rationale: &str) -> String {
     let mut short = String::new();
     for sentence in rationale.split_inclusive(". ") {
-        if !short.is_empty() && short.len() + sentence.len() > 2 * WIDE - 10 {
+        if !short.is_empty() && short.len() + sentence.len() > 2 * LESSON_WIDTH - 10 {
             break;
         }
         short += sentence;

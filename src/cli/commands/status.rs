@@ -14,48 +14,51 @@ use crate::{
         support::{
             find::LoadedCluster,
             known_clusters,
-            launch::{opened, vault},
-            machines::{all_off, over_ssh, start_again, switched_off},
+            launch::{load_cluster, open_vault},
+            machines::{options_if_all_off, restart_command, ssh_connector, switched_off},
         },
     },
     cluster::Member,
     engine::{
-        status::{Asked, Health, LogIn, Status, StatusReader, log_in},
-        verify::NoAnswer,
+        status::{Health, LogIn, MemberStatus, Status, StatusReader, log_in},
+        verify::RequestError,
     },
     event::observation::MemberSeen,
     exit::Exit,
     pki::Verdict,
-    plain::{ask::OnTerminal, lines::Paint},
+    plain::{ask::TerminalPrompter, lines::Paint},
     screen::widgets::text::bytes_of,
-    ssh::prompt::{Nobody, Prompter},
+    ssh::prompt::{NoPrompter, Prompter},
 };
 
 pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
-    let loaded = opened(global, target)?;
-    let off = all_off(&loaded).is_some();
-    let (status, notes) =
-        if off { (switched_off_all(&loaded), Vec::new()) } else { asked(global, &loaded)? };
-    let certificates = known_clusters::certificates(&loaded, jiff::Timestamp::now());
-    let mut message = status.says();
+    let loaded = load_cluster(global, target)?;
+    let off = options_if_all_off(&loaded).is_some();
+    let (status, notes) = if off {
+        (switched_off_status(&loaded), Vec::new())
+    } else {
+        query_status(global, &loaded)?
+    };
+    let certificates = known_clusters::certificate_warning(&loaded, jiff::Timestamp::now());
+    let mut message = status.headline();
     if off {
         message = format!(
             "The practice machines are switched off. Start them with {}.",
-            start_again(&loaded)
+            restart_command(&loaded)
         );
     }
     let out = if global.json {
         format!("{:#}\n", as_json(&loaded, &status, &message, &notes))
     } else {
-        let paint = Paint(global.manner().colour);
+        let paint = Paint(global.output_options().color);
         let mark = match status.health() {
-            Health::Healthy => paint.good("✓"),
-            Health::Degraded => paint.look("!"),
-            Health::NoWrites | Health::Unknown => paint.bad("✗"),
+            Health::Healthy => paint.green("✓"),
+            Health::Degraded => paint.yellow("!"),
+            Health::NoWrites | Health::Unknown => paint.red("✗"),
         };
         let expiry_warning = certificates
             .as_ref()
-            .map(|(_, message)| format!("\n{} The {message}.\n", paint.look("!")));
+            .map(|(_, message)| format!("\n{} The {message}.\n", paint.yellow("!")));
         let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();
         let details = if global.quiet {
             String::new()
@@ -67,10 +70,10 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     io::stdout().write_all(out.as_bytes())?;
     Ok(match status.health() {
         Health::Healthy if certificates.is_some_and(|(verdict, _)| verdict != Verdict::Ok) => {
-            Exit::Look
+            Exit::NeedsAttention
         }
         Health::Healthy => Exit::Success,
-        Health::Degraded => Exit::Look,
+        Health::Degraded => Exit::NeedsAttention,
         Health::NoWrites => Exit::Incomplete,
         Health::Unknown if off => Exit::Incomplete,
         Health::Unknown => Exit::Refused,
@@ -79,26 +82,29 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
 
 /// Reports all members as down without contacting them: while the practice network is gone, their
 /// addresses may route to other hosts.
-fn switched_off_all(loaded: &LoadedCluster) -> Status {
-    let member = |member: &Member| Asked {
+fn switched_off_status(loaded: &LoadedCluster) -> Status {
+    let member = |member: &Member| MemberStatus {
         name: member.name.to_string(),
         address: member.address,
-        said: Err(NoAnswer::Unusable("the machine is switched off".to_owned())),
+        response: Err(RequestError::Unusable("the machine is switched off".to_owned())),
         quota_bytes: None,
-        why: None,
+        cause: None,
     };
     Status { members: loaded.cluster.members.iter().map(member).collect() }
 }
 
 /// Queries the members, and returns their status with any caveats.
-fn asked(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<(Status, Vec<&'static str>)> {
+fn query_status(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+) -> Result<(Status, Vec<&'static str>)> {
     let prompter: Arc<dyn Prompter> =
-        if global.json { Arc::new(Nobody) } else { Arc::new(OnTerminal) };
-    let ssh = over_ssh(loaded, prompter, false);
+        if global.json { Arc::new(NoPrompter) } else { Arc::new(TerminalPrompter) };
+    let ssh = ssh_connector(loaded, prompter, false);
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
     let log_in = switched_off(loaded).is_empty().then_some(log_in);
-    let reader = StatusReader::new(Arc::clone(&loaded.cluster), vault(loaded)?, log_in);
-    let status = reader.members();
+    let reader = StatusReader::new(Arc::clone(&loaded.cluster), open_vault(loaded)?, log_in);
+    let status = reader.poll();
     let tunneled = reader.is_tunneled().then_some(
         "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \
          `quorate check` tests that port between the nodes.",
@@ -111,7 +117,7 @@ fn asked(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<(Status, Vec<&'s
 
 /// Formats one row per member: aligned columns, or the error if the member did not respond.
 fn table(status: &Status) -> String {
-    let rows = status.members.iter().map(|member| match &member.said {
+    let rows = status.members.iter().map(|member| match &member.response {
         Ok(report) => (member.name.as_str(), Ok(cells(report, member.quota_bytes))),
         Err(error) => (member.name.as_str(), Err(error.to_string())),
     });
@@ -154,13 +160,13 @@ fn as_json(
     message: &str,
     notes: &[&str],
 ) -> serde_json::Value {
-    let member = |member: &Asked| {
+    let member = |member: &MemberStatus| {
         let mut value = json!({
             "name": member.name,
             "address": member.address,
             "up": member.is_up(),
         });
-        let details = match &member.said {
+        let details = match &member.response {
             Ok(report) => json!({
                 "id": report.id,
                 "leader": report.leader == Some(report.id),
@@ -183,7 +189,7 @@ fn as_json(
         "health": status.health().id(),
         "says": message,
         "notes": notes,
-        "can_lose": status.spare(),
+        "can_lose": status.spare_voters(),
         "members": status.members.iter().map(member).collect::<Vec<_>>(),
     })
 }

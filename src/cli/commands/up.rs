@@ -8,16 +8,16 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::wrong,
+        error::usage_error,
         interactive,
         support::{
             artifacts,
-            launch::{opened, planned, run_plain},
-            machines::switched_on,
+            launch::{load_cluster, run_config, run_plain},
+            machines::start_if_off,
         },
     },
     cluster::{ClusterId, MemberName},
-    engine::config::Reviewed,
+    engine::config::ReviewedPlan,
     event::Intent,
     exit::Exit,
     steps::{
@@ -28,7 +28,7 @@ use crate::{
 };
 
 #[derive(Clone, Debug, Default, Args)]
-pub(crate) struct Up {
+pub(crate) struct UpArgs {
     #[command(flatten)]
     pub target: Target,
     /// Run only if this is still the plan; `quorate plan` shows its ID
@@ -52,7 +52,7 @@ pub(crate) struct Up {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Replace {
+pub(crate) struct ReplaceArgs {
     /// The member's name
     pub node: MemberName,
     #[command(flatten)]
@@ -63,7 +63,7 @@ pub(crate) struct Replace {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Recover {
+pub(crate) struct RecoverArgs {
     #[command(flatten)]
     pub target: Target,
     /// Continue without this member, whose machine is off for good; can be repeated
@@ -72,28 +72,28 @@ pub(crate) struct Recover {
 }
 
 /// Runs `up`. `restart`, `replace` and `recover` pass their operation in `request`.
-pub(crate) fn up(global: &GlobalArgs, args: &Up, request: Request) -> Result<Exit> {
-    let mut loaded = opened(global, &args.target)?;
+pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, request: Request) -> Result<Exit> {
+    let mut loaded = load_cluster(global, &args.target)?;
     if request.gone.is_empty() {
-        switched_on(global, &loaded)?;
+        start_if_off(global, &loaded)?;
     }
     let members = &mut Arc::make_mut(&mut loaded.cluster).members;
     members.retain(|member| !request.gone.iter().any(|gone| gone == member.name.as_str()));
     if members.is_empty() {
-        return Err(wrong(
+        return Err(usage_error(
             "--gone names every member; leave out at least one that has its data".to_owned(),
         ));
     }
     for node in args.move_aside.iter().chain(&request.replace) {
         loaded.member(node)?;
     }
-    let mut config = planned(&loaded, Intent::Up)?;
+    let mut config = run_config(&loaded, Intent::Up)?;
     config.reviewed = args.plan.as_ref().map(|plan_id| {
-        let text = artifacts::reviewed(&loaded, plan_id);
-        let file = loaded.file.with_file_name(artifacts::file_name(plan_id));
-        Arc::new(Reviewed { number: plan_id.clone(), text, file })
+        let text = artifacts::read_saved_plan(&loaded, plan_id);
+        let file = loaded.file.with_file_name(artifacts::plan_file_name(plan_id));
+        Arc::new(ReviewedPlan { number: plan_id.clone(), text, file })
     });
-    config.go = global.yes;
+    config.approved = global.yes;
     let (move_aside, remove) = (args.move_aside.iter().cloned().collect(), args.remove.clone());
     config.request = Arc::new(Request {
         move_aside,
@@ -104,7 +104,7 @@ pub(crate) fn up(global: &GlobalArgs, args: &Up, request: Request) -> Result<Exi
     });
     if global.wants_tui() {
         let mut terminal = tui::Session::default();
-        return match interactive::follow(
+        return match interactive::run_loop(
             &mut terminal,
             &loaded,
             &config,
@@ -121,15 +121,22 @@ pub(crate) fn up(global: &GlobalArgs, args: &Up, request: Request) -> Result<Exi
 
 pub(crate) fn restart(global: &GlobalArgs, target: Target) -> Result<Exit> {
     let request = (RESTART.request)(None, jiff::Timestamp::now().as_second());
-    up(global, &Up { target, ..Up::default() }, request)
+    up(global, &UpArgs { target, ..UpArgs::default() }, request)
 }
 
-pub(crate) fn replace(global: &GlobalArgs, args: Replace) -> Result<Exit> {
-    let Replace { node, target, accept_new_host_keys } = args;
+pub(crate) fn replace(global: &GlobalArgs, args: ReplaceArgs) -> Result<Exit> {
+    let ReplaceArgs { node, target, accept_new_host_keys } = args;
     let request = (REPLACE.request)(Some(&node), 0);
-    up(global, &Up { target, accept_new_host_keys, ..Up::default() }, request)
+    up(global, &UpArgs { target, accept_new_host_keys, ..UpArgs::default() }, request)
 }
 
-pub(crate) fn recover(global: &GlobalArgs, Recover { target, gone }: Recover) -> Result<Exit> {
-    up(global, &Up { target, ..Up::default() }, Request { gone, ..(RECOVER.request)(None, 0) })
+pub(crate) fn recover(
+    global: &GlobalArgs,
+    RecoverArgs { target, gone }: RecoverArgs,
+) -> Result<Exit> {
+    up(
+        global,
+        &UpArgs { target, ..UpArgs::default() },
+        Request { gone, ..(RECOVER.request)(None, 0) },
+    )
 }

@@ -11,7 +11,7 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
-    cli::support::machines::{BuildEvent, as_root, words},
+    cli::support::machines::{BuildEvent, sudo_command, to_args},
     practice::{self, Options, State},
     sanitize,
     screen::{self, Context, Model},
@@ -24,7 +24,7 @@ pub(crate) enum BuildOutcome {
     /// The machines are not up, and the user returns to the menu.
     Back,
     /// The user quit.
-    Left,
+    Quit,
 }
 
 /// Builds the machines, unless they are already up.
@@ -42,16 +42,16 @@ pub(crate) fn build(
     }
     let mut command = if practice::needs_root() {
         terminal.release()?;
-        as_root(options, false)?
+        sudo_command(options, false)?
     } else {
         Command::new(std::env::current_exe().wrap_err("failed to find the quorate program")?)
     };
-    command.args(["practice", "up", "--json", "--yes", "--with-parent"]).args(words(options));
+    command.args(["practice", "up", "--json", "--yes", "--with-parent"]).args(to_args(options));
     // The child's stdin carries no data. Closing it cancels the build.
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().wrap_err("failed to start building the machines")?;
     let stdin = child.stdin.take();
-    let stderr_lines = child.stderr.take().map(overhear).transpose()?;
+    let stderr_lines = child.stderr.take().map(capture_stderr).transpose()?;
     let mut lines = child.stdout.take().map(|out| BufReader::new(out).lines());
     // sudo may wait indefinitely for a password. The first line shows that the child has started.
     let first = lines.as_mut().and_then(Iterator::next).and_then(Result::ok);
@@ -61,35 +61,39 @@ pub(crate) fn build(
             .map(|stderr_lines| stderr_lines.iter().collect::<Vec<_>>().join("\n"))
             .unwrap_or_default();
         let reason = if stderr_lines.is_empty() { status.to_string() } else { stderr_lines };
-        return show(terminal, model, move |_| Err(format!("No root access.\n{reason}")));
+        return show_progress(terminal, model, move |_| Err(format!("No root access.\n{reason}")));
     };
     let lines = lines.into_iter().flatten();
-    let outcome =
-        show(terminal, model, move |on_progress| follow(first, lines, stderr_lines, on_progress));
+    let outcome = show_progress(terminal, model, move |on_progress| {
+        forward_progress(first, lines, stderr_lines, on_progress)
+    });
     drop(stdin);
     // With its stdin closed, the child cleans up and exits.
     let _ = child.wait();
     outcome
 }
 
-fn show(
+fn show_progress(
     terminal: &mut tui::Session,
     model: &Model,
     work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
 ) -> Result<BuildOutcome> {
-    let page =
-        Model::from(Context { look: model.look, offset: model.offset, ..Context::default() });
+    let page = Model::from(Context {
+        appearance: model.appearance,
+        offset: model.offset,
+        ..Context::default()
+    });
     let (exit, _) =
-        tui::while_building(terminal, page, work).wrap_err("failed to use the terminal")?;
+        tui::show_build_progress(terminal, page, work).wrap_err("failed to use the terminal")?;
     Ok(match exit {
-        screen::Exit::Chosen => BuildOutcome::Up,
+        screen::Exit::MenuChoice => BuildOutcome::Up,
         screen::Exit::Back => BuildOutcome::Back,
-        _ => BuildOutcome::Left,
+        _ => BuildOutcome::Quit,
     })
 }
 
 /// Forwards the child's progress until the build ends.
-fn follow(
+fn forward_progress(
     first: String,
     rest: impl Iterator<Item = io::Result<String>>,
     stderr_lines: Option<Receiver<String>>,
@@ -99,7 +103,7 @@ fn follow(
     for line in lines {
         match serde_json::from_str(&line) {
             Ok(BuildEvent::At { percent, doing }) => {
-                on_progress(percent, sanitize::words(&doing, 80))
+                on_progress(percent, sanitize::truncated_line(&doing, 80))
             }
             Ok(BuildEvent::Up { .. }) => return Ok(()),
             Ok(BuildEvent::Failed { why: reason }) => return Err(sanitize::text(&reason)),
@@ -112,7 +116,7 @@ fn follow(
 }
 
 /// Collects standard error, at most 200 lines, to keep it off the screen.
-fn overhear(stderr: impl Read + Send + 'static) -> io::Result<Receiver<String>> {
+fn capture_stderr(stderr: impl Read + Send + 'static) -> io::Result<Receiver<String>> {
     let (lines, stderr_lines) = channel();
     thread::Builder::new().name("stderr".to_owned()).spawn(move || {
         for line in BufReader::new(stderr).lines().map_while(Result::ok).take(200) {

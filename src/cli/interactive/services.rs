@@ -19,39 +19,44 @@ use crate::{
     },
     history::run_log_reader::RunLogReader,
     pki::expired_certificate,
-    screen::{Keep, Watch},
+    screen::{Artifact, ReplaySource},
     ssh::{Call, Cancel},
     tui,
 };
 
 /// Returns the callback that saves an artifact.
-pub(super) fn keeps(loaded: &LoadedCluster, log: &Path) -> Arc<tui::Keeps> {
+pub(super) fn artifact_saver(loaded: &LoadedCluster, log: &Path) -> Arc<tui::ArtifactSaver> {
     let (loaded, log) = (loaded.clone(), log.to_owned());
     let path = |path: PathBuf| path.display().to_string();
-    Arc::new(move |artifact: &Keep| match artifact {
-        Keep::Ticket { number, text } => artifacts::ticket(&loaded, number, text).map(path),
-        Keep::Bundle => artifacts::bundle(&loaded, &log).map(path),
-        Keep::Certificates => {
+    Arc::new(move |artifact: &Artifact| match artifact {
+        Artifact::Plan { number, text } => artifacts::save_plan(&loaded, number, text).map(path),
+        Artifact::Bundle => artifacts::save_bundle(&loaded, &log).map(path),
+        Artifact::Certificates => {
             certs::renew(&loaded, 365).map(|_| String::new()).map_err(|error| format!("{error:#}"))
         }
-        Keep::Kubernetes => kubernetes::connect(&loaded).map_err(|error| format!("{error:#}")),
+        Artifact::Kubernetes => {
+            kubernetes::save_for_tui(&loaded).map_err(|error| format!("{error:#}"))
+        }
     })
 }
 
 /// Returns the callback that queries cluster health. It reuses the run's login and never prompts.
-pub(super) fn health(
+pub(super) fn health_reader(
     cluster: Arc<Cluster>,
     vault: Arc<Vault>,
     connector: &Arc<SshConnector>,
 ) -> Arc<dyn Fn() -> Status + Send + Sync> {
     let connector = Arc::clone(connector);
-    let log_in: Box<LogIn> = Box::new(move |member| log_in(&connector.without_questions(), member));
+    let log_in: Box<LogIn> = Box::new(move |member| log_in(&connector.non_interactive(), member));
     let status = Arc::new(StatusReader::new(cluster, vault, Some(log_in)));
-    Arc::new(move || status.with_causes())
+    Arc::new(move || status.poll_and_diagnose())
 }
 
 /// Returns the callback that injects a fault into practice machines, over separate SSH connections.
-pub(super) fn damages(loaded: &LoadedCluster, connector: &Arc<SshConnector>) -> Arc<tui::Damages> {
+pub(super) fn fault_injector(
+    loaded: &LoadedCluster,
+    connector: &Arc<SshConnector>,
+) -> Arc<tui::FaultInjector> {
     let (cluster, connector) = (Arc::clone(&loaded.cluster), Arc::clone(connector));
     Arc::new(move |fault, nodes| {
         for member in cluster.members.iter().filter(|member| nodes.contains(&member.name)) {
@@ -61,7 +66,8 @@ pub(super) fn damages(loaded: &LoadedCluster, connector: &Arc<SshConnector>) -> 
             let expired = || expired_certificate(&cluster, member, now);
             let script = fault.script(&cluster, &member.name, expired);
             let script = script.map_err(|error| error.to_string())?;
-            let call = Call { text: script.text.as_bytes(), root: true, limit: script.limit() };
+            let call =
+                Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
             let answers =
                 host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
             if let Some(answer) = answers.iter().find(|answer| answer.status != 0) {
@@ -83,17 +89,26 @@ pub(super) struct Archive {
 }
 
 impl tui::Archive for Archive {
-    fn tape(&self, source: Watch) -> Result<(RunLogReader, tui::Showing), String> {
+    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, tui::ReplayOptions), String> {
         let (opened, from) = match source {
-            Watch::This => (replay::again(&self.log), None),
-            Watch::Recorded(step) => (replay::recorded(), Some(step.id().to_owned())),
+            ReplaySource::CurrentRun => (replay::open_with_narration(&self.log), None),
+            ReplaySource::Recorded(step) => (replay::open_demo(), Some(step.id().to_owned())),
         };
         let (reader, narration) = opened.map_err(|error| format!("Cannot show it: {error}."))?;
-        let idle = Some(replay::IDLE_MS);
-        Ok((reader, tui::Showing { narration, idle, speed: 100, from, ..tui::Showing::default() }))
+        let idle = Some(replay::MAX_IDLE_MS);
+        Ok((
+            reader,
+            tui::ReplayOptions {
+                narration,
+                max_idle_ms: idle,
+                speed_percent: 100,
+                start_chapter: from,
+                ..tui::ReplayOptions::default()
+            },
+        ))
     }
 
     fn report(&self) -> Result<PathBuf, String> {
-        export::hand_in(&self.log).map_err(|error| format!("Cannot write the report: {error}."))
+        export::save_report(&self.log).map_err(|error| format!("Cannot write the report: {error}."))
     }
 }

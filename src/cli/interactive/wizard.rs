@@ -21,10 +21,10 @@ use crate::{
         commands::replay,
         interactive,
         support::{
-            find::{FILE, LoadedCluster, find},
+            find::{CLUSTER_FILE, LoadedCluster, find},
             known_clusters,
-            launch::planned,
-            machines::all_off,
+            launch::run_config,
+            machines::options_if_all_off,
         },
     },
     cluster::{ClusterName, Login},
@@ -37,7 +37,7 @@ use crate::{
     practice::Options,
     screen,
     screen::{
-        Context, Model, Msg, OpenedFrom, PageId, answers::draft::Draft, pages::welcome::Chosen,
+        Context, Model, Msg, OpenedFrom, PageId, answers::draft::Draft, pages::welcome::MenuItem,
     },
     ssh::ssh_config,
     tui,
@@ -46,96 +46,102 @@ use crate::{
 
 /// Opens the wizard, optionally with the practice machines selected.
 pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
-    let mut model = first(options, select_practice);
+    let mut model = initial_model(options, select_practice);
     let mut terminal = tui::Session::default();
     // The wizard and the run share one login, so that each question is asked only once.
     let relay = Arc::new(PrompterSlot::default());
     let connector = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
-    let login = SharedLogin { connect: Arc::new(connector), relay };
+    let login = SharedLogin { connector: Arc::new(connector), relay };
     loop {
         // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
         let (prompter, questions) = tui::prompter();
         let accepts_prompts = Arc::new(AtomicBool::new(false));
-        login.relay.to(Some(Arc::new(tui::GatedPrompter::new(
+        login.relay.set(Some(Arc::new(tui::GatedPrompter::new(
             prompter.clone(),
             Arc::clone(&accepts_prompts),
         ))));
         let (scan_options, check_host) = (options.clone(), model.pages.welcome.checks.is_empty());
         let services = tui::WizardServices {
-            connect: Arc::clone(&login.connect) as Arc<_>,
+            connector: Arc::clone(&login.connector) as Arc<_>,
             questions,
-            asked: accepts_prompts,
-            look: Box::new(move |emit| look_around(&scan_options, check_host, emit)),
+            prompts_enabled: accepts_prompts,
+            scan: Box::new(move |emit| load_welcome_data(&scan_options, check_host, emit)),
             files: Arc::new(LocalFiles::new(prompter)),
         };
         let (exit, updated) =
             tui::wizard(&mut terminal, model, services).wrap_err("failed to use the terminal")?;
         model = updated;
-        login.relay.to(None);
-        let choice = model.chosen.take().filter(|_| exit == screen::Exit::Chosen);
+        login.relay.set(None);
+        let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);
         let next = match choice {
-            None => return left(&mut terminal, &model, exit),
-            Some(Chosen::Practise) => practised(&mut terminal, options, &model)?,
-            Some(Chosen::Known(name, resume)) => {
+            None => return save_draft_and_exit(&mut terminal, &model, exit),
+            Some(MenuItem::Practice) => run_practice(&mut terminal, options, &model)?,
+            Some(MenuItem::KnownCluster(name, resume)) => {
                 let intent = if resume { Intent::Up } else { Intent::Check };
-                known(&mut terminal, &name, intent, &mut model)?
+                run_known_cluster(&mut terminal, &name, intent, &mut model)?
             }
-            Some(Chosen::Made(path)) => made(&mut terminal, &path, &login)?,
-            Some(Chosen::Watch) => {
-                replay::watch(&mut terminal)?;
+            Some(MenuItem::NewCluster(path)) => run_new_cluster(&mut terminal, &path, &login)?,
+            Some(MenuItem::Watch) => {
+                replay::play_demo(&mut terminal)?;
                 NextAction::Back { is_up: false }
             }
-            Some(Chosen::Own | Chosen::GoOn) => NextAction::Back { is_up: false },
+            Some(MenuItem::OwnServers | MenuItem::ResumeDraft) => NextAction::Back { is_up: false },
         };
         match next {
             NextAction::Exit(exit) => return Ok(exit),
-            NextAction::Back { is_up } => model = again(model, is_up),
+            NextAction::Back { is_up } => model = reopen(model, is_up),
         }
     }
 }
 
-fn first(options: &Options, select_practice: bool) -> Model {
+fn initial_model(options: &Options, select_practice: bool) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
-        can: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
-        look: tui::look(|name| env::var(name).ok()),
+        capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
+        appearance: tui::detect_appearance(|name| env::var(name).ok()),
         home: Some(ssh_config::home()),
         ..Context::default()
     });
-    let saved = draft::kept().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
+    let saved = draft::load().and_then(|text| serde_json::from_str::<Draft>(&text).ok());
     model.pages.welcome.unfinished = saved;
     // The command line asked for practice, so keep it selected.
     model.pages.welcome.touched = select_practice;
     if !select_practice {
         // Cluster status is slow to load. List the names now, so that the menu does not default to
         // building machines.
-        known_clusters::names(options, &mut |known| model.pages.welcome.known(&model.cx, known));
-        model.pages.welcome.select_most_needed(&model.cx);
+        known_clusters::emit_placeholders(options, &mut |known| {
+            model.pages.welcome.known(&model.cx, known)
+        });
+        model.pages.welcome.select_most_urgent(&model.cx);
     }
     model
 }
 
 /// Reopens the wizard where the user left it, or at its first page if the cluster is up.
-fn again(mut model: Model, is_up: bool) -> Model {
+fn reopen(mut model: Model, is_up: bool) -> Model {
     if is_up {
         model.page = PageId::Welcome;
         (model.nodes, model.access, model.certificates, model.etcd) = Default::default();
     }
-    (model.run, model.run_gone, model.pages.building) = Default::default();
+    (model.run, model.engine_exited, model.pages.building) = Default::default();
     model.dialogs.clear();
     model.overlay = None;
     model
 }
 
 /// Saves the answers for next time, when the user quits.
-fn left(terminal: &mut tui::Session, model: &Model, exit: screen::Exit) -> Result<Exit> {
-    let draft = Draft::of(model).or_else(|| model.pages.welcome.unfinished.clone());
+fn save_draft_and_exit(
+    terminal: &mut tui::Session,
+    model: &Model,
+    exit: screen::Exit,
+) -> Result<Exit> {
+    let draft = Draft::from_context(model).or_else(|| model.pages.welcome.unfinished.clone());
     if let Some(draft) = draft {
         let text = serde_json::to_string_pretty(&draft)?;
-        draft::keep(&text).wrap_err("failed to save your answers")?;
+        draft::save(&text).wrap_err("failed to save your answers")?;
         let message =
             format!("Your answers for {} are saved. Run `quorate` to continue.", draft.name());
-        if exit != screen::Exit::Terminated && Draft::of(model).is_some() {
+        if exit != screen::Exit::Terminated && Draft::from_context(model).is_some() {
             terminal.release()?;
             writeln!(io::stderr(), "{message}")?;
         }
@@ -144,26 +150,30 @@ fn left(terminal: &mut tui::Session, model: &Model, exit: screen::Exit) -> Resul
 }
 
 /// Checks the known clusters first, since they may need attention, and then this computer.
-fn look_around(options: &Options, check_host: bool, emit: &mut dyn FnMut(Msg)) {
-    known_clusters::tell(options, &mut |known| emit(Msg::Known(known)));
+fn load_welcome_data(options: &Options, check_host: bool, emit: &mut dyn FnMut(Msg)) {
+    known_clusters::emit_statuses(options, &mut |known| emit(Msg::ClusterFound(known)));
     if check_host {
-        emit(Msg::Checked(practice::check(options)));
+        emit(Msg::HostChecked(practice::check(options)));
     }
 }
 
-fn practised(terminal: &mut tui::Session, options: &Options, model: &Model) -> Result<NextAction> {
+fn run_practice(
+    terminal: &mut tui::Session,
+    options: &Options,
+    model: &Model,
+) -> Result<NextAction> {
     match building::build(terminal, options, model)? {
         building::BuildOutcome::Up => {}
         building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
-        building::BuildOutcome::Left => return Ok(NextAction::Exit(Exit::Stopped)),
+        building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),
     }
-    let cluster = Some(options.dir.join(FILE).to_string_lossy().into_owned());
+    let cluster = Some(options.dir.join(CLUSTER_FILE).to_string_lossy().into_owned());
     let loaded = find(&Target { cluster })?;
-    let config = planned(&loaded, Intent::Up)?;
-    interactive::follow(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
+    let config = run_config(&loaded, Intent::Up)?;
+    interactive::run_loop(terminal, &loaded, &config, false, Some((OpenedFrom::Welcome, None)))
 }
 
-fn known(
+fn run_known_cluster(
     terminal: &mut tui::Session,
     name: &ClusterName,
     intent: Intent,
@@ -173,16 +183,17 @@ fn known(
     let known = model.pages.welcome.known.iter().find(|known| known.name == *name);
     let cluster = known.map_or_else(|| name.to_string(), |known| known.file.clone());
     let loaded = find(&Target { cluster: Some(cluster) });
-    if let Some(options) = loaded.as_ref().ok().and_then(all_off) {
+    if let Some(options) = loaded.as_ref().ok().and_then(options_if_all_off) {
         match building::build(terminal, &options, model)? {
             building::BuildOutcome::Up => {}
             building::BuildOutcome::Back => return Ok(NextAction::Back { is_up: false }),
-            building::BuildOutcome::Left => return Ok(NextAction::Exit(Exit::Stopped)),
+            building::BuildOutcome::Quit => return Ok(NextAction::Exit(Exit::Stopped)),
         }
     }
-    let opened = loaded.and_then(|loaded| planned(&loaded, intent).map(|config| (loaded, config)));
+    let opened =
+        loaded.and_then(|loaded| run_config(&loaded, intent).map(|config| (loaded, config)));
     match opened {
-        Ok((loaded, config)) => interactive::follow(
+        Ok((loaded, config)) => interactive::run_loop(
             terminal,
             &loaded,
             &config,
@@ -191,17 +202,21 @@ fn known(
         ),
         // Show the error on the Welcome page, where the user can choose something else.
         Err(error) => {
-            model.said = Some(format!("{error:#}"));
+            model.notice = Some(format!("{error:#}"));
             Ok(NextAction::Back { is_up: false })
         }
     }
 }
 
-fn made(terminal: &mut tui::Session, path: &Path, login: &SharedLogin) -> Result<NextAction> {
+fn run_new_cluster(
+    terminal: &mut tui::Session,
+    path: &Path,
+    login: &SharedLogin,
+) -> Result<NextAction> {
     let cluster = Some(path.to_string_lossy().into_owned());
     let loaded: LoadedCluster = find(&Target { cluster })?;
-    let config = planned(&loaded, Intent::Up)?;
-    let next = interactive::follow(
+    let config = run_config(&loaded, Intent::Up)?;
+    let next = interactive::run_loop(
         terminal,
         &loaded,
         &config,
@@ -214,7 +229,7 @@ fn made(terminal: &mut tui::Session, path: &Path, login: &SharedLogin) -> Result
     }
     // The cluster file has all the answers, and the Welcome page lists it from now on.
     if !matches!(next, NextAction::Back { is_up: false }) {
-        draft::forget().wrap_err("failed to delete your saved answers")?;
+        draft::delete().wrap_err("failed to delete your saved answers")?;
     }
     Ok(next)
 }

@@ -5,40 +5,40 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::find::{FILE, LoadedCluster};
+use super::find::{CLUSTER_FILE, LoadedCluster};
 use crate::{atomic_file, cluster::file, event::Stamped, export::report, history::run_log_reader};
 
-pub(crate) fn file_name(plan_id: &str) -> String {
+pub(crate) fn plan_file_name(plan_id: &str) -> String {
     format!("plan-{plan_id}.txt")
 }
 
 /// Yields candidate paths by calling `path_of` with an empty suffix, then `-2`, `-3` and so on.
-pub(crate) fn numbered(path_of: impl Fn(&str) -> PathBuf) -> impl Iterator<Item = PathBuf> {
+pub(crate) fn numbered_paths(path_of: impl Fn(&str) -> PathBuf) -> impl Iterator<Item = PathBuf> {
     let suffixes = (1..100).map(|n| if n == 1 { String::new() } else { format!("-{n}") });
     suffixes.map(move |suffix| path_of(&suffix))
 }
 
 /// Returns the first numbered path that does not exist.
-pub(crate) fn free(path_of: impl Fn(&str) -> PathBuf) -> Option<PathBuf> {
-    numbered(path_of).find(|path| path.symlink_metadata().is_err())
+pub(crate) fn unused_path(path_of: impl Fn(&str) -> PathBuf) -> Option<PathBuf> {
+    numbered_paths(path_of).find(|path| path.symlink_metadata().is_err())
 }
 
 /// Appends a timestamp to a file's name, and returns the new path.
 pub(crate) fn move_aside(path: &Path) -> io::Result<PathBuf> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let date = jiff::Zoned::now().strftime("%Y%m%d-%H%M%S");
-    free(|suffix| path.with_file_name(format!("{name}.{date}{suffix}")))
+    unused_path(|suffix| path.with_file_name(format!("{name}.{date}{suffix}")))
         .ok_or_else(|| io::Error::other("too many files of that name and second"))
         .and_then(|new_path| fs::rename(path, &new_path).map(|()| new_path))
 }
 
 /// Returns the directory for a cluster's artifacts: the cluster file's directory if it is named
 /// after the cluster, otherwise a subdirectory with that name.
-pub(crate) fn folder(loaded: &LoadedCluster) -> io::Result<PathBuf> {
+pub(crate) fn artifact_dir(loaded: &LoadedCluster) -> io::Result<PathBuf> {
     let file = std::path::absolute(&loaded.file)?;
     let name = loaded.cluster.name.as_str();
     let parent = file.parent().unwrap_or(Path::new("/"));
-    let named_after_cluster = file.file_name().is_some_and(|f| f == FILE)
+    let named_after_cluster = file.file_name().is_some_and(|f| f == CLUSTER_FILE)
         && parent.file_name().is_some_and(|f| f == name);
     // Practice machines keep all their files in one directory.
     Ok(if named_after_cluster || loaded.practice { parent.to_owned() } else { parent.join(name) })
@@ -47,22 +47,26 @@ pub(crate) fn folder(loaded: &LoadedCluster) -> io::Result<PathBuf> {
 /// Writes the cluster file and the plan to the cluster's directory, and returns the plan's path.
 ///
 /// The error is worded to follow "not saved: ".
-pub(crate) fn ticket(loaded: &LoadedCluster, plan_id: &str, text: &str) -> Result<PathBuf, String> {
-    let folder = folder(loaded).map_err(|error| error.to_string())?;
+pub(crate) fn save_plan(
+    loaded: &LoadedCluster,
+    plan_id: &str,
+    text: &str,
+) -> Result<PathBuf, String> {
+    let folder = artifact_dir(loaded).map_err(|error| error.to_string())?;
     let describe = |path: &Path, error: &io::Error| format!("{}: {error}", path.display());
     fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
-    let cluster = folder.join(FILE);
+    let cluster = folder.join(CLUSTER_FILE);
     if !same_file(&cluster, &loaded.file) {
         let text = file::write_all(&loaded.cluster, &loaded.etcd);
-        new(&cluster, &text).map_err(|error| match error.kind() {
+        create_or_match(&cluster, &text).map_err(|error| match error.kind() {
             io::ErrorKind::AlreadyExists => {
                 format!("{} is the file of another cluster; it was not changed", cluster.display())
             }
             _ => describe(&cluster, &error),
         })?;
     }
-    let plan = folder.join(file_name(plan_id));
-    new(&plan, text).map_err(|error| match error.kind() {
+    let plan = folder.join(plan_file_name(plan_id));
+    create_or_match(&plan, text).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
             format!("{} already exists, with other content", plan.display())
         }
@@ -75,27 +79,28 @@ pub(crate) fn ticket(loaded: &LoadedCluster, plan_id: &str, text: &str) -> Resul
 /// no secrets, because the log has none.
 ///
 /// The error is worded to follow "no bundle: ".
-pub(crate) fn bundle(loaded: &LoadedCluster, log: &Path) -> Result<PathBuf, String> {
+pub(crate) fn save_bundle(loaded: &LoadedCluster, log: &Path) -> Result<PathBuf, String> {
     let current_dir = std::env::current_dir().map_err(|error| error.to_string())?;
-    bundle_in(&current_dir, loaded.cluster.name.as_str(), log)
+    save_bundle_in(&current_dir, loaded.cluster.name.as_str(), log)
 }
 
-fn bundle_in(parent: &Path, name: &str, log: &Path) -> Result<PathBuf, String> {
+fn save_bundle_in(parent: &Path, name: &str, log: &Path) -> Result<PathBuf, String> {
     let describe = |path: &Path, error: &io::Error| format!("{}: {error}", path.display());
     let stem = log.file_stem().unwrap_or_default().to_string_lossy();
-    let bundle_dir = free(|suffix| parent.join(format!("quorate-help-{name}-{stem}{suffix}")));
+    let bundle_dir =
+        unused_path(|suffix| parent.join(format!("quorate-help-{name}-{stem}{suffix}")));
     let bundle_dir = bundle_dir.ok_or("no free name for it")?;
     fs::create_dir_all(&bundle_dir).map_err(|error| describe(&bundle_dir, &error))?;
     let events = fs::read_to_string(log).map_err(|error| describe(log, &error))?;
     // The last line may be incomplete while the run is in progress.
-    let parsed: Vec<Stamped> = events.lines().filter_map(run_log_reader::event).collect();
+    let parsed: Vec<Stamped> = events.lines().filter_map(run_log_reader::parse_event).collect();
     for (name, text) in [
         ("run.ndjson", events.as_str()),
         ("report.md", &report::markdown(&parsed)),
         ("versions.txt", &versions()),
     ] {
         let path = bundle_dir.join(name);
-        new(&path, text).map_err(|error| describe(&path, &error))?;
+        create_or_match(&path, text).map_err(|error| describe(&path, &error))?;
     }
     Ok(bundle_dir)
 }
@@ -113,7 +118,7 @@ fn versions() -> String {
 }
 
 /// Creates a file atomically. An existing file is an error unless its contents are identical.
-fn new(path: &Path, text: &str) -> io::Result<()> {
+fn create_or_match(path: &Path, text: &str) -> io::Result<()> {
     match atomic_file::write_new(path, text.as_bytes()) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
             if fs::read(path)? == text.as_bytes() { Ok(()) } else { Err(error) }
@@ -130,14 +135,14 @@ fn same_file(one: &Path, other: &Path) -> bool {
 }
 
 /// Reads a saved plan from the cluster's directory, or from next to the cluster file.
-pub(crate) fn reviewed(loaded: &LoadedCluster, plan_id: &str) -> Option<String> {
+pub(crate) fn read_saved_plan(loaded: &LoadedCluster, plan_id: &str) -> Option<String> {
     // The ID comes from the command line, so guard against path traversal.
     if !plan_id.chars().all(|c| c.is_ascii_hexdigit() || c == '-') {
         return None;
     }
     let parent = loaded.file.parent().map(Path::to_owned);
-    let mut folders = folder(loaded).ok().into_iter().chain(parent);
-    folders.find_map(|folder| fs::read_to_string(folder.join(file_name(plan_id))).ok())
+    let mut folders = artifact_dir(loaded).ok().into_iter().chain(parent);
+    folders.find_map(|folder| fs::read_to_string(folder.join(plan_file_name(plan_id))).ok())
 }
 
 #[cfg(test)]
@@ -147,7 +152,7 @@ mod tests {
     use super::*;
     use crate::{cluster::file::tests::lab, steps::render::plan_text::review::differences};
 
-    fn found(file: PathBuf) -> LoadedCluster {
+    fn cluster_at(file: PathBuf) -> LoadedCluster {
         let cluster = Arc::new(lab());
         LoadedCluster {
             cluster,
@@ -164,18 +169,18 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let folder = dir.path().join("icc-etcd");
         fs::create_dir(&folder).unwrap();
-        let cluster = folder.join(FILE);
+        let cluster = folder.join(CLUSTER_FILE);
         fs::write(&cluster, "as it is").unwrap();
-        let loaded = found(cluster.clone());
-        let plan = ticket(&loaded, "7f3a-19c2", "a plan").unwrap();
+        let loaded = cluster_at(cluster.clone());
+        let plan = save_plan(&loaded, "7f3a-19c2", "a plan").unwrap();
         assert_eq!(plan, folder.join("plan-7f3a-19c2.txt"));
         assert_eq!(fs::read_to_string(&cluster).unwrap(), "as it is");
-        assert!(ticket(&loaded, "7f3a-19c2", "a plan").is_ok(), "saving is idempotent");
-        let error = ticket(&loaded, "7f3a-19c2", "another plan").unwrap_err();
+        assert!(save_plan(&loaded, "7f3a-19c2", "a plan").is_ok(), "saving is idempotent");
+        let error = save_plan(&loaded, "7f3a-19c2", "another plan").unwrap_err();
         assert!(error.ends_with("already exists, with other content"), "{error}");
         assert_eq!(fs::read_to_string(&plan).unwrap(), "a plan");
-        assert_eq!(reviewed(&loaded, "7f3a-19c2").as_deref(), Some("a plan"));
-        assert_eq!(reviewed(&loaded, "../../etc/passwd"), None);
+        assert_eq!(read_saved_plan(&loaded, "7f3a-19c2").as_deref(), Some("a plan"));
+        assert_eq!(read_saved_plan(&loaded, "../../etc/passwd"), None);
     }
 
     /// Saved by release 0.1, from the wizard's last page and by `plan --save`.
@@ -183,7 +188,9 @@ mod tests {
     fn a_plan_that_an_older_release_saved_is_found_and_compared() {
         let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored-by-0.1");
         for (folder, plan_id) in [("kubernetes", "48ed-05b0"), ("practice", "cf68-c696")] {
-            let plan = reviewed(&found(stored.join(folder).join(FILE)), plan_id).unwrap();
+            let plan =
+                read_saved_plan(&cluster_at(stored.join(folder).join(CLUSTER_FILE)), plan_id)
+                    .unwrap();
             assert!(plan.contains(&format!("Plan {plan_id} for {folder}: 5 members")), "{plan}");
             let now = plan.replace("icc-etcd-5: Debian 12", "icc-etcd-5: Debian 13");
             assert!(differences(&plan, &now).concat().contains("Debian 13"), "{plan}");
@@ -196,9 +203,9 @@ mod tests {
         let log = dir.path().join("2026-11-28T06-00-00.ndjson");
         let lines = include_str!("../../../tests/screens/no-packages.ndjson");
         fs::write(&log, format!("{lines}{{\"ms\":1,\"ev")).unwrap();
-        let first = bundle_in(dir.path(), "icc-etcd", &log).unwrap();
+        let first = save_bundle_in(dir.path(), "icc-etcd", &log).unwrap();
         assert!(first.ends_with("quorate-help-icc-etcd-2026-11-28T06-00-00"), "{first:?}");
-        let second = bundle_in(dir.path(), "icc-etcd", &log).unwrap();
+        let second = save_bundle_in(dir.path(), "icc-etcd", &log).unwrap();
         assert_ne!(first, second, "nothing is overwritten");
         let read = |name: &str| fs::read_to_string(first.join(name)).unwrap();
         assert!(read("run.ndjson").starts_with(lines));

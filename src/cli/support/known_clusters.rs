@@ -10,9 +10,9 @@ use std::{
 use jiff::{Timestamp, Zoned, tz::TimeZone};
 
 use super::{
-    find::{FILE, LoadedCluster, find},
-    launch::vault,
-    machines::all_off,
+    find::{CLUSTER_FILE, LoadedCluster, find},
+    launch::open_vault,
+    machines::options_if_all_off,
 };
 use crate::{
     cli::args::Target,
@@ -22,19 +22,19 @@ use crate::{
     history::{known, last::last_run},
     pki::{Check, Verdict, inspect_files},
     practice::Options,
-    screen::pages::welcome::Known,
+    screen::pages::welcome::ClusterSummary,
 };
 
 /// Emits each cluster's last recorded status, then its live status as the responses arrive.
-pub(crate) fn tell(options: &Options, emit: &mut dyn FnMut(Known)) {
+pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
     let mut to_query = Vec::new();
-    for (name, file) in all(options) {
+    for (name, file) in list_clusters(options) {
         let run = last_run(&name);
-        let was_up = run.as_ref().is_some_and(|run| !stopped(run) && !was_reset(run));
+        let was_up = run.as_ref().is_some_and(|run| !is_unfinished(run) && !was_reset(run));
         // A run that was refused says nothing about the cluster.
-        let may_be_up = run.as_ref().is_some_and(|run| stopped(run) && !run.went);
+        let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
         let loaded = find(&Target { cluster: Some(file.to_string_lossy().into_owned()) });
-        let known = news(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
+        let known = recorded_status(name, run.as_ref(), &file, loaded.as_ref().ok(), &Zoned::now());
         emit(known.clone());
         let loaded = loaded.ok().filter(|_| was_up || may_be_up);
         to_query.extend(loaded.map(|loaded| (known, loaded, was_up)));
@@ -44,7 +44,7 @@ pub(crate) fn tell(options: &Options, emit: &mut dyn FnMut(Known)) {
         for (known, loaded, was_up) in to_query {
             let sender = sender.clone();
             scope.spawn(move || {
-                if let Some(known) = now(known, &loaded, was_up) {
+                if let Some(known) = live_status(known, &loaded, was_up) {
                     // The receiver outlives all senders, so this cannot fail.
                     drop(sender.send(known));
                 }
@@ -57,37 +57,41 @@ pub(crate) fn tell(options: &Options, emit: &mut dyn FnMut(Known)) {
 
 /// Queries a cluster's health. Returns `None` if it cannot be determined from this computer, or if
 /// no member responds and the cluster may never have been set up.
-fn now(known: Known, loaded: &LoadedCluster, was_up: bool) -> Option<Known> {
-    if all_off(loaded).is_some() {
+fn live_status(
+    known: ClusterSummary,
+    loaded: &LoadedCluster,
+    was_up: bool,
+) -> Option<ClusterSummary> {
+    if options_if_all_off(loaded).is_some() {
         return None;
     }
-    let vault = vault(loaded).ok()?;
-    let status = StatusReader::new(Arc::clone(&loaded.cluster), vault, None).members();
-    if !was_up && status.members.iter().all(|member| member.said.is_err()) {
+    let vault = open_vault(loaded).ok()?;
+    let status = StatusReader::new(Arc::clone(&loaded.cluster), vault, None).poll();
+    if !was_up && status.members.iter().all(|member| member.response.is_err()) {
         return None;
     }
     let total = status.members.len();
     let up = status.members.iter().filter(|member| member.is_up()).count();
     let (verdict, message) = match status.health() {
         Health::Unknown => return None,
-        Health::Healthy => certificates(loaded, Timestamp::now())
+        Health::Healthy => certificate_warning(loaded, Timestamp::now())
             .unwrap_or_else(|| (Verdict::Ok, format!("{up} of {total} up"))),
         Health::Degraded => (Verdict::Look, format!("{up} of {total} up")),
         Health::NoWrites => (Verdict::Wrong, "no writes".to_owned()),
     };
-    Some(Known { verdict, says: message, when: "now".to_owned(), ..known })
+    Some(ClusterSummary { verdict, summary: message, time_label: "now".to_owned(), ..known })
 }
 
 /// Emits a placeholder for each cluster, without reading its log or cluster file.
-pub(crate) fn names(options: &Options, emit: &mut dyn FnMut(Known)) {
-    for (name, file) in all(options) {
-        emit(Known {
+pub(crate) fn emit_placeholders(options: &Options, emit: &mut dyn FnMut(ClusterSummary)) {
+    for (name, file) in list_clusters(options) {
+        emit(ClusterSummary {
             name,
             practice: false,
             verdict: Verdict::Ok,
-            says: "reading its last run".to_owned(),
-            when: String::new(),
-            at: String::new(),
+            summary: "reading its last run".to_owned(),
+            time_label: String::new(),
+            timestamp: String::new(),
             file: file.display().to_string(),
             unfinished: true,
         });
@@ -95,9 +99,9 @@ pub(crate) fn names(options: &Options, emit: &mut dyn FnMut(Known)) {
 }
 
 /// Lists previously used clusters, plus practice machines that have had no run yet.
-fn all(options: &Options) -> Vec<(ClusterName, PathBuf)> {
+fn list_clusters(options: &Options) -> Vec<(ClusterName, PathBuf)> {
     let mut clusters = known::all();
-    let practice_file = options.dir.join(FILE);
+    let practice_file = options.dir.join(CLUSTER_FILE);
     if practice_file.exists()
         && !clusters
             .iter()
@@ -109,51 +113,54 @@ fn all(options: &Options) -> Vec<(ClusterName, PathBuf)> {
 }
 
 /// Summarizes a cluster from local files. `loaded` is `None` if its cluster file is unreadable.
-fn news(
+fn recorded_status(
     name: ClusterName,
     run: Option<&RunState>,
     file: &Path,
     loaded: Option<&LoadedCluster>,
     now: &Zoned,
-) -> Known {
+) -> ClusterSummary {
     let started = run.and_then(|run| run.started.as_ref());
     let timestamp = started.map(|started| started.at.clone()).unwrap_or_default();
-    let when =
-        timestamp.parse::<Timestamp>().map(|timestamp| when(timestamp, now)).unwrap_or_default();
-    let unfinished = run.is_some_and(stopped);
-    let mut known = Known {
+    let when = timestamp
+        .parse::<Timestamp>()
+        .map(|timestamp| format_relative(timestamp, now))
+        .unwrap_or_default();
+    let unfinished = run.is_some_and(is_unfinished);
+    let mut known = ClusterSummary {
         practice: started.is_some_and(|started| started.practice),
         verdict: Verdict::Ok,
-        says: run.map_or_else(|| "not set up yet".to_owned(), went),
-        when,
-        at: timestamp,
+        summary: run.map_or_else(|| "not set up yet".to_owned(), describe_outcome),
+        time_label: when,
+        timestamp,
         file: file.display().to_string(),
         unfinished,
         name,
     };
     match loaded {
         None if !file.exists() => {
-            (known.verdict, known.says) = (Verdict::Look, "its cluster file is missing".to_owned());
+            (known.verdict, known.summary) =
+                (Verdict::Look, "its cluster file is missing".to_owned());
             known.unfinished = false;
         }
         None => {
             let message = "its cluster file cannot be read".to_owned();
-            (known.verdict, known.says) = (Verdict::Look, message);
+            (known.verdict, known.summary) = (Verdict::Look, message);
         }
         Some(loaded) => {
             known.practice |= loaded.practice;
             if run.is_none() && loaded.practice {
-                (known.says, known.unfinished) = ("machines without a cluster".to_owned(), true);
+                (known.summary, known.unfinished) = ("machines without a cluster".to_owned(), true);
             }
-            if all_off(loaded).is_some() {
-                (known.verdict, known.says) = (Verdict::Look, "switched off".to_owned());
+            if options_if_all_off(loaded).is_some() {
+                (known.verdict, known.summary) = (Verdict::Look, "switched off".to_owned());
                 return known;
             }
             let changed = run.is_some_and(|run| run.went);
-            if unfinished && changed || run.is_some_and(disagreed) {
+            if unfinished && changed || run.is_some_and(failed_check) {
                 known.verdict = Verdict::Look;
-            } else if let Some((verdict, message)) = certificates(loaded, now.timestamp()) {
-                (known.verdict, known.says) = (verdict, message);
+            } else if let Some((verdict, message)) = certificate_warning(loaded, now.timestamp()) {
+                (known.verdict, known.summary) = (verdict, message);
             }
         }
     }
@@ -161,7 +168,7 @@ fn news(
 }
 
 /// Whether the run was an `up` that did not finish.
-fn stopped(run: &RunState) -> bool {
+fn is_unfinished(run: &RunState) -> bool {
     let up = run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
     up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings))
 }
@@ -171,13 +178,13 @@ fn was_reset(run: &RunState) -> bool {
 }
 
 /// Whether a run other than `up` ended unsuccessfully.
-fn disagreed(run: &RunState) -> bool {
+fn failed_check(run: &RunState) -> bool {
     let not_up = run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
     not_up && !matches!(run.ended, Some(Ended::Well | Ended::WithFindings)) && run.ended.is_some()
 }
 
 /// Describes the run's outcome in a few words.
-fn went(run: &RunState) -> String {
+fn describe_outcome(run: &RunState) -> String {
     let Some(started) = &run.started else { return String::new() };
     let total = run.nodes.len();
     let done = |step: Step| run.nodes.iter().filter(|node| node.is_past(step)).count();
@@ -197,7 +204,10 @@ fn went(run: &RunState) -> String {
 }
 
 /// Returns a warning if the local certificates expire soon or are not currently valid.
-pub(crate) fn certificates(loaded: &LoadedCluster, now: Timestamp) -> Option<(Verdict, String)> {
+pub(crate) fn certificate_warning(
+    loaded: &LoadedCluster,
+    now: Timestamp,
+) -> Option<(Verdict, String)> {
     let member = loaded.cluster.members.first()?;
     let rows = inspect_files(&loaded.cluster.tls, member, now.as_second()).ok()?;
     let dates = rows.into_iter().find(|row| row.check == Check::Dates)?;
@@ -210,7 +220,7 @@ pub(crate) fn certificates(loaded: &LoadedCluster, now: Timestamp) -> Option<(Ve
 }
 
 /// Formats a time as `today 16:40`, `yesterday 16:40`, `21 May` or `21 May 2025`.
-fn when(timestamp: Timestamp, now: &Zoned) -> String {
+fn format_relative(timestamp: Timestamp, now: &Zoned) -> String {
     let zone: TimeZone = now.time_zone().clone();
     let timestamp = timestamp.to_zoned(zone);
     let (date, today) = (timestamp.date(), now.date());
@@ -240,7 +250,7 @@ mod tests {
             ("2026-05-21T16:40:00Z", "21 May"),
             ("2025-05-21T16:40:00Z", "21 May 2025"),
         ] {
-            assert_eq!(when(timestamp.parse().unwrap(), &now), message);
+            assert_eq!(format_relative(timestamp.parse().unwrap(), &now), message);
         }
     }
 }

@@ -19,28 +19,28 @@ use signal_hook::{
 use super::{
     find::{LoadedCluster, find},
     lock_file,
-    machines::over_ssh,
+    machines::ssh_connector,
 };
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::{refused, wrong},
+        error::{refusal_error, usage_error},
     },
-    engine::{self, Order, RunConfig, Vault, VaultError},
+    engine::{self, RunCommand, RunConfig, Vault, VaultError},
     event::{Ended, Intent, RunEvent},
     exit::Exit,
     history::{
         known, lock,
-        place::{VARIABLE, state_dir},
+        place::{STATE_DIR_ENV, state_dir},
         run_log::RunLog,
     },
     pki::inspect::SOON,
     plain::{Reporter, ask},
-    ssh::prompt::{Nobody, Prompter},
+    ssh::prompt::{NoPrompter, Prompter},
 };
 
 /// Loads the cluster, and prints its warnings to stderr.
-pub(crate) fn opened(global: &GlobalArgs, target: &Target) -> Result<LoadedCluster> {
+pub(crate) fn load_cluster(global: &GlobalArgs, target: &Target) -> Result<LoadedCluster> {
     let loaded = find(target)?;
     if !global.quiet && !global.json {
         for line in loaded.note.iter().chain(&loaded.warnings) {
@@ -50,40 +50,40 @@ pub(crate) fn opened(global: &GlobalArgs, target: &Target) -> Result<LoadedClust
     Ok(loaded)
 }
 
-pub(crate) fn vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+pub(crate) fn open_vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
     let vault = Vault::open(&loaded.cluster, &loaded.etcd);
     vault.map(Arc::new).map_err(|error| {
         let subject =
             if matches!(error, VaultError::Archive(_)) { "release" } else { "certificates" };
-        wrong(format!("failed to read the {subject}: {error}"))
+        usage_error(format!("failed to read the {subject}: {error}"))
     })
 }
 
-pub(crate) fn planned(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {
-    let vault = vault(loaded)?;
+pub(crate) fn run_config(loaded: &LoadedCluster, intent: Intent) -> Result<RunConfig> {
+    let vault = open_vault(loaded)?;
     let mut config = RunConfig {
         cluster: Arc::clone(&loaded.cluster),
         vault,
         intent,
         practice: loaded.practice,
-        go: false,
-        stays: false,
+        approved: false,
+        keep_open: false,
         request: Arc::default(),
         lock: lock_file::open(loaded)?,
         reviewed: None,
         nonce: String::new(),
-        soon_days: SOON,
-        at_unix: 0,
-        at: String::new(),
+        expiry_warning_days: SOON,
+        started_unix: 0,
+        started_at: String::new(),
     };
-    begins(&mut config, jiff::Timestamp::now());
+    set_start_time(&mut config, jiff::Timestamp::now());
     Ok(config)
 }
 
 /// Sets the run's start time, and derives a unique nonce from it.
-pub(crate) fn begins(config: &mut RunConfig, now: jiff::Timestamp) {
-    config.at = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
-    config.at_unix = now.as_second();
+pub(crate) fn set_start_time(config: &mut RunConfig, now: jiff::Timestamp) {
+    config.started_at = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+    config.started_unix = now.as_second();
     config.nonce = format!("{:x}", now.as_nanosecond());
 }
 
@@ -94,9 +94,9 @@ pub(crate) fn run_plain(
     config: RunConfig,
     accept_new: bool,
 ) -> Result<Exit> {
-    let mut reporter = Reporter::new(io::stdout(), global.manner());
+    let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let ended = run_engine(global, loaded, config, accept_new, &mut reporter)?;
-    reporter.end(ended)?;
+    reporter.finish(ended)?;
     Ok(ended.into())
 }
 
@@ -109,14 +109,14 @@ pub(crate) fn run_engine<W: Write>(
     accept_new: bool,
     reporter: &mut Reporter<W>,
 ) -> Result<Ended> {
-    let mut log = begin_log(loaded, &config)?;
+    let mut log = create_log(loaded, &config)?;
     let prompter: Arc<dyn Prompter> =
-        if global.json { Arc::new(Nobody) } else { Arc::new(ask::OnTerminal) };
+        if global.json { Arc::new(NoPrompter) } else { Arc::new(ask::TerminalPrompter) };
     let replaced = config.request.replace.clone();
-    let connector = over_ssh(loaded, prompter, accept_new).with_replaced(replaced);
-    let must_ask = config.changes() && !config.go;
+    let connector = ssh_connector(loaded, prompter, accept_new).with_replaced(replaced);
+    let must_ask = config.is_mutating() && !config.approved;
     let run = engine::start(config, Arc::new(connector)).wrap_err("failed to start")?;
-    obey_signals(run.orders.clone())?;
+    forward_signals(run.commands.clone())?;
     let mut ended = Ended::Incomplete;
     // On an error, stop the run between two changes, and report the error once it has ended.
     let mut first_error: Result<()> = Ok(());
@@ -124,10 +124,10 @@ pub(crate) fn run_engine<W: Write>(
         let mut result = log
             .write(&event)
             .wrap_err_with(|| format!("failed to write {}", log.path().display()))
-            .and(reporter.tell(&event).wrap_err("failed to write to standard output"));
+            .and(reporter.report(&event).wrap_err("failed to write to standard output"));
         match &event.event {
             RunEvent::Ready if must_ask => {
-                result = result.and(ask_to_go(global, loaded, &run.orders))
+                result = result.and(confirm_start(global, loaded, &run.commands))
             }
             RunEvent::RunEnded { ended: outcome } => {
                 ended = *outcome;
@@ -137,35 +137,39 @@ pub(crate) fn run_engine<W: Write>(
         }
         if result.is_err() && first_error.is_ok() {
             // The send fails if the run has already ended.
-            let _ = run.orders.send(Order::Stop { at_once: false });
+            let _ = run.commands.send(RunCommand::Stop { at_once: false });
             first_error = result;
         }
     }
     run.join();
-    ask::show_typing_again();
+    ask::restore_echo();
     first_error.map(|()| ended)
 }
 
 /// Records the cluster as known, locks it if the run makes changes, and creates the run log.
-pub(crate) fn begin_log(loaded: &LoadedCluster, config: &RunConfig) -> Result<RunLog> {
+pub(crate) fn create_log(loaded: &LoadedCluster, config: &RunConfig) -> Result<RunLog> {
     let name = &loaded.cluster.name;
     let state_path = || state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
     known::remember(name, &loaded.file).wrap_err_with(|| {
         format!(
-            "failed to save the cluster in {}; use {VARIABLE} to choose another folder",
+            "failed to save the cluster in {}; use {STATE_DIR_ENV} to choose another folder",
             state_path()
         )
     })?;
     // Read-only runs need no lock.
-    let run_lock = config.changes().then(|| lock::alone(name)).transpose();
-    let run_lock = run_lock.map_err(|error| refused(error.to_string()))?;
-    RunLog::begin(name, &config.at, run_lock).wrap_err("failed to create the log")
+    let run_lock = config.is_mutating().then(|| lock::acquire(name)).transpose();
+    let run_lock = run_lock.map_err(|error| refusal_error(error.to_string()))?;
+    RunLog::create(name, &config.started_at, run_lock).wrap_err("failed to create the log")
 }
 
 /// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run.
-fn ask_to_go(global: &GlobalArgs, loaded: &LoadedCluster, commands: &Sender<Order>) -> Result<()> {
+fn confirm_start(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+    commands: &Sender<RunCommand>,
+) -> Result<()> {
     if global.json || !io::stdin().is_terminal() {
-        return Err(refused(format!(
+        return Err(refusal_error(format!(
             "nothing was changed: there is no terminal to ask whether to start; review `quorate \
              plan {}`, then use --yes",
             loaded.cluster.name
@@ -178,7 +182,7 @@ fn ask_to_go(global: &GlobalArgs, loaded: &LoadedCluster, commands: &Sender<Orde
     let commands = commands.clone();
     thread::Builder::new().name("go".to_owned()).spawn(move || {
         let go = ask::line(&text).is_some_and(|answer| answer.trim() == "go");
-        let command = if go { Order::Go } else { Order::Stop { at_once: false } };
+        let command = if go { RunCommand::Go } else { RunCommand::Stop { at_once: false } };
         // The send fails if the run has already ended.
         let _ = commands.send(command);
     })?;
@@ -187,7 +191,7 @@ fn ask_to_go(global: &GlobalArgs, loaded: &LoadedCluster, commands: &Sender<Orde
 
 /// The first Ctrl-C stops the run between two changes. A second one, SIGTERM or SIGHUP stops it
 /// immediately.
-fn obey_signals(commands: Sender<Order>) -> Result<()> {
+fn forward_signals(commands: Sender<RunCommand>) -> Result<()> {
     let mut signals =
         Signals::new([SIGINT, SIGTERM, SIGHUP]).wrap_err("failed to handle signals")?;
     let signaled = AtomicBool::new(false);
@@ -195,7 +199,7 @@ fn obey_signals(commands: Sender<Order>) -> Result<()> {
         for signal in signals.forever() {
             let repeated = signaled.swap(true, Ordering::SeqCst);
             let at_once = repeated || signal != SIGINT;
-            if commands.send(Order::Stop { at_once }).is_err() {
+            if commands.send(RunCommand::Stop { at_once }).is_err() {
                 return;
             }
         }

@@ -9,11 +9,11 @@ use color_eyre::eyre::Result;
 
 use super::find::LoadedCluster;
 use crate::{
-    cli::error::wrong,
+    cli::error::usage_error,
     cluster::Digest,
     engine::config::LockFile,
     event::observation::KnownMember,
-    history::cluster_lock::{self, ClusterLock, Locked},
+    history::cluster_lock::{self, ClusterLock, LockedMember},
     steps::reconcile::{FileVersion, KnownCluster},
 };
 
@@ -28,10 +28,10 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
         return Ok(None);
     }
     let lock = cluster_lock::read(&loaded.file).map_err(|error| {
-        wrong(format!(
+        usage_error(format!(
             "{} cannot be read: {error}; restore it from a backup, or delete it if the cluster does \
              not exist",
-            cluster_lock::place(&loaded.file).display()
+            cluster_lock::lock_path(&loaded.file).display()
         ))
     })?;
     Ok(Some(Arc::new(StoredLock { cluster_file: loaded.file.clone(), content: Mutex::new(lock) })))
@@ -39,12 +39,12 @@ pub(crate) fn open(loaded: &LoadedCluster) -> Result<Option<Arc<dyn LockFile>>> 
 
 impl LockFile for StoredLock {
     fn path(&self) -> PathBuf {
-        cluster_lock::place(&self.cluster_file)
+        cluster_lock::lock_path(&self.cluster_file)
     }
 
     fn read(&self) -> Option<KnownCluster> {
         let lock = self.content.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        let member = |Locked { name, id, peer_urls, learner }| KnownMember {
+        let member = |LockedMember { name, id, peer_urls, learner }| KnownMember {
             id,
             name,
             peer_urls,
@@ -64,7 +64,7 @@ impl LockFile for StoredLock {
         let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
         let index = known.as_ref().and_then(|known| known.index);
         let mut new = known.map(|known| {
-            let member = |KnownMember { name, id, peer_urls, learner, .. }| Locked {
+            let member = |KnownMember { name, id, peer_urls, learner, .. }| LockedMember {
                 name,
                 id,
                 peer_urls,

@@ -15,14 +15,14 @@ use super::find::LoadedCluster;
 use crate::{
     cli::{
         args::GlobalArgs,
-        error::{refused, wrong},
+        error::{refusal_error, usage_error},
     },
     cluster::{MemberName, etcd::Source},
     engine::connector::ssh::SshConnector,
     pki::Verdict,
     plain::{ask, lines::Paint},
     practice::{self, Options},
-    ssh::{prompt::Prompter, ssh_config::in_home},
+    ssh::{prompt::Prompter, ssh_config::expand_tilde},
 };
 
 /// Progress of the process that builds the machines, as JSON lines.
@@ -41,50 +41,57 @@ pub(crate) fn switched_off(loaded: &LoadedCluster) -> Vec<MemberName> {
 }
 
 /// Starts a practice cluster's machines if all of them are switched off.
-pub(crate) fn switched_on(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<()> {
-    let Some(options) = all_off(loaded) else { return Ok(()) };
-    say(global, "The practice machines are switched off. Starting them.")?;
+pub(crate) fn start_if_off(global: &GlobalArgs, loaded: &LoadedCluster) -> Result<()> {
+    let Some(options) = options_if_all_off(loaded) else { return Ok(()) };
+    print_note(global, "The practice machines are switched off. Starting them.")?;
     if !practice::needs_root() {
-        return machines_up(global, &options).map(drop);
+        return start_with_progress(global, &options).map(drop);
     }
-    let mut sudo = as_root(&options, global.quiet)?;
-    sudo.args(["practice", "up", "--quiet"]).args(words(&options));
+    let mut sudo = sudo_command(&options, global.quiet)?;
+    sudo.args(["practice", "up", "--quiet"]).args(to_args(&options));
     let started = sudo.status().wrap_err("failed to start sudo")?;
-    if started.success() { Ok(()) } else { Err(refused("the practice machines did not start")) }
+    if started.success() {
+        Ok(())
+    } else {
+        Err(refusal_error("the practice machines did not start"))
+    }
 }
 
 /// Returns the options that restart a practice cluster's machines, if all are switched off.
-pub(crate) fn all_off(loaded: &LoadedCluster) -> Option<Options> {
+pub(crate) fn options_if_all_off(loaded: &LoadedCluster) -> Option<Options> {
     let dir = loaded.file.parent()?.to_owned();
     let off = switched_off(loaded).len() == loaded.cluster.members.len();
     off.then(|| Options { dir, ..Options::default() })
 }
 
 /// Returns the command that restarts the machines, in backticks for use in a message.
-pub(crate) fn start_again(loaded: &LoadedCluster) -> String {
-    let dir = loaded.elsewhere().map(|dir| format!(" --dir {}", dir.display()));
+pub(crate) fn restart_command(loaded: &LoadedCluster) -> String {
+    let dir = loaded.custom_practice_dir().map(|dir| format!(" --dir {}", dir.display()));
     format!("`quorate practice up{}`", dir.unwrap_or_default())
 }
 
 /// Creates an SSH connector whose errors identify practice machines that are switched off.
-pub(crate) fn over_ssh(
+pub(crate) fn ssh_connector(
     loaded: &LoadedCluster,
     prompter: Arc<dyn Prompter>,
     accept_new: bool,
 ) -> SshConnector {
     let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
-    connector.with_off(switched_off(loaded), start_again(loaded))
+    connector.with_powered_off(switched_off(loaded), restart_command(loaded))
 }
 
 /// Starts the machines, and shows a progress bar or progress lines.
-pub(crate) fn machines_up(global: &GlobalArgs, options: &Options) -> Result<practice::Up> {
-    let bar = bar(global);
+pub(crate) fn start_with_progress(
+    global: &GlobalArgs,
+    options: &Options,
+) -> Result<practice::RunningLab> {
+    let bar = progress_bar(global);
     let mut last_decile = None;
-    let up = machines(global, options, &mut |percent, activity| {
+    let up = start_machines(global, options, &mut |percent, activity| {
         // Without a progress bar, print a line every 10%.
         if bar.is_hidden() && last_decile != Some(percent / 10) {
             // Keep building even if stderr is closed.
-            let _ = say(global, &format!("{percent:3} %  {activity}"));
+            let _ = print_note(global, &format!("{percent:3} %  {activity}"));
             last_decile = Some(percent / 10);
         }
         bar.set_position(percent.into());
@@ -95,33 +102,33 @@ pub(crate) fn machines_up(global: &GlobalArgs, options: &Options) -> Result<prac
 }
 
 /// Checks this computer, offers to install missing packages, and builds and boots the machines.
-pub(crate) fn machines(
+pub(crate) fn start_machines(
     global: &GlobalArgs,
     options: &Options,
     on_progress: &mut dyn FnMut(u8, String),
-) -> Result<practice::Up> {
-    let paint = Paint(global.manner().colour);
+) -> Result<practice::RunningLab> {
+    let paint = Paint(global.output_options().color);
     for check in practice::check(options) {
-        let message = format!("{}: {}", check.what, check.says);
+        let message = format!("{}: {}", check.label, check.message);
         match check.verdict {
             // Missing packages are handled below, and this process is already root.
-            Verdict::Look if !matches!(check.what, "packages" | "root") => {
-                say(global, &format!("{} {message}; {}", paint.look("!"), check.way_out))?;
+            Verdict::Look if !matches!(check.label, "packages" | "root") => {
+                print_note(global, &format!("{} {message}; {}", paint.yellow("!"), check.remedy))?;
             }
-            Verdict::Wrong => return Err(refused(format!("{message}; {}", check.way_out))),
+            Verdict::Wrong => return Err(refusal_error(format!("{message}; {}", check.remedy))),
             Verdict::Ok | Verdict::Look => {}
         }
     }
     let missing = practice::missing_tools();
     if !missing.is_empty() {
         for tool in &missing {
-            say(global, &format!("missing: {} ({})", tool.name, tool.what_for))?;
+            print_note(global, &format!("missing: {} ({})", tool.name, tool.purpose))?;
         }
         let agreed = global.yes
             || ask::line("Install them with apt-get? (yes or no) ")
                 .is_some_and(|answer| answer.trim() == "yes");
         if !agreed {
-            return Err(refused(
+            return Err(refusal_error(
                 "the practice machines need these packages; install them, or use \
                                 --yes",
             ));
@@ -130,11 +137,12 @@ pub(crate) fn machines(
         on_progress(0, format!("installing {} on this computer", names.join(", ")));
         practice::install(&missing).wrap_err("failed to install the packages")?;
     }
-    let up = practice::up(options, &mut |progress| on_progress(progress.percent, progress.doing));
+    let up =
+        practice::up(options, &mut |progress| on_progress(progress.percent, progress.activity));
     up.wrap_err("failed to start the machines")
 }
 
-fn bar(global: &GlobalArgs) -> ProgressBar {
+fn progress_bar(global: &GlobalArgs) -> ProgressBar {
     if global.quiet || global.json || global.plain || !io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
@@ -148,9 +156,9 @@ fn bar(global: &GlobalArgs) -> ProgressBar {
 
 /// Explains why root is needed, and builds a command that runs quorate through sudo. sudo prompts
 /// on the terminal itself, so quorate never sees the password.
-pub(crate) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
+pub(crate) fn sudo_command(options: &Options, quiet: bool) -> Result<Command> {
     if !quiet {
-        announce(options)?;
+        print_privileged_commands(options)?;
     }
     let program = std::env::current_exe().wrap_err("failed to find the quorate program")?;
     let mut sudo = Command::new("sudo");
@@ -159,7 +167,7 @@ pub(crate) fn as_root(options: &Options, quiet: bool) -> Result<Command> {
 }
 
 /// Lists the privileged commands, before sudo asks for a password.
-fn announce(options: &Options) -> Result<()> {
+fn print_privileged_commands(options: &Options) -> Result<()> {
     let mut out = io::stderr();
     writeln!(
         out,
@@ -175,7 +183,7 @@ fn announce(options: &Options) -> Result<()> {
 }
 
 /// Converts the options back to command-line arguments.
-pub(crate) fn words(options: &Options) -> Vec<OsString> {
+pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
     let mut args: Vec<OsString> = vec!["--dir".into(), options.dir.clone().into()];
     let mut add = |name: &str, value: Option<String>| {
         if let Some(value) = value {
@@ -199,18 +207,18 @@ pub(crate) fn words(options: &Options) -> Vec<OsString> {
 }
 
 /// Makes a local release folder absolute, and checks that it exists.
-pub(crate) fn releases(source: Source) -> Result<Source> {
+pub(crate) fn resolve_source(source: Source) -> Result<Source> {
     let Source::Folder(path) = source else { return Ok(source) };
-    match in_home(&path.to_string_lossy()).canonicalize() {
+    match expand_tilde(&path.to_string_lossy()).canonicalize() {
         Ok(folder) if folder.is_dir() => Ok(Source::Folder(folder)),
-        _ => Err(wrong(format!(
+        _ => Err(usage_error(format!(
             "there is no folder {} with releases of etcd on this computer",
             path.display()
         ))),
     }
 }
 
-pub(crate) fn say(global: &GlobalArgs, text: &str) -> Result<()> {
+pub(crate) fn print_note(global: &GlobalArgs, text: &str) -> Result<()> {
     if !global.quiet {
         writeln!(io::stderr(), "{text}")?;
     }

@@ -146,6 +146,6 @@ pub enum Problem {
 }
 
 /// Creates an error for `problem` at `line`.
-pub(super) fn bad(line: usize, problem: Problem) -> FileError {
+pub(super) fn error_at(line: usize, problem: Problem) -> FileError {
     FileError { line: Some(line), problem }
 }

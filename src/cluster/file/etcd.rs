@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Places,
-    error::{FileError, Problem, bad},
+    BaseDirs,
+    error::{FileError, Problem, error_at},
     table::{Located, Table},
 };
 use crate::cluster::{
@@ -16,7 +16,7 @@ use crate::cluster::{
 pub(crate) const DATA_DIR: &str = "/var/lib/etcd";
 
 /// Flags that quorate sets itself, each with a hint for the error message.
-const OWN: [(&str, &str); 19] = [
+const MANAGED_FLAGS: [(&str, &str); 19] = [
     ("name", "use name in [[members]]"),
     ("data-dir", "use data_dir in [etcd]"),
     ("listen-peer-urls", "it follows from address in [[members]]"),
@@ -39,7 +39,7 @@ const OWN: [(&str, &str); 19] = [
 ];
 
 /// Flags that would hide a member's state from quorate, with the reason.
-const UNSUPPORTED: [(&str, &str); 2] = [
+const UNSUPPORTED_FLAGS: [(&str, &str); 2] = [
     (
         "wal-dir",
         "is not supported: quorate looks for the WAL in the data directory; put data_dir on the \
@@ -62,27 +62,27 @@ pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
     };
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+@".contains(c);
     if let Some(ch) = value.chars().find(|c| !plain(*c)) {
-        return Err(bad(line, Problem::DataDirChar { text: value, ch }));
+        return Err(error_at(line, Problem::DataDirChar { text: value, ch }));
     }
     let whole = value.strip_prefix('/').is_some_and(|rest| {
         rest.trim_end_matches('/').split('/').all(|part| !matches!(part, "" | "." | ".."))
     });
     if !whole {
-        return Err(bad(line, Problem::DataDir(value)));
+        return Err(error_at(line, Problem::DataDir(value)));
     }
     Ok(value.trim_end_matches('/').to_owned())
 }
 
 pub(super) fn version(etcd: &Table<'_>) -> Result<Option<EtcdVersion>, FileError> {
     let Some(Located { value: text, line }) = etcd.text("version")? else { return Ok(None) };
-    release(&text).map(Some).map_err(|error| bad(line, Problem::Release(error)))
+    release(&text).map(Some).map_err(|error| error_at(line, Problem::Release(error)))
 }
 
-pub(super) fn source(etcd: &Table<'_>, places: &Places<'_>) -> Result<Source, FileError> {
+pub(super) fn source(etcd: &Table<'_>, places: &BaseDirs<'_>) -> Result<Source, FileError> {
     let Some(Located { value: text, line }) = etcd.text("source")? else {
         return Ok(Source::Upstream);
     };
-    match text.parse().map_err(|error| bad(line, Problem::Source(error)))? {
+    match text.parse().map_err(|error| error_at(line, Problem::Source(error)))? {
         Source::Folder(_) => {
             let folder = etcd.path("source", places.dir, places.home)?;
             Ok(folder.map_or(Source::Upstream, Source::Folder))
@@ -101,23 +101,23 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
         // Users also paste flags from a command line, or variables from an environment file.
         let flag = key.trim_start_matches('-').to_ascii_lowercase().replace('_', "-");
         let flag = flag.strip_prefix("etcd-").unwrap_or(&flag).to_owned();
-        if let Some((_, instead)) = OWN.iter().find(|(own, _)| *own == flag) {
-            return Err(bad(line, Problem::OwnSetting { key, instead }));
+        if let Some((_, instead)) = MANAGED_FLAGS.iter().find(|(own, _)| *own == flag) {
+            return Err(error_at(line, Problem::OwnSetting { key, instead }));
         }
-        if let Some((_, why)) = UNSUPPORTED.iter().find(|(name, _)| *name == flag) {
-            return Err(bad(line, Problem::Setting { key, why }));
+        if let Some((_, why)) = UNSUPPORTED_FLAGS.iter().find(|(name, _)| *name == flag) {
+            return Err(error_at(line, Problem::Setting { key, why }));
         }
         let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if flag.is_empty() || !flag.chars().all(letters) {
-            return Err(bad(line, Problem::Setting { key, why: "is not a flag of etcd" }));
+            return Err(error_at(line, Problem::Setting { key, why: "is not a flag of etcd" }));
         }
         if value.chars().any(|c| c.is_control() || "\"'\\$`".contains(c)) {
             let why = "has a value with a quote, a backslash, '$' or a control character, which \
                        systemd would change";
-            return Err(bad(line, Problem::Setting { key, why }));
+            return Err(error_at(line, Problem::Setting { key, why }));
         }
         if settings.insert(flag.clone(), value).is_some() {
-            return Err(bad(line, Problem::Setting { key, why: "is set twice" }));
+            return Err(error_at(line, Problem::Setting { key, why: "is set twice" }));
         }
     }
     debug_assert!(settings.keys().all(|flag| variable(flag).starts_with("ETCD_")));

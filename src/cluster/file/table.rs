@@ -13,7 +13,7 @@ use toml::{
     de::{DeTable, DeValue},
 };
 
-use super::error::{FileError, Problem, bad};
+use super::error::{FileError, Problem, error_at};
 use crate::cluster::{Address, member::check_ssh_name, name::NameError};
 
 /// A value and the line it is on.
@@ -25,9 +25,9 @@ pub(super) struct Located<T> {
 /// A TOML table, with its name for error messages and the source text for line numbers.
 pub(super) struct Table<'a> {
     text: &'a str,
-    place: &'static str,
+    location: &'static str,
     line: Option<usize>,
-    rows: &'a DeTable<'a>,
+    entries: &'a DeTable<'a>,
 }
 
 /// Parses the TOML syntax without validating the values.
@@ -44,11 +44,11 @@ fn line_at(text: &str, span: &Range<usize>) -> usize {
 
 impl<'a> Table<'a> {
     pub(super) fn root(text: &'a str, rows: &'a DeTable<'a>) -> Self {
-        Self { text, place: "at the top level", line: None, rows }
+        Self { text, location: "at the top level", line: None, entries: rows }
     }
 
     fn get(&self, key: &str) -> Option<&'a Spanned<DeValue<'a>>> {
-        self.rows.get(key)
+        self.entries.get(key)
     }
 
     /// The line of the key's value, or of the table if the key is missing.
@@ -62,7 +62,7 @@ impl<'a> Table<'a> {
         known: &'static [&'static str],
     ) -> Result<(), FileError> {
         let unknown = self
-            .rows
+            .entries
             .keys()
             .filter(|key| !known.contains(&key.get_ref().as_ref()))
             .min_by_key(|key| key.span().start);
@@ -75,8 +75,8 @@ impl<'a> Table<'a> {
             .filter(|(distance, word)| *distance <= word.len().div_ceil(3))
             .min()
             .map(|(_, word)| word);
-        let problem = Problem::UnknownKey { key, place: self.place, nearest, known };
-        Err(bad(line_at(self.text, &unknown.span()), problem))
+        let problem = Problem::UnknownKey { key, place: self.location, nearest, known };
+        Err(error_at(line_at(self.text, &unknown.span()), problem))
     }
 
     /// Reads a required key with `getter`.
@@ -87,7 +87,7 @@ impl<'a> Table<'a> {
     ) -> Result<T, FileError> {
         getter(self, key)?.ok_or_else(|| FileError {
             line: self.line,
-            problem: Problem::Missing { key, place: self.place, example: example(key) },
+            problem: Problem::Missing { key, place: self.location, example: example(key) },
         })
     }
 
@@ -102,7 +102,10 @@ impl<'a> Table<'a> {
         let line = line_at(self.text, &found.span());
         let Some(value) = convert(found.get_ref()) else {
             let found = type_name(found.get_ref());
-            return Err(bad(line, Problem::WrongType { key, place: self.place, found, wanted }));
+            return Err(error_at(
+                line,
+                Problem::WrongType { key, place: self.location, found, wanted },
+            ));
         };
         Ok(Some(Located { value, line }))
     }
@@ -144,7 +147,7 @@ impl<'a> Table<'a> {
 
     /// Returns all keys with their values as strings. Accepts only strings, numbers and booleans.
     pub(super) fn scalars(&self) -> Result<Vec<Located<(String, String)>>, FileError> {
-        let mut rows: Vec<_> = self.rows.iter().collect();
+        let mut rows: Vec<_> = self.entries.iter().collect();
         rows.sort_by_key(|(key, _)| key.span().start);
         let read = rows.into_iter().map(|(key, found)| {
             let line = line_at(self.text, &key.span());
@@ -159,7 +162,7 @@ impl<'a> Table<'a> {
                 DeValue::Float(number) => number.to_string(),
                 other => {
                     let found = type_name(other);
-                    return Err(bad(line, Problem::SettingType { key, found }));
+                    return Err(error_at(line, Problem::SettingType { key, found }));
                 }
             };
             Ok(Located { value: (key, value), line })
@@ -168,7 +171,7 @@ impl<'a> Table<'a> {
     }
 
     fn child(&self, rows: &'a DeTable<'a>, place: &'static str, line: usize) -> Self {
-        Table { text: self.text, place, line: Some(line), rows }
+        Table { text: self.text, location: place, line: Some(line), entries: rows }
     }
 
     /// Reads and validates a required name or token.
@@ -180,13 +183,13 @@ impl<'a> Table<'a> {
         let Located { value: text, line } = self.required(key, Self::text)?;
         match text.parse() {
             Ok(value) => Ok(Located { value, line }),
-            Err(why) => Err(bad(line, Problem::Name { what, text, why })),
+            Err(why) => Err(error_at(line, Problem::Name { what, text, why })),
         }
     }
 
     pub(super) fn address(&self) -> Result<Located<Address>, FileError> {
         let Located { value, line } = self.required("address", Self::text)?;
-        let value = value.parse().map_err(|why| bad(line, Problem::Address(why)))?;
+        let value = value.parse().map_err(|why| error_at(line, Problem::Address(why)))?;
         Ok(Located { value, line })
     }
 
@@ -206,14 +209,14 @@ impl<'a> Table<'a> {
         };
         match why {
             Ok(()) => Ok(Some(text)),
-            Err(why) => Err(bad(line, Problem::Word { what, text, why })),
+            Err(why) => Err(error_at(line, Problem::Word { what, text, why })),
         }
     }
 
     pub(super) fn port(&self, key: &'static str) -> Result<Option<u16>, FileError> {
         let Some(Located { value, line }) = self.integer(key)? else { return Ok(None) };
         let port = u16::try_from(value).ok().filter(|port| *port > 0);
-        port.map(Some).ok_or_else(|| bad(line, Problem::Port(value)))
+        port.map(Some).ok_or_else(|| error_at(line, Problem::Port(value)))
     }
 
     /// Reads a local path, resolving `~/` against `home` and a relative path against `dir`.
@@ -238,7 +241,7 @@ impl<'a> Table<'a> {
         } else {
             return Ok(Some(dir.join(text)));
         };
-        Err(bad(line, Problem::Path { text, why }))
+        Err(error_at(line, Problem::Path { text, why }))
     }
 }
 

@@ -14,7 +14,7 @@ pub(crate) fn lab() -> Cluster {
 
 const SAMPLE: &str = include_str!("../../../assets/cluster.toml");
 
-fn refusal(text: &str) -> String {
+fn error_message(text: &str) -> String {
     read(text, Path::new("/lab"), Some(Path::new("/home/kim"))).unwrap_err().to_string()
 }
 
@@ -173,17 +173,17 @@ fn says_the_line_what_is_wrong_and_what_would_be_right() {
     ];
     for (from, to, want) in cases {
         assert!(SAMPLE.contains(from), "{from}");
-        assert_eq!(refusal(&SAMPLE.replacen(from, to, 1)), want);
+        assert_eq!(error_message(&SAMPLE.replacen(from, to, 1)), want);
     }
 }
 
 #[test]
 fn no_members_is_refused_with_the_way_out() {
     let (head, _) = SAMPLE.split_once("[[members]]").unwrap();
-    assert!(refusal(head).starts_with("members is missing at the top level; "));
+    assert!(error_message(head).starts_with("members is missing at the top level; "));
     let none = head.replacen("version = 1", "version = 1\nmembers = []", 1);
     assert_eq!(
-        refusal(&none),
+        error_message(&none),
         "line 4: no members; add at least three [[members]] tables, or better five"
     );
 }
@@ -238,7 +238,7 @@ fn name() -> impl Strategy<Value = String> {
     "[a-z0-9]([a-z0-9-]{0,12}[a-z0-9])?"
 }
 
-fn login_of() -> impl Strategy<Value = Login> {
+fn any_login() -> impl Strategy<Value = Login> {
     let path =
         || proptest::option::of("/[a-zäß \"'\\\\{}=#]{1,12}").prop_map(|p| p.map(Into::into));
     (
@@ -255,8 +255,8 @@ fn login_of() -> impl Strategy<Value = Login> {
         })
 }
 
-fn member_of(host: u8) -> impl Strategy<Value = Member> {
-    (name(), any::<bool>(), login_of(), proptest::option::of("[a-z][a-z0-9.:-]{0,12}")).prop_map(
+fn any_member(host: u8) -> impl Strategy<Value = Member> {
+    (name(), any::<bool>(), any_login(), proptest::option::of("[a-z][a-z0-9.:-]{0,12}")).prop_map(
         move |(name, v6, login, ssh_host)| {
             let address = if v6 { format!("2001:db8::{host}") } else { format!("10.0.0.{host}") };
             let name = format!("n{host}-{name}").parse::<MemberName>().unwrap();
@@ -270,10 +270,10 @@ proptest! {
     fn what_is_written_reads_back_equal(
         name in name(),
         token in "[A-Za-z0-9._-]{1,20}",
-        login in login_of(),
+        login in any_login(),
         files in ["/[ -~]{1,20}", "/[ -~ä]{1,20}", "/[a-z]{1,9}/\\{member\\}[.]pem"],
         data_dir in "/[a-z0-9_-]{1,9}",
-        members in (1_u8..8).prop_flat_map(|n| (1..=n).map(member_of).collect::<Vec<_>>()),
+        members in (1_u8..8).prop_flat_map(|n| (1..=n).map(any_member).collect::<Vec<_>>()),
     ) {
         let [ca, cert, key] = files.map(std::path::PathBuf::from);
         let cluster = Cluster {

@@ -4,64 +4,67 @@ use std::time::{Duration, Instant};
 
 use super::Coordinator;
 use crate::{
-    engine::{command::Order, scheduler::manual_step},
+    engine::{command::RunCommand, scheduler::manual_step},
     event::RunEvent,
 };
 
 impl Coordinator {
-    pub(super) fn handle_order(&mut self, command: Order) {
+    pub(super) fn handle_command(&mut self, command: RunCommand) {
         match command {
-            Order::Go => {
+            RunCommand::Go => {
                 self.run.let_all_run(&self.config);
-                self.went();
+                self.emit_approval();
             }
-            Order::RunUntil { nodes, step } => {
+            RunCommand::RunUntil { nodes, step } => {
                 self.run.run_until.extend(nodes.into_iter().map(|node| (node, step)));
-                self.went();
+                self.emit_approval();
             }
-            Order::Watch { nodes, step } => {
+            RunCommand::Watch { nodes, step } => {
                 let events = self.run.watch_manual_step(&nodes, step);
-                self.tell_all(events);
-                self.next_check = Some(Instant::now() + manual_step::EVERY);
+                self.emit_all(events);
+                self.next_check = Some(Instant::now() + manual_step::POLL_INTERVAL);
             }
-            Order::LookAgain { soon } => {
-                let due = Instant::now() + if soon { manual_step::SOON } else { Duration::ZERO };
+            RunCommand::Recheck { delayed: soon } => {
+                let due =
+                    Instant::now() + if soon { manual_step::RECHECK_DELAY } else { Duration::ZERO };
                 // Continuous typing must not postpone the next check.
                 self.next_check = self.next_check.map(|scheduled| scheduled.min(due));
             }
-            Order::Unwatch => self.run.end_manual_steps(),
-            Order::Undo { node, step } => {
-                if self.run.take_back(&self.config, &node, step) {
-                    self.went();
+            RunCommand::Unwatch => self.run.end_manual_steps(),
+            RunCommand::Undo { node, step } => {
+                if self.run.begin_undo(&self.config, &node, step) {
+                    self.emit_approval();
                     self.next_check.get_or_insert_with(Instant::now);
-                    self.tell(RunEvent::UndoStarted { node, step });
+                    self.emit(RunEvent::UndoStarted { node, step });
                 }
             }
-            Order::Hinted { node, task, hint } => self.tell(RunEvent::Hinted { node, task, hint }),
-            Order::Overheard(finding) => self.tell(RunEvent::Overheard { finding }),
-            Order::Retry(node) => self.retry(node, None),
-            Order::Remedy { node, remedy } => self.retry(node, Some(remedy)),
-            Order::Mark(text) => self.tell(RunEvent::Marked { text }),
-            Order::Looked(view) => self.tell(RunEvent::Looked(view)),
-            Order::Drill(step) => self.drill(step),
-            Order::Leave => {
+            RunCommand::RecordHint { node, task, hint } => {
+                self.emit(RunEvent::Hinted { node, task, hint })
+            }
+            RunCommand::RecordShellFinding(finding) => self.emit(RunEvent::Overheard { finding }),
+            RunCommand::Retry(node) => self.retry(node, None),
+            RunCommand::Remedy { node, remedy } => self.retry(node, Some(remedy)),
+            RunCommand::Bookmark(text) => self.emit(RunEvent::Marked { text }),
+            RunCommand::RecordView(view) => self.emit(RunEvent::Looked(view)),
+            RunCommand::Drill(step) => self.drill(step),
+            RunCommand::Leave => {
                 self.leaving = true;
                 self.run.stopping |= self.verdict.is_none();
                 self.end_drill();
             }
             // The run has already finished.
-            Order::Stop { .. } if self.verdict.is_some() => {}
-            Order::Stop { at_once } => {
+            RunCommand::Stop { .. } if self.verdict.is_some() => {}
+            RunCommand::Stop { at_once } => {
                 self.run.stopping = true;
-                self.tell(RunEvent::StopAsked { at_once });
+                self.emit(RunEvent::StopAsked { at_once });
             }
         }
     }
 
     /// Emits the user's approval to change machines, at most once.
-    fn went(&mut self) {
+    fn emit_approval(&mut self) {
         if !self.state.went {
-            self.tell(RunEvent::Went);
+            self.emit(RunEvent::Went);
         }
     }
 }

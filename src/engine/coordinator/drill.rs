@@ -11,43 +11,43 @@ use crate::{
     engine::{
         command::DrillStep,
         drill::Clients,
-        job::{Done, Job},
+        job::{Job, JobResult},
     },
     event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
     steps::{
         training::{
             drill,
-            drill::{May, may_stop},
+            drill::{StopPermission, may_stop},
         },
         verify,
     },
 };
 
 /// The clients run for this many pulses (100 ms each) before the first member is stopped.
-const WARM: u64 = 10;
+const WARMUP_PULSES: u64 = 10;
 /// How long a restarted member may take to catch up.
-const CATCH_UP: Duration = Duration::from_mins(1);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_mins(1);
 /// How often to retry starting a member after a failure or a lost connection.
-const TRIES: u32 = 10;
+const MAX_RETRIES: u32 = 10;
 
 /// The state of a running drill.
 pub(super) struct Drill {
     clients: Clients,
     /// The member to stop once the clients have warmed up.
-    wanted: Option<MemberName>,
+    pending_stop: Option<MemberName>,
     pulses: u64,
     /// For each node with a job in progress: whether the job is a start, and its retry count.
-    acting: BTreeMap<MemberName, (bool, u32)>,
+    in_flight: BTreeMap<MemberName, (bool, u32)>,
     stopped: BTreeSet<MemberName>,
     /// Members to restart as soon as their stop completes.
-    returning: BTreeSet<MemberName>,
+    pending_restart: BTreeSet<MemberName>,
     /// Restarted members that have not caught up yet.
-    behind: BTreeSet<MemberName>,
+    lagging: BTreeSet<MemberName>,
     /// The member restarted last. The writes are read back through it.
-    last: MemberName,
+    last_restarted: MemberName,
     /// The deadline for members to catch up, set once the drill is asked to end.
-    ending: Option<Instant>,
-    proving: bool,
+    end_deadline: Option<Instant>,
+    verifying: bool,
 }
 
 impl Coordinator {
@@ -56,16 +56,16 @@ impl Coordinator {
         match step {
             DrillStep::Stop { node, typed } => {
                 if let Err(says) = self.stop_member(&node, typed.as_deref()) {
-                    self.drilled(Drilled::Refused { says });
+                    self.emit_drill_event(Drilled::Refused { says });
                 }
             }
-            DrillStep::Back => self.bring_back(),
+            DrillStep::RestartAll => self.restart_stopped(),
             DrillStep::End => self.end_drill(),
         }
     }
 
-    fn drilled(&mut self, event: Drilled) {
-        self.tell(RunEvent::Drill { what: event });
+    fn emit_drill_event(&mut self, event: Drilled) {
+        self.emit(RunEvent::Drill { what: event });
     }
 
     fn stop_member(&mut self, node: &MemberName, typed: Option<&str>) -> Result<(), String> {
@@ -76,25 +76,25 @@ impl Coordinator {
         }
         let total = self.config.cluster.members.len();
         let down = self.drill.as_ref().map_or(0, |d| {
-            let stopping = d.acting.keys().filter(|n| !d.stopped.contains(n)).count();
-            d.stopped.len() + stopping + usize::from(d.wanted.is_some())
+            let stopping = d.in_flight.keys().filter(|n| !d.stopped.contains(n)).count();
+            d.stopped.len() + stopping + usize::from(d.pending_stop.is_some())
         });
         let busy = self.drill.as_ref().is_some_and(|d| {
-            d.ending.is_some() || d.stopped.contains(node) || d.acting.contains_key(node)
+            d.end_deadline.is_some() || d.stopped.contains(node) || d.in_flight.contains_key(node)
         });
         if busy || self.config.cluster.member(node).is_none() {
             return Err(format!("{node} is not running."));
         }
         match may_stop(total, down, self.config.practice) {
-            May::Safe => {}
-            May::Typed if typed == Some(node.as_str()) => {}
-            May::Typed => {
+            StopPermission::Safe => {}
+            StopPermission::NeedsConfirmation if typed == Some(node.as_str()) => {}
+            StopPermission::NeedsConfirmation => {
                 return Err(format!(
                     "This would leave no quorum. Type {node} to stop it \
                                               anyway."
                 ));
             }
-            May::Never => {
+            StopPermission::Forbidden => {
                 return Err("Not on live machines: stopping one more would leave no \
                                       quorum."
                     .to_owned());
@@ -103,11 +103,11 @@ impl Coordinator {
         if self.drill.is_none() {
             self.begin_drill(node)?;
         }
-        let warm = self.drill.as_ref().is_some_and(|d| d.pulses >= WARM);
+        let warm = self.drill.as_ref().is_some_and(|d| d.pulses >= WARMUP_PULSES);
         if warm {
-            self.cut_off(node);
+            self.send_stop(node);
         } else if let Some(drill) = &mut self.drill {
-            drill.wanted = Some(node.clone());
+            drill.pending_stop = Some(node.clone());
         }
         Ok(())
     }
@@ -116,47 +116,47 @@ impl Coordinator {
         verify::may_drill(&self.state)?;
         let version = self.state.nodes.iter().find_map(|n| n.member.as_ref()).map(|m| m.version);
         let version = version.unwrap_or(EtcdVersion::new(3, 5, 0));
-        let (Some(connect), Some(inbox)) = (self.connect.clone(), self.inbox.clone()) else {
+        let (Some(connect), Some(inbox)) = (self.connector.clone(), self.inbox.clone()) else {
             return Err("The run has ended.".to_owned());
         };
         for member in self.config.cluster.members.clone() {
             let tasks = vec![drill::stop().plan(), drill::start().plan()];
-            self.tell(RunEvent::Planned { node: member.name, step: Step::Drill, tasks });
+            self.emit(RunEvent::Planned { node: member.name, step: Step::Drill, tasks });
         }
         let clients = Clients::start(&self.config, version, node, connect, inbox)
             .map_err(|error| format!("Cannot start the clients: {error}."))?;
         self.drill = Some(Drill {
             clients,
-            wanted: None,
+            pending_stop: None,
             pulses: 0,
-            acting: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             stopped: BTreeSet::new(),
-            returning: BTreeSet::new(),
-            behind: BTreeSet::new(),
-            last: node.clone(),
-            ending: None,
-            proving: false,
+            pending_restart: BTreeSet::new(),
+            lagging: BTreeSet::new(),
+            last_restarted: node.clone(),
+            end_deadline: None,
+            verifying: false,
         });
         Ok(())
     }
 
-    fn cut_off(&mut self, node: &MemberName) {
+    fn send_stop(&mut self, node: &MemberName) {
         let leadership = self.state.drill.as_ref().and_then(|d| d.leads.as_ref());
         let led = leadership.is_some_and(|(leader, ..)| leader == node);
-        self.drilled(Drilled::Stopping { node: node.clone(), led });
+        self.emit_drill_event(Drilled::Stopping { node: node.clone(), led });
         if let Some(drill) = &mut self.drill {
-            drill.acting.insert(node.clone(), (false, 0));
+            drill.in_flight.insert(node.clone(), (false, 0));
         }
         self.send_drill(node, Job::Apply(Box::new(drill::stop())));
     }
 
     /// Restarts all stopped members at once, since a quorum may need them all. Members that are
     /// still stopping are restarted afterward.
-    fn bring_back(&mut self) {
+    fn restart_stopped(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        let stopping = drill.acting.iter().filter(|(_, (is_start, _))| !is_start);
-        drill.returning.extend(stopping.map(|(node, _)| node.clone()));
-        let idle = |n: &&MemberName| !drill.acting.contains_key(*n);
+        let stopping = drill.in_flight.iter().filter(|(_, (is_start, _))| !is_start);
+        drill.pending_restart.extend(stopping.map(|(node, _)| node.clone()));
+        let idle = |n: &&MemberName| !drill.in_flight.contains_key(*n);
         let nodes: Vec<_> = drill.stopped.iter().filter(idle).cloned().collect();
         for node in nodes {
             self.start_member(&node, 0);
@@ -165,17 +165,17 @@ impl Coordinator {
 
     fn start_member(&mut self, node: &MemberName, retries: u32) {
         let Some(drill) = &mut self.drill else { return };
-        drill.acting.insert(node.clone(), (true, retries));
-        drill.behind.insert(node.clone());
-        drill.returning.remove(node);
+        drill.in_flight.insert(node.clone(), (true, retries));
+        drill.lagging.insert(node.clone());
+        drill.pending_restart.remove(node);
         let first = retries == 0;
         if first {
-            self.drilled(Drilled::Starting { node: node.clone() });
+            self.emit_drill_event(Drilled::Starting { node: node.clone() });
             self.send_drill(node, Job::Apply(Box::new(drill::start())));
         } else {
             self.send_drill(
                 node,
-                Job::Survey { after: Duration::from_secs(2), unreachable: Vec::new() },
+                Job::Survey { delay: Duration::from_secs(2), unreachable: Vec::new() },
             );
         }
     }
@@ -188,55 +188,55 @@ impl Coordinator {
     }
 
     /// Handles a job's result. Returns `false` if the job was not part of the drill.
-    pub(super) fn drill_done(&mut self, node: &MemberName, result: &Done) -> bool {
+    pub(super) fn handle_drill_result(&mut self, node: &MemberName, result: &JobResult) -> bool {
         let Some((is_start, retries)) =
-            self.drill.as_ref().and_then(|d| d.acting.get(node).copied())
+            self.drill.as_ref().and_then(|d| d.in_flight.get(node).copied())
         else {
             return false;
         };
         match result {
-            Done::Surveyed(_) => {
+            JobResult::Surveyed(_) => {
                 self.send_drill(node, Job::Apply(Box::new(drill::start())));
                 return true;
             }
-            Done::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) if is_start => {
-                self.is_back(node, false);
+            JobResult::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) if is_start => {
+                self.mark_restarted(node, false);
             }
-            Done::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) => {
+            JobResult::Applied(TaskOutcome::Changed | TaskOutcome::Unchanged) => {
                 let mut should_restart = false;
                 if let Some(drill) = &mut self.drill {
-                    drill.acting.remove(node);
+                    drill.in_flight.remove(node);
                     drill.stopped.insert(node.clone());
-                    drill.last = node.clone();
-                    should_restart = drill.returning.contains(node);
+                    drill.last_restarted = node.clone();
+                    should_restart = drill.pending_restart.contains(node);
                 }
-                self.drilled(Drilled::Stopped { node: node.clone() });
+                self.emit_drill_event(Drilled::Stopped { node: node.clone() });
                 if should_restart {
                     self.start_member(node, 0);
                 }
             }
-            Done::Applied(TaskOutcome::Failed { error, .. }) => {
+            JobResult::Applied(TaskOutcome::Failed { error, .. }) => {
                 let action = if is_start { "started" } else { "stopped" };
                 let says = format!("{node} could not be {action}: {error}.");
-                self.drilled(Drilled::Failed { says });
+                self.emit_drill_event(Drilled::Failed { says });
                 self.after_failure(node, is_start, retries);
             }
             _ => {
                 let says = format!("{node} cannot be reached; its timer restarts it.");
-                self.drilled(Drilled::Failed { says });
+                self.emit_drill_event(Drilled::Failed { says });
                 self.after_failure(node, is_start, retries);
             }
         }
-        self.drill_goes_on();
+        self.advance_drill();
         true
     }
 
     /// Restarts the member after a failed stop or start. Once the retries run out, the node's timer
     /// has to restart it.
     fn after_failure(&mut self, node: &MemberName, is_start: bool, retries: u32) {
-        if is_start && retries >= TRIES {
+        if is_start && retries >= MAX_RETRIES {
             if let Some(drill) = &mut self.drill {
-                drill.acting.remove(node);
+                drill.in_flight.remove(node);
                 drill.stopped.remove(node);
             }
             return;
@@ -247,77 +247,77 @@ impl Coordinator {
         self.start_member(node, retries + 1);
     }
 
-    fn is_back(&mut self, node: &MemberName, by_timer: bool) {
+    fn mark_restarted(&mut self, node: &MemberName, by_timer: bool) {
         if let Some(drill) = &mut self.drill {
-            drill.acting.remove(node);
+            drill.in_flight.remove(node);
             drill.stopped.remove(node);
-            drill.last = node.clone();
+            drill.last_restarted = node.clone();
         }
-        self.drilled(Drilled::Back { node: node.clone(), by_timer });
+        self.emit_drill_event(Drilled::Back { node: node.clone(), by_timer });
     }
 
     /// Handles an event from the drill's clients.
-    pub(super) fn drill_saw(&mut self, event: &Drilled) {
+    pub(super) fn handle_drill_event(&mut self, event: &Drilled) {
         let Some(drill) = &mut self.drill else { return };
         match event {
             Drilled::Pulse(pulse) => {
                 drill.pulses += u64::from(pulse.written > 0 || drill.pulses > 0);
-                if drill.pulses >= WARM
-                    && drill.ending.is_none()
-                    && let Some(node) = drill.wanted.take()
+                if drill.pulses >= WARMUP_PULSES
+                    && drill.end_deadline.is_none()
+                    && let Some(node) = drill.pending_stop.take()
                 {
-                    self.cut_off(&node);
+                    self.send_stop(&node);
                 }
             }
             Drilled::Member { node, up: true, .. } => {
                 let restarted_by_timer =
-                    drill.stopped.contains(node) && !drill.acting.contains_key(node);
+                    drill.stopped.contains(node) && !drill.in_flight.contains_key(node);
                 if restarted_by_timer {
-                    drill.behind.insert(node.clone());
+                    drill.lagging.insert(node.clone());
                     let node = node.clone();
-                    self.is_back(&node, true);
+                    self.mark_restarted(&node, true);
                 }
             }
-            Drilled::CaughtUp { node, .. } => drop(drill.behind.remove(node)),
-            Drilled::Checked { .. } => return self.drill_over(),
-            Drilled::Failed { .. } if drill.proving => return self.drill_over(),
+            Drilled::CaughtUp { node, .. } => drop(drill.lagging.remove(node)),
+            Drilled::Checked { .. } => return self.finish_drill(),
+            Drilled::Failed { .. } if drill.verifying => return self.finish_drill(),
             _ => {}
         }
-        self.drill_goes_on();
+        self.advance_drill();
     }
 
     /// Begins ending the drill by restarting all stopped members.
     pub(super) fn end_drill(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        drill.wanted = None;
-        drill.ending.get_or_insert(Instant::now() + CATCH_UP);
-        self.bring_back();
-        self.drill_goes_on();
+        drill.pending_stop = None;
+        drill.end_deadline.get_or_insert(Instant::now() + CATCH_UP_TIMEOUT);
+        self.restart_stopped();
+        self.advance_drill();
     }
 
-    fn drill_goes_on(&mut self) {
+    fn advance_drill(&mut self) {
         let Some(drill) = &mut self.drill else { return };
-        let Some(deadline) = drill.ending else { return };
-        let all_back = drill.acting.is_empty() && drill.stopped.is_empty();
-        let caught_up = drill.behind.is_empty() || Instant::now() > deadline;
-        if drill.proving && Instant::now() > deadline + CATCH_UP {
+        let Some(deadline) = drill.end_deadline else { return };
+        let all_back = drill.in_flight.is_empty() && drill.stopped.is_empty();
+        let caught_up = drill.lagging.is_empty() || Instant::now() > deadline;
+        if drill.verifying && Instant::now() > deadline + CATCH_UP_TIMEOUT {
             let says = "The writes could not be checked: no member can be reached.".to_owned();
-            self.drilled(Drilled::Failed { says });
-            return self.drill_over();
+            self.emit_drill_event(Drilled::Failed { says });
+            return self.finish_drill();
         }
         if all_back && drill.pulses == 0 {
             // No write succeeded, so there is nothing to read back.
-            self.drill_over();
-        } else if all_back && caught_up && !drill.proving {
-            drill.proving = true;
-            drill.clients.finish(drill.last.clone());
+            self.finish_drill();
+        } else if all_back && caught_up && !drill.verifying {
+            drill.verifying = true;
+            drill.clients.finish(drill.last_restarted.clone());
         }
     }
 
-    fn drill_over(&mut self) {
+    fn finish_drill(&mut self) {
         if let Some(drill) = self.drill.take() {
-            drill.clients.end();
-            self.drilled(Drilled::Ended);
+            drill.clients.shut_down();
+            self.emit_drill_event(Drilled::Ended);
         }
     }
 }
@@ -339,15 +339,15 @@ mod tests {
     };
 
     /// Fails every connection attempt.
-    struct Closed;
+    struct FailingConnector;
 
-    impl Connector for Closed {
+    impl Connector for FailingConnector {
         fn connect(&self, _: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
             let says = "nobody answers".to_owned();
             let finding = Finding::stop("ssh-no-answer", None, says, "", "");
             Err(Box::new(ConnectFailure {
                 reason: "nobody answers".to_owned(),
-                again: true,
+                retryable: true,
                 finding,
             }))
         }
@@ -360,7 +360,7 @@ mod tests {
         let mut coordinator = Coordinator::new(fake_host::config(dir.path()), events);
         let (reports, reported) = mpsc::sync_channel(64);
         coordinator.verdict = Some(Ended::Well);
-        coordinator.connect = Some(Arc::new(Closed));
+        coordinator.connector = Some(Arc::new(FailingConnector));
         coordinator.inbox = Some(reports);
         (coordinator, emitted, reported)
     }
@@ -369,13 +369,13 @@ mod tests {
     fn members_that_are_still_stopping_are_restarted_too() {
         let (mut coordinator, emitted, _reported) = with_running_cluster();
         let nodes = ["icc-etcd-1", "icc-etcd-2"].map(|name| name.parse::<MemberName>().unwrap());
-        let result = Done::Applied(TaskOutcome::Changed);
+        let result = JobResult::Applied(TaskOutcome::Changed);
         for node in &nodes {
             coordinator.drill(DrillStep::Stop { node: node.clone(), typed: None });
-            coordinator.drill.as_mut().unwrap().pulses = WARM;
+            coordinator.drill.as_mut().unwrap().pulses = WARMUP_PULSES;
         }
-        coordinator.drill_saw(&Drilled::Pulse(Pulse { written: 1, ..Pulse::default() }));
-        coordinator.drill_done(&nodes[0], &result);
+        coordinator.handle_drill_event(&Drilled::Pulse(Pulse { written: 1, ..Pulse::default() }));
+        coordinator.handle_drill_result(&nodes[0], &result);
         let starting = || -> Vec<_> {
             let started = |stamped: Stamped| match stamped.event {
                 RunEvent::Drill { what: Drilled::Starting { node } } => Some(node),
@@ -384,11 +384,11 @@ mod tests {
             emitted.try_iter().filter_map(started).collect()
         };
         assert_eq!(starting(), [] as [MemberName; 0]);
-        coordinator.drill(DrillStep::Back);
+        coordinator.drill(DrillStep::RestartAll);
         assert_eq!(starting(), nodes[..1]);
-        coordinator.drill_done(&nodes[1], &result);
+        coordinator.handle_drill_result(&nodes[1], &result);
         assert_eq!(starting(), nodes[1..]);
-        coordinator.drill_over();
+        coordinator.finish_drill();
     }
 
     #[test]

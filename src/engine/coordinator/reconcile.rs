@@ -23,22 +23,22 @@ impl Coordinator {
         let overview = Overview::new(&self.config, self.run.facts());
         self.run.set_existing(overview.assessment.existing.clone());
         if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
-            if self.run.asked_through_others != self.run.unreachable() {
+            if self.run.unreachable_at_survey != self.run.unreachable() {
                 self.run.observe();
                 return None;
             }
-            let patient = self.is_patient();
+            let patient = self.in_grace_period();
             let (run, config) = (&mut self.run, &self.config);
             if patient
                 && (run.survey_electing_members(config)
-                    || !run.cleared && run.survey_starting_members(config))
+                    || !run.preflight_passed && run.survey_starting_members(config))
             {
                 run.survey_delay = POLL_INTERVAL;
                 return None;
             }
         }
-        if let Some(what) = evaluate::changed_since(&self.config, &overview) {
-            self.tell(RunEvent::Seen { what });
+        if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
+            self.emit(RunEvent::Seen { what });
         }
         Some(overview)
     }
@@ -52,11 +52,11 @@ impl Coordinator {
         }
         // An empty round: all nodes wait for go. They are surveyed again only if the user is asked.
         self.run.round = Some(Round::default());
-        self.run.observing = self.config.go;
+        self.run.observing = self.config.approved;
         let changes = reconcile::describe(&self.config.cluster, facts, plan);
-        self.tell(RunEvent::Seen { what: Observation::Changes { changes } });
+        self.emit(RunEvent::Seen { what: Observation::Changes { changes } });
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
-            self.tell(RunEvent::Found { finding });
+            self.emit(RunEvent::Found { finding });
         }
     }
 
@@ -91,7 +91,7 @@ impl Coordinator {
     }
 
     fn decide(&mut self, overview: Overview) {
-        let patient = self.is_patient();
+        let patient = self.in_grace_period();
         let Some(reconciler) = &mut self.reconciler else { return };
         match reconciler.decide(overview.assessment.situation()) {
             Decision::Run(round) => {
@@ -100,12 +100,12 @@ impl Coordinator {
                     reconcile::stages(&self.config.cluster, assessment, facts, &round)
                 {
                     self.overview = None;
-                    return self.run.begin(Round::new(stages));
+                    return self.run.begin_round(Round::new(stages));
                 }
                 self.stop_changes(&overview, Reason::NoQuorum);
             }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
-            Decision::Stop(reason) if patient && !reconciler.has_foreseen(reason) => {
+            Decision::Stop(reason) if patient && !reconciler.is_expected(reason) => {
                 self.run.survey_delay = POLL_INTERVAL;
                 self.run.observe();
             }
@@ -116,7 +116,7 @@ impl Coordinator {
     }
 
     fn stop_changes(&mut self, overview: &Overview, reason: Reason) {
-        self.tell(RunEvent::Found { finding: overview.explain(&self.config, reason) });
+        self.emit(RunEvent::Found { finding: overview.explain(&self.config, reason) });
         self.run.stopping = true;
     }
 
@@ -138,7 +138,10 @@ impl Coordinator {
                     cluster: seen.cluster,
                     members: seen.knows.clone(),
                     index: assessment.known.as_ref().and_then(|known| known.index),
-                    file: Some(FileVersion::seen(&assessment.file.digest, &overview.facts)),
+                    file: Some(FileVersion::with_newest_serial(
+                        &assessment.file.digest,
+                        &overview.facts,
+                    )),
                 }));
             }
             (

@@ -6,7 +6,7 @@ use crate::{
     event::{Finding, Remedy, RunEvent},
     steps::{
         diagnose::compare_nodes,
-        install::peer_copy::{Missing, NO_WAY},
+        install::peer_copy::{MissingItem, NO_ROUTE_TO_MIRROR},
     },
 };
 
@@ -14,9 +14,10 @@ impl Coordinator {
     /// Reports how a failed node differs from the others, and what was ruled out. If it could not
     /// download something, the search for a donor begins.
     pub(super) fn compare(&mut self, node: MemberName, resolves: Option<bool>) {
-        let differences = compare_nodes::unlike(&self.surveyed, &node);
+        let differences = compare_nodes::differences(&self.surveyed, &node);
         let ruled_out = compare_nodes::ruled_out(&self.surveyed, &node, resolves);
-        let is_download_failure = |f: &Finding| f.id == NO_WAY && f.node.as_ref() == Some(&node);
+        let is_download_failure =
+            |f: &Finding| f.id == NO_ROUTE_TO_MIRROR && f.node.as_ref() == Some(&node);
         let facts = self
             .surveyed
             .get(&node)
@@ -24,24 +25,24 @@ impl Coordinator {
         if let Some(facts) = facts {
             let file = compare_nodes::missing_file(&self.surveyed, &node);
             // The packages are of no use to a node that gets an upstream release.
-            let packages = facts.etcd.version.is_none().then_some(Missing::Packages);
+            let packages = facts.etcd.version.is_none().then_some(MissingItem::Packages);
             for missing in [packages, file].into_iter().flatten() {
-                self.run.needs(&node, facts, missing);
+                self.run.start_donor_search(&node, facts, missing);
             }
         }
-        self.tell(RunEvent::Compared { node, unlike: differences, ruled_out });
+        self.emit(RunEvent::Compared { node, unlike: differences, ruled_out });
     }
 
     /// Retries a failed node, applying the remedy if the user accepted one.
     pub(super) fn retry(&mut self, node: MemberName, with: Option<Remedy>) {
         let retried = match &with {
-            Some(remedy) => self.run.accept_donation(&node, remedy),
+            Some(remedy) => self.run.accept_copy(&node, remedy),
             None => self.run.retry(&node),
         };
         if retried {
             self.verdict = None;
-            self.overview.take_if(|_| self.run.round.is_some() || !self.run.cleared);
-            self.tell(RunEvent::Retried { node, with });
+            self.overview.take_if(|_| self.run.round.is_some() || !self.run.preflight_passed);
+            self.emit(RunEvent::Retried { node, with });
         }
     }
 }

@@ -11,17 +11,17 @@ use crate::{
 };
 
 /// Copying packages from the node `source` failed.
-pub(crate) fn not_donated(node: &MemberName, source: &MemberName, reason: &str) -> Finding {
+pub(crate) fn peer_copy_failed(node: &MemberName, source: &MemberName, reason: &str) -> Finding {
     found("packages-not-lent", Some(node), &[("source", source), ("reason", &reason)])
 }
 
 /// Connecting or logging in to the node failed.
-pub(crate) fn no_entry(node: &MemberName, error: &ConnectError) -> ConnectFailure {
+pub(crate) fn connect_failed(node: &MemberName, error: &ConnectError) -> ConnectFailure {
     hop_failure(node, error, false)
 }
 
 fn hop_failure(node: &MemberName, error: &ConnectError, is_jump_host: bool) -> ConnectFailure {
-    let again = error.may_pass();
+    let again = error.is_transient();
     let key = match error {
         ConnectError::HostKeyUnknown { .. } => "host-key-unknown",
         ConnectError::HostKeyChanged { .. } if is_jump_host => "host-key-changed/jump-host",
@@ -36,25 +36,25 @@ fn hop_failure(node: &MemberName, error: &ConnectError, is_jump_host: bool) -> C
     };
     let reason = error.to_string();
     let finding = found(key, Some(node), &[("reason", &reason.trim_end_matches('?'))]);
-    ConnectFailure { reason, again, finding }
+    ConnectFailure { reason, retryable: again, finding }
 }
 
 /// The node is a practice machine that is not running.
 pub(crate) fn switched_off(node: &MemberName, start_command: &str) -> ConnectFailure {
     let reason = "the machine is switched off".to_owned();
     let finding = found("no-way-in/switched-off", Some(node), &[("command", &start_command)]);
-    ConnectFailure { reason, again: false, finding }
+    ConnectFailure { reason, retryable: false, finding }
 }
 
 /// The survey script failed, or its output could not be parsed.
-pub(crate) fn no_survey(node: &MemberName, reason: &str) -> Finding {
+pub(crate) fn survey_failed(node: &MemberName, reason: &str) -> Finding {
     found("no-way-in/survey", Some(node), &[("reason", &reason)])
 }
 
 /// Another run holds the node's lock. `since` is a formatted time of day.
-pub(crate) fn at_work(node: &MemberName, holder: &Holder, since: &str) -> Finding {
-    let NodeLock { user, host, cluster, .. } = &holder.by;
-    let key = if holder.ends { "node-in-use/interrupted" } else { "node-in-use" };
+pub(crate) fn node_locked(node: &MemberName, holder: &Holder, since: &str) -> Finding {
+    let NodeLock { user, host, cluster, .. } = &holder.owner;
+    let key = if holder.disconnected { "node-in-use/interrupted" } else { "node-in-use" };
     found(
         key,
         None,
@@ -63,12 +63,12 @@ pub(crate) fn at_work(node: &MemberName, holder: &Holder, since: &str) -> Findin
 }
 
 /// The script that locks the node failed and printed `output`.
-pub(crate) fn no_lock(node: &MemberName, output: &str) -> Finding {
+pub(crate) fn lock_failed(node: &MemberName, output: &str) -> Finding {
     found("node-in-use/lock-failed", None, &[("node", node), ("reason", &output)])
 }
 
 /// Verification cannot connect with the member's certificate files.
-pub(crate) fn unusable(node: &MemberName, reason: &str) -> Finding {
+pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Finding {
     found("certificate-unusable/verify", Some(node), &[("reason", &reason)])
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn certificate(node: &MemberName, requirement: Requirement) -> Option
 }
 
 /// The member's certificate files cannot be parsed. `reason` is a lowercase clause.
-pub(crate) fn unreadable(node: &MemberName, reason: String) -> Finding {
+pub(crate) fn unreadable_certificate(node: &MemberName, reason: String) -> Finding {
     certificate_finding("certificate-unusable", node, reason)
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]
 }
 
 /// The member does not respond to clients because its certificate has expired.
-pub(crate) fn expired(node: &MemberName, local_copy_expired: bool) -> Finding {
+pub(crate) fn expired_certificate(node: &MemberName, local_copy_expired: bool) -> Finding {
     let key = if local_copy_expired { "no-answer/expired/renew" } else { "no-answer/expired" };
     found(key, Some(node), &[])
 }

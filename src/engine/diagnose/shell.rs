@@ -6,9 +6,9 @@
 use crate::{cluster::MemberName, event::Finding, findings, sanitize};
 
 /// Longer lines are truncated.
-const LONGEST: usize = 1024;
+const MAX_LINE_BYTES: usize = 1024;
 /// Only the last lines of each chunk are scanned, so that a flood of output stays cheap.
-const LINES: usize = 64;
+const MAX_LINES_PER_CHUNK: usize = 64;
 
 /// Scans the output of one shell incrementally.
 #[derive(Debug)]
@@ -19,26 +19,26 @@ pub struct ShellDiagnosis {
 
 impl ShellDiagnosis {
     #[must_use]
-    pub fn of(node: MemberName) -> Self {
+    pub fn new(node: MemberName) -> Self {
         Self { node, partial: Vec::new() }
     }
 
     /// Consumes a chunk of output, and returns the findings in the lines that it completes.
-    pub fn read(&mut self, bytes: &[u8]) -> Vec<Finding> {
+    pub fn feed(&mut self, bytes: &[u8]) -> Vec<Finding> {
         let mut pieces = bytes.split(|byte| b"\r\n".contains(byte)).peekable();
         let mut lines = Vec::new();
         while let Some(piece) = pieces.next() {
-            let available = LONGEST.saturating_sub(self.partial.len());
+            let available = MAX_LINE_BYTES.saturating_sub(self.partial.len());
             self.partial.extend(piece.iter().take(available));
             if pieces.peek().is_some() {
                 lines.push(std::mem::take(&mut self.partial));
             }
         }
-        let first = lines.len().saturating_sub(LINES);
+        let first = lines.len().saturating_sub(MAX_LINES_PER_CHUNK);
         let last = lines.iter().skip(first).map(|line| sanitize::line(line));
         let last: Vec<_> = last.filter(|line| !line.is_empty()).collect();
         let texts: Vec<_> = last.iter().map(String::as_str).collect();
-        findings::overheard(&self.node, &texts)
+        findings::scan_terminal(&self.node, &texts)
     }
 }
 
@@ -52,8 +52,8 @@ mod tests {
                    \x1b[1mE: \x1b[0mPackage 'etcd' has no installation candidate\r\n";
         for cut in 0..apt.len() {
             let (first, second) = apt.split_at(cut);
-            let mut shell = ShellDiagnosis::of("n1".parse().unwrap());
-            let found = [shell.read(first.as_bytes()), shell.read(second.as_bytes())].concat();
+            let mut shell = ShellDiagnosis::new("n1".parse().unwrap());
+            let found = [shell.feed(first.as_bytes()), shell.feed(second.as_bytes())].concat();
             let ids: Vec<_> = found.iter().map(|f| f.id.as_str()).collect();
             assert_eq!(ids, ["no-candidate"], "{cut}");
         }
@@ -62,7 +62,7 @@ mod tests {
             ("flag provided but not defined: -insecure-transport\n", "etcdctl-other-api"),
             ("open /etc/etcd/etcd.pem: no such file or directory\n", "file-missing"),
         ] {
-            let found = ShellDiagnosis::of("n1".parse().unwrap()).read(output.as_bytes());
+            let found = ShellDiagnosis::new("n1".parse().unwrap()).feed(output.as_bytes());
             assert_eq!(found.iter().map(|f| f.id.as_str()).collect::<Vec<_>>(), [id], "{output}");
         }
     }
@@ -71,15 +71,15 @@ mod tests {
     fn promise_6_findings_contain_no_typed_input() {
         let output = "# apt-get install s3cret\nE: Unable to locate package s3cret\n\
                     Error: unknown flag: --s3cret\nopen /tmp/s3cret: no such file or directory\n";
-        let found = ShellDiagnosis::of("n1".parse().unwrap()).read(output.as_bytes());
+        let found = ShellDiagnosis::new("n1".parse().unwrap()).feed(output.as_bytes());
         assert_eq!(found.len(), 3, "{found:?}");
         assert!(!format!("{found:?}").contains("s3cret"), "{found:?}");
     }
 
     #[test]
     fn long_lines_are_truncated() {
-        let mut shell = ShellDiagnosis::of("n1".parse().unwrap());
-        assert!(shell.read(&vec![b'x'; 1_000_000]).is_empty());
-        assert!(shell.partial.len() <= LONGEST);
+        let mut shell = ShellDiagnosis::new("n1".parse().unwrap());
+        assert!(shell.feed(&vec![b'x'; 1_000_000]).is_empty());
+        assert!(shell.partial.len() <= MAX_LINE_BYTES);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{EVERY, Shared, connect};
+use super::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
     engine::etcd::{connection::post, response::StatusResponse},
@@ -20,8 +20,8 @@ struct RaftStatus {
 }
 
 /// Polls every member, and reports outages, new leaders and members that have caught up.
-pub(super) fn look(
-    shared: &Shared,
+pub(super) fn poll(
+    shared: &ClientContext,
     _: &Member,
     host: &mut dyn Host,
     tls: &TlsClient,
@@ -51,7 +51,7 @@ pub(super) fn look(
                 if !up && !behind.contains(&node) {
                     behind.push(node.clone());
                 }
-                shared.tell(Drilled::Member { node, up, leader, term });
+                shared.emit(Drilled::Member { node, up, leader, term });
             }
             if let Some(status) = status {
                 statuses.insert(&member.name, status);
@@ -66,7 +66,7 @@ pub(super) fn look(
                 last_leader = Some((id, term));
                 let followers = statuses.iter().filter(|(name, s)| follow(s) && *name != node);
                 let followers = followers.map(|(name, _)| (*name).clone()).collect();
-                shared.tell(Drilled::Leads { node: (*node).clone(), term, followers });
+                shared.emit(Drilled::Leads { node: (*node).clone(), term, followers });
             }
         }
         // A member has caught up when its Raft index is close to the highest. Also wait until all
@@ -78,11 +78,11 @@ pub(super) fn look(
         behind.retain(|name| {
             let caught_up = statuses.get(name).filter(|s| agreed && s.index + 20 >= max_index);
             if let Some(status) = caught_up {
-                shared.tell(Drilled::CaughtUp { node: name.clone(), index: status.index });
+                shared.emit(Drilled::CaughtUp { node: name.clone(), index: status.index });
             }
             caught_up.is_none()
         });
-        if shared.cancel.sleep(EVERY) {
+        if shared.cancel.sleep(REQUEST_INTERVAL) {
             return Ok(());
         }
     }

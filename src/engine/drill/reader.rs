@@ -2,7 +2,7 @@
 
 use std::{sync::atomic::Ordering::SeqCst, time::Duration};
 
-use super::{EVERY, Shared, connect};
+use super::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Address, Member},
     engine::etcd::connection::post,
@@ -13,7 +13,7 @@ use crate::{
 /// Reads the latest acknowledged write ten times a second. Reads are linearizable; after each
 /// failure, a serializable read is tried.
 pub(super) fn read(
-    shared: &Shared,
+    shared: &ClientContext,
     member: &Member,
     host: &mut dyn Host,
     tls: &TlsClient,
@@ -22,7 +22,7 @@ pub(super) fn read(
     for endpoint in endpoints.iter().cycle() {
         let mut session = connect(host, tls, *endpoint)?;
         while let Some(connection) = &mut session {
-            if shared.cancel.sleep(EVERY) {
+            if shared.cancel.sleep(REQUEST_INTERVAL) {
                 return Ok(());
             }
             let Some(sequence) = shared.acked.load(SeqCst).checked_sub(1) else { continue };
@@ -35,17 +35,17 @@ pub(super) fn read(
                 sequence,
                 false,
             ))) {
-                Ok(response) if drill::held(&response, &shared.prefix) == [sequence] => {
-                    shared.read.fetch_add(1, SeqCst);
+                Ok(response) if drill::stored_writes(&response, &shared.prefix) == [sequence] => {
+                    shared.linearizable_reads.fetch_add(1, SeqCst);
                 }
                 // The drill is ending, and has deleted the key.
                 Ok(_) if shared.finishing().is_some() => {}
-                Ok(_) => drop(shared.wrong.fetch_add(1, SeqCst)),
+                Ok(_) => drop(shared.mismatched_reads.fetch_add(1, SeqCst)),
                 Err(_) => session = None,
             }
         }
         drop(session);
-        plainly(shared, host, tls, *endpoint)?;
+        read_serializable(shared, host, tls, *endpoint)?;
         if shared.cancel.sleep(Duration::from_millis(20)) {
             return Ok(());
         }
@@ -54,8 +54,8 @@ pub(super) fn read(
 }
 
 /// Reads from one member's local state, which works without a quorum.
-fn plainly(
-    shared: &Shared,
+fn read_serializable(
+    shared: &ClientContext,
     host: &mut dyn Host,
     tls: &TlsClient,
     endpoint: Address,
@@ -64,9 +64,9 @@ fn plainly(
     if let Some(mut session) = connect(host, tls, endpoint)?
         && session
             .call(&post(request))
-            .is_ok_and(|response| drill::held(&response, &shared.prefix) == [0])
+            .is_ok_and(|response| drill::stored_writes(&response, &shared.prefix) == [0])
     {
-        shared.plain.fetch_add(1, SeqCst);
+        shared.serializable_reads.fetch_add(1, SeqCst);
     }
     Ok(())
 }

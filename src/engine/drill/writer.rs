@@ -7,7 +7,7 @@ use std::{
 
 use serde::de::IgnoredAny;
 
-use super::{EVERY, Shared, connect};
+use super::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberName},
     engine::etcd::connection::post,
@@ -17,12 +17,12 @@ use crate::{
 };
 
 /// Longer pauses between acknowledged writes are reported as gaps.
-const GAP: Duration = Duration::from_millis(200);
-const PROOF: Duration = Duration::from_secs(20);
+const GAP_THRESHOLD: Duration = Duration::from_millis(200);
+const VERIFY_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Writes ten times a second. Each write is retried until acknowledged, while later ones queue up.
 pub(super) fn write(
-    shared: &Shared,
+    shared: &ClientContext,
     member: &Member,
     host: &mut dyn Host,
     tls: &TlsClient,
@@ -30,7 +30,7 @@ pub(super) fn write(
     let endpoints = shared.endpoints(member);
     let (started_at, initially_acked) = (Instant::now(), shared.acked.load(SeqCst));
     let due_now = || {
-        let intervals = started_at.elapsed().as_millis() / EVERY.as_millis();
+        let intervals = started_at.elapsed().as_millis() / REQUEST_INTERVAL.as_millis();
         initially_acked + u64::try_from(intervals).unwrap_or(u64::MAX)
     };
     let (mut last_ack, mut ack_count) = (Instant::now(), 0);
@@ -44,7 +44,7 @@ pub(super) fn write(
                 break;
             }
             let due = due_now() + 1;
-            shared.due.store(due, SeqCst);
+            shared.writes_due.store(due, SeqCst);
             let sequence = shared.acked.load(SeqCst);
             if sequence >= due {
                 if shared.cancel.sleep(Duration::from_millis(10)) {
@@ -61,17 +61,17 @@ pub(super) fn write(
             (last_ack, ack_count) = (Instant::now(), ack_count + 1);
             shared.acked.store(sequence + 1, SeqCst);
             shared.written.fetch_add(1, SeqCst);
-            if gap > GAP && ack_count > 1 {
+            if gap > GAP_THRESHOLD && ack_count > 1 {
                 let ms = u64::try_from(gap.as_millis()).unwrap_or(u64::MAX);
-                shared.tell(Drilled::Gap { ms, waited: due_now().saturating_sub(sequence) });
+                shared.emit(Drilled::Gap { ms, waited: due_now().saturating_sub(sequence) });
             }
         }
         drop(session);
         if let Some(through) = shared.finishing() {
-            prove(shared, &through, host, tls);
+            verify_writes(shared, &through, host, tls);
             return Ok(());
         }
-        shared.due.store(due_now(), SeqCst);
+        shared.writes_due.store(due_now(), SeqCst);
         if shared.cancel.sleep(Duration::from_millis(20)) {
             return Ok(());
         }
@@ -80,13 +80,18 @@ pub(super) fn write(
 }
 
 /// Reads all acknowledged writes back, then deletes them.
-fn prove(shared: &Shared, through: &MemberName, host: &mut dyn Host, tls: &TlsClient) {
+fn verify_writes(
+    shared: &ClientContext,
+    through: &MemberName,
+    host: &mut dyn Host,
+    tls: &TlsClient,
+) {
     let written = shared.acked.load(SeqCst);
-    let deadline = Instant::now() + PROOF;
+    let deadline = Instant::now() + VERIFY_TIMEOUT;
     let Some(member) = shared.config.cluster.member(through) else { return };
     while Instant::now() < deadline && !shared.cancel.is_cancelled() {
         let Ok(Some(mut connection)) = connect(host, tls, member.address) else {
-            if shared.cancel.sleep(EVERY) {
+            if shared.cancel.sleep(REQUEST_INTERVAL) {
                 return;
             }
             continue;
@@ -97,24 +102,24 @@ fn prove(shared: &Shared, through: &MemberName, host: &mut dyn Host, tls: &TlsCl
         while from < written && complete {
             match connection.call(&post(drill::page(shared.version, &shared.prefix, from))) {
                 Ok(response) => {
-                    let stored = drill::held(&response, &shared.prefix);
+                    let stored = drill::stored_writes(&response, &shared.prefix);
                     found += stored.iter().filter(|n| **n < written).count();
                 }
                 Err(_) => complete = false,
             }
-            from += drill::PAGE;
+            from += drill::PAGE_SIZE;
         }
         if complete {
             let lost = written.saturating_sub(u64::try_from(found).unwrap_or(u64::MAX));
-            let delete = post(drill::take_away(shared.version, &shared.prefix));
+            let delete = post(drill::delete_all(shared.version, &shared.prefix));
             let cleaned = connection.call::<IgnoredAny>(&delete).is_ok();
             let by = through.clone();
-            shared.tell(Drilled::Checked { by, written, lost, cleaned });
+            shared.emit(Drilled::Checked { by, written, lost, cleaned });
             return;
         }
     }
     let message = format!(
         "The {written} acknowledged writes could not be checked through {through} within 20 s."
     );
-    shared.tell(Drilled::Failed { says: message });
+    shared.emit(Drilled::Failed { says: message });
 }

@@ -10,8 +10,8 @@ use serde_json::Value;
 
 use super::{
     connection::{EtcdConnection, decode, get, post},
-    error::NoAnswer,
-    identity::Identity,
+    error::RequestError,
+    identity::TlsIdentity,
     response::{
         AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
         VersionResponse,
@@ -20,14 +20,14 @@ use super::{
 use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
     engine::{
-        exec::{micros, run_all},
+        exec::{elapsed_micros, run_all},
         vault::Vault,
     },
     event::observation::{KnownMember, MemberSeen},
     plan::Access,
     sanitize,
-    ssh::{Answer, Host, https::Request},
-    steps::{survey::facts::Running, verify, verify::Question},
+    ssh::{Host, ScriptOutput, https::Request},
+    steps::{survey::facts::RunningEtcd, verify, verify::Query},
 };
 
 /// The timeout for connecting, and for each response.
@@ -37,34 +37,38 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// linearizable read. Authenticates with a certificate from `vault`.
 ///
 /// # Errors
-/// [`NoAnswer`] distinguishes a member that is down from one that rejects the certificate.
-pub(crate) fn ask_member(
+/// [`RequestError`] distinguishes a member that is down from one that rejects the certificate.
+pub(crate) fn query_member(
     host: &mut dyn Host,
     member: &Member,
     version: EtcdVersion,
     vault: &Vault,
-) -> Result<Running, NoAnswer> {
+) -> Result<RunningEtcd, RequestError> {
     let identity = identity_for(vault, &member.name)?;
-    either(identity, |identity| EtcdClient { host, member, version, identity }.query(false)).map(
-        |details| {
-            let access = if details.seen.errors.iter().any(|error| error == verify::USERS) {
-                Access::Denied
-            } else if details.has_users {
-                Access::Granted
-            } else {
-                Access::Open
-            };
-            Running::new(&details.seen, &details.status, access)
-        },
-    )
+    with_certificate_fallback(identity, |identity| {
+        EtcdClient { host, member, version, identity }.query(false)
+    })
+    .map(|details| {
+        let access = if details.observation.errors.iter().any(|error| error == verify::AUTH_ENABLED)
+        {
+            Access::Denied
+        } else if details.auth_enabled {
+            Access::Granted
+        } else {
+            Access::Open
+        };
+        RunningEtcd::new(&details.observation, &details.status, access)
+    })
 }
 
 /// The certificates to present to a member. For a member that is not in the cluster file, another
 /// member's are used: all of them accept the same clients.
-pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<Identity, NoAnswer> {
-    let unusable = |reason: String| NoAnswer::Unusable(format!("the certificate here: {reason}"));
-    let fallback = || vault.materials().keys().next().and_then(|name| Identity::of(vault, name));
-    let identity = Identity::of(vault, name).or_else(fallback);
+pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<TlsIdentity, RequestError> {
+    let unusable =
+        |reason: String| RequestError::Unusable(format!("the certificate here: {reason}"));
+    let fallback =
+        || vault.node_files().keys().next().and_then(|name| TlsIdentity::for_member(vault, name));
+    let identity = TlsIdentity::for_member(vault, name).or_else(fallback);
     let identity = identity.ok_or_else(|| unusable("missing".to_owned()))?;
     identity.map_err(|error| unusable(error.to_string()))
 }
@@ -73,31 +77,31 @@ pub(crate) fn identity_for(vault: &Vault, name: &MemberName) -> Result<Identity,
 /// quota in bytes.
 ///
 /// # Errors
-/// See [`ask_member`].
-pub(crate) fn ask_as_client(
+/// See [`query_member`].
+pub(crate) fn query_as_client(
     host: &mut dyn Host,
     member: &Member,
-    identity: Identity,
+    identity: TlsIdentity,
     with_quota: bool,
-) -> Result<(MemberSeen, Option<u64>), NoAnswer> {
-    either(identity, |identity| {
+) -> Result<(MemberSeen, Option<u64>), RequestError> {
+    with_certificate_fallback(identity, |identity| {
         let version = EtcdVersion::new(3, 5, 0);
         let mut client = EtcdClient { host, member, version, identity };
         let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
         client.version = response.server.parse().unwrap_or(version);
-        client.query(with_quota).map(|details| (details.seen, details.metrics.quota_bytes))
+        client.query(with_quota).map(|details| (details.observation, details.metrics.quota_bytes))
     })
 }
 
 /// Tries the client certificate, then the member certificate, because the member may not trust a
 /// newly configured client CA yet.
-fn either<T>(
-    identity: Identity,
-    mut ask: impl FnMut(&Identity) -> Result<T, NoAnswer>,
-) -> Result<T, NoAnswer> {
+fn with_certificate_fallback<T>(
+    identity: TlsIdentity,
+    mut ask: impl FnMut(&TlsIdentity) -> Result<T, RequestError>,
+) -> Result<T, RequestError> {
     match ask(&identity) {
-        Err(NoAnswer::Certificate { by_member: true, .. }) if identity.has_client() => {
-            ask(&identity.as_member())
+        Err(RequestError::Certificate { by_member: true, .. }) if identity.has_client() => {
+            ask(&identity.without_client())
         }
         answer => answer,
     }
@@ -109,7 +113,8 @@ pub(crate) fn members_without_quorum(
     member: &Member,
     vault: &Vault,
 ) -> Option<Vec<KnownMember>> {
-    let members: Vec<ListedMember> = ask_as_peer(host, member, vault, &get("/members"), TIMEOUT)?;
+    let members: Vec<ListedMember> =
+        query_peer_port(host, member, vault, &get("/members"), TIMEOUT)?;
     (!members.is_empty()).then(|| members.into_iter().map(KnownMember::from).collect())
 }
 
@@ -121,19 +126,22 @@ pub(crate) fn revision_without_quorum(
     timeout: Duration,
 ) -> Option<u64> {
     let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..get("/members/hashkv") };
-    ask_as_peer::<HashKvResponse>(host, member, vault, &request, timeout)?.revision()
+    query_peer_port::<HashKvResponse>(host, member, vault, &request, timeout)?.revision()
 }
 
-fn ask_as_peer<T: DeserializeOwned + Default>(
+fn query_peer_port<T: DeserializeOwned + Default>(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
     request: &Request,
     timeout: Duration,
 ) -> Option<T> {
-    let identity = Identity::of(vault, &member.name)?.ok()?;
+    let identity = TlsIdentity::for_member(vault, &member.name)?.ok()?;
     let address = SocketAddr::new(member.address.ip(), PEER_PORT);
-    EtcdConnection::open(host, identity.on(PEER_PORT), address, timeout).ok()?.call(request).ok()
+    EtcdConnection::open(host, identity.for_port(PEER_PORT), address, timeout)
+        .ok()?
+        .call(request)
+        .ok()
 }
 
 /// Values from `/metrics`. Empty if they were not requested.
@@ -147,10 +155,10 @@ pub(crate) struct Metrics {
 
 /// A member's self-reported state.
 pub(crate) struct MemberDetails {
-    pub(crate) seen: MemberSeen,
+    pub(crate) observation: MemberSeen,
     status: StatusResponse,
     /// Authentication is on, as inferred from the gateway's error message.
-    has_users: bool,
+    auth_enabled: bool,
     pub(crate) metrics: Metrics,
 }
 
@@ -159,22 +167,22 @@ pub(crate) struct EtcdClient<'a> {
     pub(crate) host: &'a mut dyn Host,
     pub(crate) member: &'a Member,
     pub(crate) version: EtcdVersion,
-    pub(crate) identity: &'a Identity,
+    pub(crate) identity: &'a TlsIdentity,
 }
 
 impl EtcdClient<'_> {
-    fn open(&mut self, port: u16) -> Result<EtcdConnection<'_>, NoAnswer> {
+    fn open(&mut self, port: u16) -> Result<EtcdConnection<'_>, RequestError> {
         let address = SocketAddr::new(self.member.address.ip(), port);
-        EtcdConnection::open(self.host, self.identity.on(port), address, TIMEOUT)
+        EtcdConnection::open(self.host, self.identity.for_port(port), address, TIMEOUT)
     }
 
     /// Queries the member's status, member list and alarms, and optionally its metrics.
-    pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, NoAnswer> {
-        match self.by_gateway(with_metrics) {
-            Err(error) if error.is_gateway() => {
-                let mut details = self.by_etcdctl()?;
-                details.has_users = error.to_string().contains("CommonName");
-                details.seen.errors.push(verify::NO_GATEWAY.to_owned());
+    pub(crate) fn query(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
+        match self.query_gateway(with_metrics) {
+            Err(error) if error.is_gateway_unavailable() => {
+                let mut details = self.query_etcdctl()?;
+                details.auth_enabled = error.to_string().contains("CommonName");
+                details.observation.errors.push(verify::NO_GATEWAY.to_owned());
                 if with_metrics
                     && let Ok(mut connection) = self.open(CLIENT_PORT)
                     && connection.pipeline([&get("/metrics")]).is_ok()
@@ -184,9 +192,11 @@ impl EtcdClient<'_> {
                 Ok(details)
             }
             // The member still accepts the old certificate on its node.
-            Err(NoAnswer::Certificate { by_member: true, .. }) if self.identity.has_old_ca() => {
-                let mut details = self.by_etcdctl()?;
-                details.seen.errors.push(verify::OLD_CA.to_owned());
+            Err(RequestError::Certificate { by_member: true, .. })
+                if self.identity.has_old_ca() =>
+            {
+                let mut details = self.query_etcdctl()?;
+                details.observation.errors.push(verify::OLD_CA.to_owned());
                 Ok(details)
             }
             other => other,
@@ -196,42 +206,42 @@ impl EtcdClient<'_> {
     /// Sends one request, through `etcdctl` if the gateway is unavailable.
     pub(crate) fn call<T: DeserializeOwned + Default>(
         &mut self,
-        question: &Question<'_>,
-    ) -> Result<T, NoAnswer> {
+        question: &Query<'_>,
+    ) -> Result<T, RequestError> {
         let request = question.request(self.version);
         match self.open(CLIENT_PORT).and_then(|mut connection| connection.call(&post(request))) {
-            Err(error) if error.is_gateway() => {
+            Err(error) if error.is_gateway_unavailable() => {
                 let mut responses = self.etcdctl(&[question])?;
-                responses.pop().unwrap_or_else(|| Err(nothing())).map(decode)
+                responses.pop().unwrap_or_else(|| Err(no_json_error())).map(decode)
             }
             other => other,
         }
     }
 
     /// Pipelines the requests on one connection, and reconnects only if the read times out.
-    fn by_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, NoAnswer> {
+    fn query_gateway(&mut self, with_metrics: bool) -> Result<MemberDetails, RequestError> {
         let (started_at, member, version) = (Instant::now(), self.member, self.version);
         let mut connection = self.open(CLIENT_PORT)?;
-        let status: StatusResponse = connection.call(&post(Question::Status.request(version)))?;
-        let took_us = micros(started_at);
+        let status: StatusResponse = connection.call(&post(Query::Status.request(version)))?;
+        let took_us = elapsed_micros(started_at);
         // The list comes after the read, so that it is at least as new.
-        let mut requests = vec![post(Question::Members.request(version))];
+        let mut requests = vec![post(Query::Members.request(version))];
         if !verify::status_has_alarms(version) {
-            requests.push(post(Question::Alarms.request(version)));
+            requests.push(post(Query::Alarms.request(version)));
         }
         if with_metrics {
             requests.push(get("/metrics"));
         }
         // Without a leader, a linearizable read would only time out.
         let read = if status.leader().is_some() {
-            let read = post(Question::Read.request(version));
+            let read = post(Query::Read.request(version));
             connection.pipeline(std::iter::once(&read).chain(&requests))?;
             Some(connection.receive())
         } else {
             connection.pipeline(&requests)?;
             None
         };
-        if matches!(read, Some(Err(NoAnswer::TimedOut))) {
+        if matches!(read, Some(Err(RequestError::TimedOut))) {
             drop(connection);
             connection = self.open(CLIENT_PORT)?;
             connection.pipeline(&requests)?;
@@ -246,7 +256,7 @@ impl EtcdClient<'_> {
         drop(connection);
         let list = match list {
             // A learner serves the member list only on its peer port.
-            Err(NoAnswer::Unusable(message)) if message.contains("learner") => {
+            Err(RequestError::Unusable(message)) if message.contains("learner") => {
                 let members = self.open(PEER_PORT)?.call(&get("/members"))?;
                 MemberListResponse { members: Some(members) }
             }
@@ -255,34 +265,39 @@ impl EtcdClient<'_> {
         let seen = observe_member(member, &status, list, read.as_ref())?;
         let errors = seen.errors.iter().cloned().chain(alarms.status_errors()).collect();
         Ok(MemberDetails {
-            seen: MemberSeen { took_us, errors, ..seen },
+            observation: MemberSeen { took_us, errors, ..seen },
             status,
-            has_users: false,
+            auth_enabled: false,
             metrics,
         })
     }
 
-    fn by_etcdctl(&mut self) -> Result<MemberDetails, NoAnswer> {
+    fn query_etcdctl(&mut self) -> Result<MemberDetails, RequestError> {
         let (started_at, member) = (Instant::now(), self.member);
-        let questions = [&Question::Status, &Question::Read, &Question::Members];
+        let questions = [&Query::Status, &Query::Read, &Query::Members];
         let mut responses = self.etcdctl(&questions)?.into_iter();
-        let mut next = || responses.next().unwrap_or_else(|| Err(nothing()));
+        let mut next = || responses.next().unwrap_or_else(|| Err(no_json_error()));
         let (status, read, list) = (decode(next()?), next().map(decode), decode(next()?));
         let seen = observe_member(member, &status, list, Some(&read))?;
-        let seen = MemberSeen { took_us: micros(started_at), ..seen };
-        Ok(MemberDetails { seen, status, has_users: false, metrics: Metrics::default() })
+        let seen = MemberSeen { took_us: elapsed_micros(started_at), ..seen };
+        Ok(MemberDetails {
+            observation: seen,
+            status,
+            auth_enabled: false,
+            metrics: Metrics::default(),
+        })
     }
 
     /// Runs `etcdctl` on the node, with the certificates installed there.
     fn etcdctl(
         &mut self,
-        questions: &[&Question<'_>],
-    ) -> Result<Vec<Result<Value, NoAnswer>>, NoAnswer> {
-        let pair = self.identity.on_node();
+        questions: &[&Query<'_>],
+    ) -> Result<Vec<Result<Value, RequestError>>, RequestError> {
+        let pair = self.identity.node_paths();
         let scripts: Vec<_> =
             questions.iter().map(|q| q.etcdctl(self.member.address, pair)).collect();
         let scripts: Vec<_> = scripts.iter().map(String::as_str).collect();
-        Ok(run_all(self.host, &scripts)?.iter().map(of_etcdctl).collect())
+        Ok(run_all(self.host, &scripts)?.iter().map(parse_etcdctl_output).collect())
     }
 }
 
@@ -290,36 +305,37 @@ fn observe_member(
     member: &Member,
     status: &StatusResponse,
     list: MemberListResponse,
-    read: Option<&Result<IgnoredAny, NoAnswer>>,
-) -> Result<MemberSeen, NoAnswer> {
+    read: Option<&Result<IgnoredAny, RequestError>>,
+) -> Result<MemberSeen, RequestError> {
     let seen = status
         .observation(&member.name, list)
-        .ok_or_else(|| NoAnswer::Unusable("its answer is not one of etcd's".to_owned()))?;
-    let refused = matches!(read, Some(Err(error)) if error.is_authorization());
+        .ok_or_else(|| RequestError::Unusable("its answer is not one of etcd's".to_owned()))?;
+    let refused = matches!(read, Some(Err(error)) if error.is_permission_denied());
     let reads = refused || matches!(read, Some(Ok(_)));
-    let auth_error = refused.then(|| verify::USERS.to_owned());
+    let auth_error = refused.then(|| verify::AUTH_ENABLED.to_owned());
     let errors = seen.errors.iter().cloned().chain(auth_error).collect();
     Ok(MemberSeen { reads, errors, ..seen })
 }
 
-fn of_etcdctl(output: &Answer) -> Result<Value, NoAnswer> {
+fn parse_etcdctl_output(output: &ScriptOutput) -> Result<Value, RequestError> {
     let last_error = output.stderr.lines().last().unwrap_or("etcdctl said nothing");
     if output.status != 0 {
-        return Err(NoAnswer::Unusable(last_error.trim_start_matches("Error: ").to_owned()));
+        return Err(RequestError::Unusable(last_error.trim_start_matches("Error: ").to_owned()));
     }
-    let value =
-        serde_json::from_str(&output.stdout).map(sanitize::answer).map_err(|_| nothing())?;
+    let value = serde_json::from_str(&output.stdout)
+        .map(sanitize::json_response)
+        .map_err(|_| no_json_error())?;
     // `etcdctl endpoint status` prints one entry per endpoint.
     Ok(value.pointer("/0/Status").cloned().unwrap_or(value))
 }
 
-fn nothing() -> NoAnswer {
-    NoAnswer::Unusable("etcdctl gave no JSON".to_owned())
+fn no_json_error() -> RequestError {
+    RequestError::Unusable("etcdctl gave no JSON".to_owned())
 }
 
 /// Reads the response to `/metrics`. Errors are ignored, because a healthy member may serve metrics
 /// on another port (`listen-client-http-urls`).
 fn read_metrics(connection: &mut EtcdConnection<'_>) -> Metrics {
     let Ok(text) = connection.receive_text() else { return Metrics::default() };
-    Metrics { fsync: verify::fsync(&text), quota_bytes: verify::quota(&text) }
+    Metrics { fsync: verify::fsync_p99(&text), quota_bytes: verify::quota(&text) }
 }

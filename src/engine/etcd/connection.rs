@@ -5,18 +5,18 @@ use std::{net::SocketAddr, time::Duration};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{error::NoAnswer, response::VersionResponse};
+use super::{error::RequestError, response::VersionResponse};
 use crate::{
     sanitize,
     ssh::{
-        Host, Wire,
+        ByteStream, Host,
         https::{Connection, PendingHandshake, Request, Response, TlsClient},
     },
     steps::verify::ApiRequest,
 };
 
 /// A reusable connection to a member's client port or peer port. Requests are never retried.
-pub(crate) struct EtcdConnection<'h>(Connection<Box<dyn Wire + 'h>>);
+pub(crate) struct EtcdConnection<'h>(Connection<Box<dyn ByteStream + 'h>>);
 
 impl<'h> EtcdConnection<'h> {
     /// Connects from `host`. The timeout applies to connecting, and to each response.
@@ -25,21 +25,21 @@ impl<'h> EtcdConnection<'h> {
         tls: &TlsClient,
         address: SocketAddr,
         timeout: Duration,
-    ) -> Result<Self, NoAnswer> {
+    ) -> Result<Self, RequestError> {
         Ok(Self(tls.open(host.dial(address, timeout)?, address.ip())?))
     }
 
     pub(crate) fn from_handshake(
-        handshake: PendingHandshake<Box<dyn Wire + 'h>>,
-    ) -> Result<Self, NoAnswer> {
-        Ok(Self(handshake.open()?))
+        handshake: PendingHandshake<Box<dyn ByteStream + 'h>>,
+    ) -> Result<Self, RequestError> {
+        Ok(Self(handshake.finish()?))
     }
 
     /// Sends a request and waits for its response.
     pub(crate) fn call<T: DeserializeOwned + Default>(
         &mut self,
         request: &Request,
-    ) -> Result<T, NoAnswer> {
+    ) -> Result<T, RequestError> {
         parse(&self.0.send(request)?)
     }
 
@@ -47,22 +47,22 @@ impl<'h> EtcdConnection<'h> {
     pub(crate) fn pipeline<'r>(
         &mut self,
         requests: impl IntoIterator<Item = &'r Request>,
-    ) -> Result<(), NoAnswer> {
-        Ok(requests.into_iter().try_for_each(|request| self.0.ask(request))?)
+    ) -> Result<(), RequestError> {
+        Ok(requests.into_iter().try_for_each(|request| self.0.write_request(request))?)
     }
 
     /// Reads the response to the oldest pipelined request.
-    pub(crate) fn receive<T: DeserializeOwned + Default>(&mut self) -> Result<T, NoAnswer> {
-        parse(&self.0.answer()?)
+    pub(crate) fn receive<T: DeserializeOwned + Default>(&mut self) -> Result<T, RequestError> {
+        parse(&self.0.read_response()?)
     }
 
     /// Reads the next response as plain text, whatever its HTTP status.
-    pub(super) fn receive_text(&mut self) -> Result<String, NoAnswer> {
-        Ok(String::from_utf8_lossy(&self.0.answer()?.body).into_owned())
+    pub(super) fn receive_text(&mut self) -> Result<String, RequestError> {
+        Ok(String::from_utf8_lossy(&self.0.read_response()?.body).into_owned())
     }
 
     /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
-    pub(super) fn has_seen_leader(&mut self) -> Result<bool, NoAnswer> {
+    pub(super) fn has_seen_leader(&mut self) -> Result<bool, RequestError> {
         let response = self.0.send(&get("/version"))?;
         let version: VersionResponse = parse(&response).unwrap_or_default();
         Ok(response.status == 200 && version.is_decided())
@@ -82,14 +82,15 @@ pub(super) fn decode<T: DeserializeOwned + Default>(json: Value) -> T {
     serde_json::from_value(json).unwrap_or_default()
 }
 
-fn parse<T: DeserializeOwned + Default>(response: &Response) -> Result<T, NoAnswer> {
-    let excerpt =
-        || sanitize::words(&String::from_utf8_lossy(&response.body), 200).trim().to_owned();
+fn parse<T: DeserializeOwned + Default>(response: &Response) -> Result<T, RequestError> {
+    let excerpt = || {
+        sanitize::truncated_line(&String::from_utf8_lossy(&response.body), 200).trim().to_owned()
+    };
     if response.status != 200 {
-        return Err(NoAnswer::Unusable(format!("HTTP {}: {}", response.status, excerpt())));
+        return Err(RequestError::Unusable(format!("HTTP {}: {}", response.status, excerpt())));
     }
     serde_json::from_slice(&response.body)
-        .map(sanitize::answer)
+        .map(sanitize::json_response)
         .map(decode)
-        .map_err(|_| NoAnswer::Unusable(format!("no JSON: {}", excerpt())))
+        .map_err(|_| RequestError::Unusable(format!("no JSON: {}", excerpt())))
 }

@@ -3,14 +3,14 @@
 use crate::{
     ssh::{
         HostError,
-        https::{PathError, TlsFault},
+        https::{HttpsError, TlsFault},
     },
     steps::verify,
 };
 
 /// A failed request to a member. The message follows a prefix such as "n1 does not answer: ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoAnswer {
+pub enum RequestError {
     /// The SSH connection is lost, or the run was stopped: nothing was learned about the member.
     #[error(transparent)]
     Node(HostError),
@@ -21,7 +21,7 @@ pub enum NoAnswer {
     #[error("no answer in time")]
     TimedOut,
     /// One side rejected the other's certificate.
-    #[error("{}", PathError::Tls { reason: reason.clone(), from_peer: *by_member, fault: *fault })]
+    #[error("{}", HttpsError::Tls { reason: reason.clone(), from_peer: *by_member, fault: *fault })]
     Certificate {
         /// `true` if the member rejected the client certificate.
         by_member: bool,
@@ -34,7 +34,7 @@ pub enum NoAnswer {
     Unusable(String),
 }
 
-impl NoAnswer {
+impl RequestError {
     /// The member's certificate has expired, so no client can open a new connection.
     #[must_use]
     pub fn has_expired(&self) -> bool {
@@ -42,19 +42,19 @@ impl NoAnswer {
     }
 
     /// Whether etcd's role-based access control denied the request.
-    pub(crate) fn is_authorization(&self) -> bool {
+    pub(crate) fn is_permission_denied(&self) -> bool {
         matches!(self, Self::Unusable(error) if verify::is_denial(error))
     }
 
     /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects
     /// certificates with a common name when authentication is on.
-    pub(super) fn is_gateway(&self) -> bool {
+    pub(super) fn is_gateway_unavailable(&self) -> bool {
         let Self::Unusable(message) = self else { return false };
         message.starts_with("HTTP 404") || message.contains("CommonName of client")
     }
 }
 
-impl From<HostError> for NoAnswer {
+impl From<HostError> for RequestError {
     fn from(error: HostError) -> Self {
         match error {
             HostError::Unreachable { to, .. } => Self::NotListening(to.port()),
@@ -64,13 +64,13 @@ impl From<HostError> for NoAnswer {
     }
 }
 
-impl From<PathError> for NoAnswer {
-    fn from(error: PathError) -> Self {
+impl From<HttpsError> for RequestError {
+    fn from(error: HttpsError) -> Self {
         match error {
-            PathError::Tls { reason, from_peer, fault } => {
+            HttpsError::Tls { reason, from_peer, fault } => {
                 Self::Certificate { by_member: from_peer, fault, reason }
             }
-            PathError::TimedOut => Self::TimedOut,
+            HttpsError::TimedOut => Self::TimedOut,
             other => Self::Unusable(other.to_string()),
         }
     }

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// TLS clients for a member's peer port and client port.
-pub struct Identity {
+pub struct TlsIdentity {
     member: TlsClient,
     /// Set if clients have a separate CA.
     client: Option<TlsClient>,
@@ -18,15 +18,15 @@ pub struct Identity {
     old_ca: bool,
 }
 
-impl Identity {
+impl TlsIdentity {
     /// Builds the identity for `member`. Returns `None` if the vault lacks its certificate.
     ///
     /// # Errors
     /// If OpenSSL rejects a certificate or key.
     #[must_use]
-    pub fn of(vault: &Vault, member: &MemberName) -> Option<Result<Self, ErrorStack>> {
+    pub fn for_member(vault: &Vault, member: &MemberName) -> Option<Result<Self, ErrorStack>> {
         let (files, key) = vault.tls(member)?;
-        let ca = vault.old_ca.beside(&files.ca);
+        let ca = vault.old_ca.bundle_with(&files.ca);
         let (ca, old_ca) = (ca.as_bytes(), vault.old_ca.is_known());
         let client = vault.client(member);
         let client = client.map(|(client, key)| TlsClient::new(ca, client.cert.as_bytes(), key));
@@ -48,18 +48,18 @@ impl Identity {
 
     /// Paths of the certificate and key that `etcdctl` uses on the node.
     #[must_use]
-    pub fn on_node(&self) -> [&'static str; 2] {
+    pub fn node_paths(&self) -> [&'static str; 2] {
         if self.has_client() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
     }
 
     /// Drops the client certificate, so that the member certificate is used on both ports.
     #[must_use]
-    pub fn as_member(self) -> Self {
+    pub fn without_client(self) -> Self {
         Self { client: None, ..self }
     }
 
     #[must_use]
-    pub fn on(&self, port: u16) -> &TlsClient {
+    pub fn for_port(&self, port: u16) -> &TlsClient {
         self.client.as_ref().filter(|_| port == CLIENT_PORT).unwrap_or(&self.member)
     }
 }

@@ -19,8 +19,8 @@ use crate::{
     ssh::{Cancel, Host, https::TlsClient},
 };
 
-const EVERY: Duration = Duration::from_millis(200);
-const LIMIT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Spawns a thread that reports changes until `stop` is cancelled. Connection failures are ignored,
 /// because the workers verify the start.
@@ -35,10 +35,10 @@ pub fn start(
 ) -> std::io::Result<()> {
     thread::Builder::new().name("quorum-monitor".to_owned()).spawn(move || {
         for member in &config.cluster.members {
-            if let Some(tls) = client(&config, member)
+            if let Some(tls) = tls_client(&config, member)
                 && let Ok(mut connection) = connector.connect(member, &stop)
             {
-                look(&config, connection.host.as_mut(), &tls, &stop, &reports);
+                poll_members(&config, connection.host.as_mut(), &tls, &stop, &reports);
                 return;
             }
             if stop.is_cancelled() {
@@ -49,12 +49,12 @@ pub fn start(
     Ok(())
 }
 
-fn client(config: &RunConfig, member: &Member) -> Option<TlsClient> {
+fn tls_client(config: &RunConfig, member: &Member) -> Option<TlsClient> {
     let (files, key) = config.vault.tls(&member.name)?;
     TlsClient::new(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()
 }
 
-fn look(
+fn poll_members(
     config: &RunConfig,
     host: &mut dyn Host,
     tls: &TlsClient,
@@ -64,7 +64,7 @@ fn look(
     let mut last_states: BTreeMap<MemberName, (bool, bool)> = BTreeMap::new();
     loop {
         for member in &config.cluster.members {
-            let state = asked(host, tls, member);
+            let state = probe_peer_port(host, tls, member);
             if stop.is_cancelled() {
                 return;
             }
@@ -77,16 +77,16 @@ fn look(
                 return;
             }
         }
-        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(EVERY) {
+        if last_states.values().all(|state| *state == (true, true)) || stop.sleep(POLL_INTERVAL) {
             return;
         }
     }
 }
 
 /// Returns whether the member responds on its peer port, and whether it has seen a leader.
-fn asked(host: &mut dyn Host, tls: &TlsClient, member: &Member) -> (bool, bool) {
+fn probe_peer_port(host: &mut dyn Host, tls: &TlsClient, member: &Member) -> (bool, bool) {
     let address = SocketAddr::new(member.address.ip(), PEER_PORT);
-    EtcdConnection::open(host, tls, address, LIMIT)
+    EtcdConnection::open(host, tls, address, REQUEST_TIMEOUT)
         .and_then(|mut connection| connection.has_seen_leader())
         .map_or((false, false), |decided| (true, decided))
 }

@@ -10,31 +10,31 @@ use crate::{
     cluster::{Cluster, Member, MemberName},
     engine::{
         etcd::{client, discover},
-        exec::{lines, read_only, run_one},
+        exec::{output_lines, root_call, run_one},
         vault::Vault,
     },
     event::{Intent, TaskId},
     plan::Rules,
-    ssh::{Answer, Host, HostError},
+    ssh::{Host, HostError, ScriptOutput},
     steps,
     steps::{
-        Facts, Material, NodeContext, Script, reconcile,
+        Facts, NodeContext, NodeFiles, Script, reconcile,
         reconcile::KnownCluster,
         survey::{inspect, inspect::Inspection},
     },
 };
 
 /// Only `up` waits longer than this for the revision of a large database.
-const QUICK_READ: Duration = Duration::from_secs(10);
+const SHORT_READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a node that looks unchanged is not probed again.
 const MAX_DRIFT_AGE: Duration = Duration::from_mins(5);
 /// How long a probe's result is cached.
-const MAX_ANSWER_AGE: Duration = Duration::from_secs(3);
+const MAX_OUTPUT_AGE: Duration = Duration::from_secs(3);
 
 pub(crate) struct Examination<'a> {
     pub(crate) cluster: &'a Cluster,
     pub(crate) member: &'a Member,
-    pub(crate) files: &'a Material,
+    pub(crate) files: &'a NodeFiles,
     /// `None`: this computer has no certificates yet.
     pub(crate) vault: Option<&'a Vault>,
     pub(crate) known: Option<&'a KnownCluster>,
@@ -43,29 +43,29 @@ pub(crate) struct Examination<'a> {
 }
 
 /// The last probes of a node. They are valid only until a task changes it.
-pub(crate) struct Probes {
-    at: Instant,
+pub(crate) struct ProbeCache {
+    probed_at: Instant,
     facts: Facts,
     /// Keyed by the probe's script.
-    answers: BTreeMap<String, (TaskId, Answer)>,
+    outputs: BTreeMap<String, (TaskId, ScriptOutput)>,
 }
 
-impl Probes {
-    pub(crate) fn recent_answer(&self, script: &Script) -> Option<Answer> {
-        let (_, answer) = self.answers.get(&script.text)?;
-        (self.at.elapsed() < MAX_ANSWER_AGE).then(|| answer.clone())
+impl ProbeCache {
+    pub(crate) fn recent_output(&self, script: &Script) -> Option<ScriptOutput> {
+        let (_, answer) = self.outputs.get(&script.text)?;
+        (self.probed_at.elapsed() < MAX_OUTPUT_AGE).then(|| answer.clone())
     }
 
-    fn still_apply(&self, now: &Facts) -> bool {
+    fn is_valid_for(&self, now: &Facts) -> bool {
         let old = &self.facts;
-        self.at.elapsed() < MAX_DRIFT_AGE
+        self.probed_at.elapsed() < MAX_DRIFT_AGE
             && (&old.unit, &old.process, &old.files, &old.settings_lines, old.interrupted)
                 == (&now.unit, &now.process, &now.files, &now.settings_lines, now.interrupted)
     }
 
     fn drift(&self) -> BTreeMap<TaskId, Vec<String>> {
-        let failed = self.answers.values().filter(|(_, answer)| answer.status != 0);
-        failed.map(|(id, answer)| (id.clone(), lines(answer))).collect()
+        let failed = self.outputs.values().filter(|(_, answer)| answer.status != 0);
+        failed.map(|(id, answer)| (id.clone(), output_lines(answer))).collect()
     }
 }
 
@@ -74,17 +74,20 @@ impl Examination<'_> {
         &self,
         host: &mut dyn Host,
         facts: &mut Facts,
-        probes: &mut Option<Probes>,
+        probes: &mut Option<ProbeCache>,
     ) -> Result<(), HostError> {
-        let timeout =
-            if self.intent == Intent::Up { inspect::read_timeout(facts) } else { QUICK_READ };
+        let timeout = if self.intent == Intent::Up {
+            inspect::read_timeout(facts)
+        } else {
+            SHORT_READ_TIMEOUT
+        };
         if facts.data.is_some() {
             self.inspect(host, facts, probes, timeout)?;
         } else if inspect::has_flags_to_check(facts) {
             let output = run_one(host, &inspect::script(self.cluster, facts, timeout, false))?;
-            facts.inspection = Inspection::read(&output);
+            facts.inspection = Inspection::parse(&output);
         }
-        facts.running = discover::ask(host, self.member, facts, self.vault)?;
+        facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
         // No peer can reach a stranded member, so only its revision matters.
         if facts.is_stranded() && facts.data.is_some() {
             facts.inspection.revision = facts.running.take().and_then(|etcd| etcd.revision);
@@ -95,12 +98,12 @@ impl Examination<'_> {
             self.vault.filter(|_| listens && !has_list && self.intent == Intent::Up)
         {
             facts.peer_members = client::members_without_quorum(host, self.member, vault);
-            if facts.is_silent() && facts.peer_members.is_some() {
+            if facts.is_unresponsive() && facts.peer_members.is_some() {
                 facts.inspection.revision =
                     client::revision_without_quorum(host, self.member, vault, timeout);
             }
         }
-        let others = reconcile::addresses_to_ask(
+        let others = reconcile::addresses_to_query(
             self.cluster,
             facts,
             self.known,
@@ -108,10 +111,10 @@ impl Examination<'_> {
             Rules::ALL,
         );
         if !others.is_empty() && facts.owner().is_some() {
-            let output = run_one(host, &steps::survey::local_etcd::others(facts, &others))?;
+            let output = run_one(host, &steps::survey::local_etcd::query_remote(facts, &others))?;
             let answer =
-                |address: &_| steps::survey::local_etcd::read(&output, &format!("{address}"));
-            facts.others = others.iter().filter_map(answer).collect();
+                |address: &_| steps::survey::local_etcd::parse(&output, &format!("{address}"));
+            facts.remote_members = others.iter().filter_map(answer).collect();
         }
         Ok(())
     }
@@ -121,28 +124,32 @@ impl Examination<'_> {
         &self,
         host: &mut dyn Host,
         facts: &mut Facts,
-        probes: &mut Option<Probes>,
+        probes: &mut Option<ProbeCache>,
         timeout: Duration,
     ) -> Result<(), HostError> {
-        probes.take_if(|probes| !probes.still_apply(facts));
+        probes.take_if(|probes| !probes.is_valid_for(facts));
         let Self { cluster, member, files, .. } = *self;
         let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
         let tasks =
             is_due.then(|| reconcile::probes(&NodeContext { cluster, member, files, facts }));
         let script = inspect::script(cluster, facts, timeout, !tls::is_identical(files, facts));
-        let scripts = tasks.iter().flatten().map(|task| &task.holds).chain([&script]);
+        let scripts = tasks.iter().flatten().map(|task| &task.probe).chain([&script]);
         let mut answers =
-            host.run(&scripts.map(read_only).collect::<Vec<_>>(), &mut |_, _, _| {})?;
+            host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
         if let Some(answer) = answers.pop() {
-            facts.inspection = Inspection::read(&answer.stdout);
+            facts.inspection = Inspection::parse(&answer.stdout);
         }
         if let Some(tasks) = tasks {
             let answers = tasks.into_iter().zip(answers);
             let answers =
-                answers.map(|(task, answer)| (task.holds.text, (task.id, answer))).collect();
-            *probes = Some(Probes { at: Instant::now(), facts: facts.clone(), answers });
+                answers.map(|(task, answer)| (task.probe.text, (task.id, answer))).collect();
+            *probes = Some(ProbeCache {
+                probed_at: Instant::now(),
+                facts: facts.clone(),
+                outputs: answers,
+            });
         }
-        facts.drift = probes.as_ref().map(Probes::drift);
+        facts.drift = probes.as_ref().map(ProbeCache::drift);
         facts.tls =
             self.vault.map(|_| tls::compare(files, facts, (unix_ms() + facts.ahead_ms) / 1000));
         Ok(())

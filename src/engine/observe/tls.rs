@@ -13,7 +13,7 @@ use crate::{
     plan::{Certificate, Trust},
     sanitize,
     steps::{
-        Facts, Material,
+        Facts, NodeFiles,
         certificates::{CA, CERT, CLIENT_CA, KEY},
         survey::{
             facts::Tls,
@@ -23,28 +23,28 @@ use crate::{
 };
 
 /// Whether the node has exactly these files. Then nothing needs to be read or parsed.
-pub(crate) fn is_identical(files: &Material, facts: &Facts) -> bool {
+pub(crate) fn is_identical(files: &NodeFiles, facts: &Facts) -> bool {
     !facts.is_foreign()
         && has_same_cas(files, facts)
         && has_text(facts, CERT, &files.cert)
-        && has(facts, KEY, &files.key.digest)
+        && has_digest(facts, KEY, &files.key.digest)
 }
 
-fn has_same_cas(files: &Material, facts: &Facts) -> bool {
+fn has_same_cas(files: &NodeFiles, facts: &Facts) -> bool {
     has_text(facts, CA, &files.ca)
         && files.client.as_ref().is_none_or(|client| has_text(facts, CLIENT_CA, &client.ca))
 }
 
 fn has_text(facts: &Facts, path: &str, text: &str) -> bool {
-    has(facts, path, &Digest::of(text.as_bytes()))
+    has_digest(facts, path, &Digest::of(text.as_bytes()))
 }
 
-fn has(facts: &Facts, path: &str, digest: &Digest) -> bool {
+fn has_digest(facts: &Facts, path: &str, digest: &Digest) -> bool {
     facts.files.get(path).is_some_and(|sum| sum == digest.as_str())
 }
 
 /// Classifies the node's certificate and trusted CAs. `now_unix` must come from the node's clock.
-pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
+pub(crate) fn compare(files: &NodeFiles, facts: &Facts, now_unix: i64) -> Tls {
     if is_identical(files, facts) {
         return Tls {
             trust: Trust::New,
@@ -75,15 +75,15 @@ pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
     };
     let now = Asn1Time::from_unix(now_unix).ok();
     let is_valid = |leaf: &X509| now.as_ref().is_some_and(|now| leaf.not_after() > *now);
-    let certificate = match (has_text(facts, CERT, &files.cert), has(facts, KEY, &files.key.digest))
-    {
-        _ if facts.is_foreign() && is_signed(&chain, &local_cas) => Certificate::Differs,
-        (true, true) => Certificate::Current,
-        (true, false) => Certificate::Unusable,
-        _ if !chain.first().is_some_and(is_valid) => Certificate::Unusable,
-        _ if is_signed(&chain, &local_cas) => Certificate::Differs,
-        _ => Certificate::OldCa,
-    };
+    let certificate =
+        match (has_text(facts, CERT, &files.cert), has_digest(facts, KEY, &files.key.digest)) {
+            _ if facts.is_foreign() && is_signed(&chain, &local_cas) => Certificate::Differs,
+            (true, true) => Certificate::Current,
+            (true, false) => Certificate::Unusable,
+            _ if !chain.first().is_some_and(is_valid) => Certificate::Unusable,
+            _ if is_signed(&chain, &local_cas) => Certificate::Differs,
+            _ => Certificate::OldCa,
+        };
     let node_names = &names(&chain) | &names(&on_node(SERVER_CERT));
     Tls {
         trust,
@@ -95,7 +95,7 @@ pub(crate) fn compare(files: &Material, facts: &Facts, now_unix: i64) -> Tls {
 }
 
 /// The user that etcd's authentication sees in a node's requests.
-pub(crate) fn client_name(files: &Material) -> Option<String> {
+pub(crate) fn client_name(files: &NodeFiles) -> Option<String> {
     let chain = parse(files.client.as_ref().map_or(&files.cert, |client| &client.cert).as_bytes());
     Some(sanitize::line(describe::common_name(chain.first()?)?.as_bytes()))
 }

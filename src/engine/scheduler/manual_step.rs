@@ -13,12 +13,12 @@ use crate::{
     cluster::MemberName,
     engine::{config::RunConfig, job::Job},
     event::{By, Finding, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
-    steps::{NodeContext, by_hand, diagnose::common_mistakes},
+    steps::{NodeContext, diagnose::common_mistakes, manual_tasks},
 };
 
-pub const EVERY: Duration = Duration::from_secs(2);
+pub const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Long enough for most typed commands to finish.
-pub const SOON: Duration = Duration::from_millis(500);
+pub const RECHECK_DELAY: Duration = Duration::from_millis(500);
 
 /// Whether the user may start `step` manually on a node.
 #[must_use]
@@ -29,7 +29,7 @@ pub fn may_begin(
     step: Step,
 ) -> bool {
     let wanted = progress.manual_step.is_some_and(|watch| watch.step == step);
-    wanted && config.changes() && run.cleared && !run.stopping
+    wanted && config.is_mutating() && run.preflight_passed && !run.stopping
 }
 
 /// The next check of a step that is done by hand.
@@ -37,7 +37,7 @@ pub fn may_begin(
 pub fn next_check(run: &RunProgress, progress: &NodeProgress) -> Option<NextAction> {
     let due = progress.manual_step.is_some_and(|watch| watch.due && watch.step == progress.step);
     let tasks = || progress.tasks.todo.iter().cloned().collect();
-    (due && !run.stopping).then(|| NextAction::Job(Job::CheckByHand(progress.step, tasks())))
+    (due && !run.stopping).then(|| NextAction::Job(Job::CheckManualStep(progress.step, tasks())))
 }
 
 /// The next check of a step that has ended, if the user still watches it.
@@ -52,9 +52,9 @@ pub fn check_finished(
         .filter(|watch| watch.due)
         .and_then(|_| progress.finished_manual_step())?;
     let Some(facts) = &progress.facts else { return Some(NextAction::Job(Job::SURVEY)) };
-    let (member, files) = (config.cluster.member(name)?, config.vault.material(name)?);
-    let tasks = by_hand(step, &NodeContext { cluster: &config.cluster, member, files, facts });
-    Some(NextAction::Job(Job::CheckByHand(step, tasks)))
+    let (member, files) = (config.cluster.member(name)?, config.vault.files_for(name)?);
+    let tasks = manual_tasks(step, &NodeContext { cluster: &config.cluster, member, files, facts });
+    Some(NextAction::Job(Job::CheckManualStep(step, tasks)))
 }
 
 impl RunProgress {
@@ -71,8 +71,8 @@ impl RunProgress {
             }
             // If the step is already in progress, an earlier check found it incomplete.
             let was_incomplete =
-                progress.by_hand && progress.step == step && progress.tasks.planned;
-            progress.manual_step = Some(ManualStep { step, due: true, differed: was_incomplete });
+                progress.is_manual && progress.step == step && progress.tasks.planned;
+            progress.manual_step = Some(ManualStep { step, due: true, was_incomplete });
             events.extend(progress.keep_watching(node));
         }
         events
@@ -81,7 +81,7 @@ impl RunProgress {
     /// Stops polling on all nodes.
     pub fn end_manual_steps(&mut self) {
         for progress in self.nodes.values_mut() {
-            if progress.manual_step.take().is_some() && !progress.by_hand {
+            if progress.manual_step.take().is_some() && !progress.is_manual {
                 // The user may have changed the node, so its facts are stale.
                 progress.facts = None;
             }
@@ -99,30 +99,30 @@ impl RunProgress {
     }
 
     /// Begins a step by hand. The node is surveyed, since the user may have changed anything.
-    pub fn begin_by_hand(
+    pub fn begin_manual_step(
         &mut self,
         config: &RunConfig,
         node: &MemberName,
         step: Step,
     ) -> Vec<RunEvent> {
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
-        debug_assert!(config.changes(), "read-only runs have no manual steps");
+        debug_assert!(config.is_mutating(), "read-only runs have no manual steps");
         let watch = progress.manual_step;
         progress.go_to(step);
-        (progress.manual_step, progress.by_hand, progress.facts) = (watch, true, None);
-        vec![watching(node, step)]
+        (progress.manual_step, progress.is_manual, progress.facts) = (watch, true, None);
+        vec![watch_event(node, step)]
     }
 }
 
-fn watching(node: &MemberName, step: Step) -> RunEvent {
+fn watch_event(node: &MemberName, step: Step) -> RunEvent {
     let probe = common_mistakes::probe(step).map(|script| script.text);
     RunEvent::Watching { node: node.clone(), step, look: probe }
 }
 
 impl NodeProgress {
     #[must_use]
-    pub fn is_doing_by_hand(&self, step: Step) -> bool {
-        self.by_hand && self.step == step && self.manual_step.is_some()
+    pub fn is_in_manual_step(&self, step: Step) -> bool {
+        self.is_manual && self.step == step && self.manual_step.is_some()
     }
 
     /// Whether the node has an unfinished manual step.
@@ -140,7 +140,7 @@ impl NodeProgress {
     pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<RunEvent> {
         let step = self.finished_manual_step()?;
         self.facts = None;
-        Some(watching(node, step))
+        Some(watch_event(node, step))
     }
 
     /// The finished step that the user keeps watching while the node does the next one.
@@ -149,17 +149,17 @@ impl NodeProgress {
     }
 
     /// Records the result of a check, and ends the step if all its tasks are done.
-    pub(crate) fn note_check(&mut self, node: &MemberName, all_done: bool) -> Vec<RunEvent> {
+    pub(crate) fn record_check(&mut self, node: &MemberName, all_done: bool) -> Vec<RunEvent> {
         let Some(watch) = &mut self.manual_step else { return Vec::new() };
         watch.due = false;
-        if !self.by_hand {
+        if !self.is_manual {
             return Vec::new();
         }
         if !all_done {
-            watch.differed = true;
+            watch.was_incomplete = true;
             return Vec::new();
         }
-        let was_incomplete = watch.differed;
+        let was_incomplete = watch.was_incomplete;
         let ended = |task: TaskId| RunEvent::TaskEnded {
             node: node.clone(),
             task,
@@ -169,7 +169,8 @@ impl NodeProgress {
         let tasks: Vec<_> = self.tasks.todo.iter().map(|task| ended(task.id.clone())).collect();
         if self.step == Step::Verify {
             // quorate verifies the cluster itself, and then ends the step.
-            let first_time = was_incomplete && !std::mem::replace(&mut self.asked, true);
+            let first_time =
+                was_incomplete && !std::mem::replace(&mut self.verified_manually, true);
             return if first_time { tasks } else { Vec::new() };
         }
         let (outcome, by) = if was_incomplete {
@@ -177,8 +178,8 @@ impl NodeProgress {
         } else {
             (StepOutcome::Unchanged, By::Quorate)
         };
-        (self.by_hand, self.facts) = (false, None);
-        let end = self.end(node, outcome).into_iter().map(|event| match event {
+        (self.is_manual, self.facts) = (false, None);
+        let end = self.end_step(node, outcome).into_iter().map(|event| match event {
             RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
                 RunEvent::StepEnded { node, step, outcome, took_ms, by }
             }
@@ -197,7 +198,7 @@ pub struct LastProbe {
 
 impl LastProbe {
     /// Records a task's probe result, and returns whether it has changed.
-    pub fn task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
+    pub fn update_task(&mut self, task: &TaskId, passed: bool, output: &[String]) -> bool {
         let current = (passed, output.to_vec());
         self.tasks.insert(task.clone(), current.clone()) != Some(current)
     }

@@ -11,18 +11,18 @@ use crate::{
     cluster::MemberName,
     engine::{
         config::RunConfig,
-        job::{Done, Job},
+        job::{Job, JobResult},
     },
     event::{Finding, RunEvent, StepOutcome},
 };
 
 /// Replaces changes with locking until all nodes are locked.
-pub(crate) fn before_changes(
+pub(crate) fn lock_before_changes(
     config: &RunConfig,
     run: &RunProgress,
     mut next: Vec<(MemberName, NextAction)>,
 ) -> Vec<(MemberName, NextAction)> {
-    if !config.changes() {
+    if !config.is_mutating() {
         return next;
     }
     let idle =
@@ -34,32 +34,32 @@ pub(crate) fn before_changes(
         });
         nodes.map(|(name, _)| (name.clone(), NextAction::Job(job.clone()))).collect()
     };
-    let refused = run.stopping && !run.cleared;
-    if run.is_kept_out() || refused {
-        next.retain(|(_, next)| !changes(next));
+    let refused = run.stopping && !run.preflight_passed;
+    if run.has_lock_conflict() || refused {
+        next.retain(|(_, next)| !is_mutating(next));
         // The TUI may stay open for hours. Other runs release their locks by disconnecting.
-        if config.stays {
+        if config.keep_open {
             next.extend(jobs(&next, &Job::Unlock, true));
         }
-    } else if !run.has_all_nodes() && next.iter().any(|(_, next)| changes(next)) {
-        next.retain(|(_, next)| !changes(next));
+    } else if !run.holds_all_locks() && next.iter().any(|(_, next)| is_mutating(next)) {
+        next.retain(|(_, next)| !is_mutating(next));
         next.extend(jobs(&next, &Job::Lock, false));
     }
     next
 }
 
-fn changes(next: &NextAction) -> bool {
-    use crate::engine::job::Proof;
+fn is_mutating(next: &NextAction) -> bool {
+    use crate::engine::job::VerifyCheck;
     matches!(
         next,
         NextAction::Job(
-            Job::Apply(_) | Job::Undo(_) | Job::Fetch { .. } | Job::Prove(Proof::Write(_))
+            Job::Apply(_) | Job::Undo(_) | Job::Fetch { .. } | Job::Verify(VerifyCheck::Write(_))
         )
     )
 }
 
 impl RunProgress {
-    fn has_all_nodes(&self) -> bool {
+    fn holds_all_locks(&self) -> bool {
         let is_covered = |(name, progress): (&MemberName, &NodeProgress)| {
             progress.given_up || self.locks.held.contains(name)
         };
@@ -67,38 +67,47 @@ impl RunProgress {
     }
 
     /// Whether another run has locked a node. A retry of that node tries the lock again.
-    pub(crate) fn is_kept_out(&self) -> bool {
-        let progress = self.locks.kept_out.as_ref().and_then(|name| self.nodes.get(name));
+    pub(crate) fn has_lock_conflict(&self) -> bool {
+        let progress = self.locks.conflict.as_ref().and_then(|name| self.nodes.get(name));
         progress.is_some_and(NodeProgress::failed)
     }
 
     /// Whether another run came first, and nothing was changed.
     #[must_use]
-    pub fn came_second(&self) -> bool {
-        self.is_kept_out() && !self.locks.ever_whole
+    pub fn lost_lock_race(&self) -> bool {
+        self.has_lock_conflict() && !self.locks.ever_held_all
     }
 
     /// Updates the set of held locks from a job's result.
-    pub(crate) fn note_lock(&mut self, config: &RunConfig, node: &MemberName, result: &Done) {
+    pub(crate) fn record_lock(
+        &mut self,
+        config: &RunConfig,
+        node: &MemberName,
+        result: &JobResult,
+    ) {
         match result {
-            Done::Surveyed(_) if !(config.changes() && config.go) => {}
-            Done::Surveyed(_) | Done::Locked => {
+            JobResult::Surveyed(_) if !(config.is_mutating() && config.approved) => {}
+            JobResult::Surveyed(_) | JobResult::Locked => {
                 self.locks.held.insert(node.clone());
-                self.locks.ever_whole |= self.has_all_nodes();
+                self.locks.ever_held_all |= self.holds_all_locks();
             }
-            Done::Unlocked | Done::KeptOut(_) => drop(self.locks.held.remove(node)),
+            JobResult::Unlocked | JobResult::LockConflict(_) => drop(self.locks.held.remove(node)),
             _ => {}
         }
     }
 
     /// Fails a node that another run has locked. Only the first conflict produces a finding.
-    pub(crate) fn kept_out(&mut self, node: &MemberName, finding: Finding) -> Vec<RunEvent> {
-        let first = !self.is_kept_out();
-        let ended = self.end(node, StepOutcome::Failed);
+    pub(crate) fn record_lock_conflict(
+        &mut self,
+        node: &MemberName,
+        finding: Finding,
+    ) -> Vec<RunEvent> {
+        let first = !self.has_lock_conflict();
+        let ended = self.end_step(node, StepOutcome::Failed);
         if !first {
             return ended;
         }
-        self.locks.kept_out = Some(node.clone());
+        self.locks.conflict = Some(node.clone());
         [RunEvent::Found { finding }].into_iter().chain(ended).collect()
     }
 }

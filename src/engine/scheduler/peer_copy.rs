@@ -14,30 +14,30 @@ use crate::{
     event::{Remedy, RunEvent, StepOutcome},
     steps::{
         Facts,
-        install::peer_copy::{Donation, Missing},
+        install::peer_copy::{MissingItem, PeerCopy},
     },
 };
 
 impl RunProgress {
     /// Starts looking for a donor for a failed node.
-    pub fn needs(&mut self, node: &MemberName, facts: &Facts, missing: Missing) {
+    pub fn start_donor_search(&mut self, node: &MemberName, facts: &Facts, missing: MissingItem) {
         let Some(progress) = self.nodes.get_mut(node) else { return };
-        progress.donations.searches.retain(|search| search.missing != missing);
+        progress.peer_copies.searches.retain(|search| search.missing != missing);
         let platform = platform(facts);
-        progress.donations.searches.push(DonorSearch {
+        progress.peer_copies.searches.push(DonorSearch {
             missing,
             platform,
-            asked: BTreeSet::new(),
+            checked_peers: BTreeSet::new(),
             offered: None,
         });
     }
 
     /// Offers the copy to the user, if the peer has one.
-    pub(crate) fn offer_donation(
+    pub(crate) fn offer_copy(
         &mut self,
         recipient: &MemberName,
-        missing: &Missing,
-        copy: Option<(Donation, Remedy)>,
+        missing: &MissingItem,
+        copy: Option<(PeerCopy, Remedy)>,
     ) -> Vec<RunEvent> {
         let search = self.nodes.get_mut(recipient).and_then(|progress| progress.search(missing));
         let (Some(search), Some((copy, remedy))) = (search, copy) else {
@@ -49,53 +49,53 @@ impl RunProgress {
 
     /// Retries a failed node with the copy that the user accepted. Returns `false` if the offer is
     /// no longer valid.
-    pub fn accept_donation(&mut self, node: &MemberName, remedy: &Remedy) -> bool {
+    pub fn accept_copy(&mut self, node: &MemberName, remedy: &Remedy) -> bool {
         let Some(progress) = self.nodes.get(node) else { return false };
         let offers =
-            progress.donations.searches.iter().filter_map(|search| search.offered.as_ref());
+            progress.peer_copies.searches.iter().filter_map(|search| search.offered.as_ref());
         let copy = offers.filter(|(_, known)| known == remedy).map(|(copy, _)| copy.clone()).next();
         let Some(copy) = copy.filter(|_| self.retry(node)) else { return false };
         if let Some(progress) = self.nodes.get_mut(node) {
-            progress.donations.awaits =
-                matches!(copy, Donation::Packages { .. }).then(|| copy.clone());
+            progress.peer_copies.pending =
+                matches!(copy, PeerCopy::Packages { .. }).then(|| copy.clone());
             // Keep earlier copies, but at most one of each kind.
             let kind = std::mem::discriminant(&copy);
-            progress.donations.accepted.retain(|old| std::mem::discriminant(old) != kind);
-            progress.donations.accepted.push(copy);
+            progress.peer_copies.accepted.retain(|old| std::mem::discriminant(old) != kind);
+            progress.peer_copies.accepted.push(copy);
         }
         true
     }
 
     /// Records the end of a package download. An error fails the node that was waiting for it.
-    pub(crate) fn fetched(
+    pub(crate) fn record_fetch(
         &mut self,
         recipient: &MemberName,
         error: Option<String>,
     ) -> Vec<RunEvent> {
         let Some(progress) = self.nodes.get_mut(recipient) else { return Vec::new() };
-        let Some(copy) = progress.donations.awaits.take() else { return Vec::new() };
+        let Some(copy) = progress.peer_copies.pending.take() else { return Vec::new() };
         let Some(error) = error else { return Vec::new() };
-        progress.donations.accepted.retain(|old| *old != copy);
-        let finding = failures::not_donated(recipient, copy.from(), &error);
+        progress.peer_copies.accepted.retain(|old| *old != copy);
+        let finding = failures::peer_copy_failed(recipient, copy.donor(), &error);
         let mut events = vec![RunEvent::Found { finding }];
-        events.extend(progress.end(recipient, StepOutcome::Failed));
+        events.extend(progress.end_step(recipient, StepOutcome::Failed));
         events
     }
 
     /// Marks a possible donor as asked.
-    pub(crate) fn asks(&mut self, donor: &MemberName, job: &Job) {
-        if let Job::Ask { to: recipient, missing } = job
+    pub(crate) fn mark_donor_checked(&mut self, donor: &MemberName, job: &Job) {
+        if let Job::FindCopy { to: recipient, missing } = job
             && let Some(search) =
                 self.nodes.get_mut(recipient).and_then(|progress| progress.search(missing))
         {
-            search.asked.insert(donor.clone());
+            search.checked_peers.insert(donor.clone());
         }
     }
 }
 
 impl NodeProgress {
-    fn search(&mut self, missing: &Missing) -> Option<&mut DonorSearch> {
-        self.donations.searches.iter_mut().find(|search| search.missing == *missing)
+    fn search(&mut self, missing: &MissingItem) -> Option<&mut DonorSearch> {
+        self.peer_copies.searches.iter_mut().find(|search| search.missing == *missing)
     }
 }
 
@@ -104,8 +104,8 @@ fn platform(facts: &Facts) -> (String, String) {
 }
 
 /// Ends the step of a node that waits for packages, if the run stops or the donor is unreachable.
-pub(crate) fn waits(run: &RunProgress, copy: &Donation) -> Option<NextAction> {
-    let donor_lost = run.nodes.get(copy.from()).is_none_or(|donor| donor.given_up);
+pub(crate) fn abort_wait(run: &RunProgress, copy: &PeerCopy) -> Option<NextAction> {
+    let donor_lost = run.nodes.get(copy.donor()).is_none_or(|donor| donor.given_up);
     if run.stopping {
         return Some(NextAction::EndStep(StepOutcome::Stopped));
     }
@@ -113,24 +113,24 @@ pub(crate) fn waits(run: &RunProgress, copy: &Donation) -> Option<NextAction> {
 }
 
 /// The next job that an idle node can run as a donor.
-pub(crate) fn next(
+pub(crate) fn next_donor_action(
     config: &RunConfig,
     run: &RunProgress,
     name: &MemberName,
     progress: &NodeProgress,
 ) -> Option<NextAction> {
-    if !config.changes() || run.stopping || progress.failed() {
+    if !config.is_mutating() || run.stopping || progress.failed() {
         return None;
     }
-    let job = job(run, name)?;
+    let job = donor_job(run, name)?;
     // After a lost connection, a survey connects again.
     Some(NextAction::Job(if progress.facts.is_some() { job } else { Job::SURVEY }))
 }
 
-fn job(run: &RunProgress, name: &MemberName) -> Option<Job> {
+fn donor_job(run: &RunProgress, name: &MemberName) -> Option<Job> {
     let others = || run.nodes.iter().filter(|(other, _)| *other != name);
     for (recipient, other) in others() {
-        if let Some(Donation::Packages { from, debs }) = &other.donations.awaits
+        if let Some(PeerCopy::Packages { from, debs }) = &other.peer_copies.pending
             && from == name
         {
             return Some(Job::Fetch { to: recipient.clone(), debs: debs.clone() });
@@ -139,34 +139,36 @@ fn job(run: &RunProgress, name: &MemberName) -> Option<Job> {
     let (recipient, search) =
         others().filter(|(_, other)| other.failed()).find_map(|(recipient, other)| {
             let search = other
-                .donations
+                .peer_copies
                 .searches
                 .iter()
-                .find(|search| first(run, search, recipient) == Some(name))?;
+                .find(|search| next_candidate(run, search, recipient) == Some(name))?;
             Some((recipient, search))
         })?;
-    Some(Job::Ask { to: recipient.clone(), missing: search.missing.clone() })
+    Some(Job::FindCopy { to: recipient.clone(), missing: search.missing.clone() })
 }
 
 /// The first idle peer that could have the missing item. Peers are checked one at a time.
-fn first<'d>(
+fn next_candidate<'d>(
     run: &'d RunProgress,
     search: &DonorSearch,
     recipient: &MemberName,
 ) -> Option<&'d MemberName> {
     let busy = |name| run.nodes.get(name).is_some_and(|progress| progress.busy);
-    if search.offered.is_some() || search.asked.iter().any(busy) {
+    if search.offered.is_some() || search.checked_peers.iter().any(busy) {
         return None;
     }
     let is_candidate = |progress: &NodeProgress| match (&search.missing, &progress.facts) {
-        (Missing::Packages, Some(facts)) => {
+        (MissingItem::Packages, Some(facts)) => {
             facts.installed.is_some() && search.platform == platform(facts)
         }
-        (Missing::File { .. }, facts) => facts.is_some(),
+        (MissingItem::File { .. }, facts) => facts.is_some(),
         (_, None) => false,
     };
-    let others =
-        run.nodes.iter().filter(|(name, _)| *name != recipient && !search.asked.contains(*name));
+    let others = run
+        .nodes
+        .iter()
+        .filter(|(name, _)| *name != recipient && !search.checked_peers.contains(*name));
     let mut candidates = others
         .filter(|(_, progress)| !progress.busy && !progress.failed() && is_candidate(progress));
     candidates.next().map(|(name, _)| name)

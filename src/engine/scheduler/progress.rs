@@ -12,13 +12,14 @@ use crate::{
     cluster::MemberName,
     engine::{
         config::RunConfig,
-        job::{Done, Job, Proof},
+        job::{Job, JobResult, VerifyCheck},
     },
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
-        Facts, NodeContext, Task, by_hand,
-        install::peer_copy::{Donation, Missing},
-        reconcile::{Existing, Role, Stage, address::old_address},
+        Facts, NodeContext, Task,
+        install::peer_copy::{MissingItem, PeerCopy},
+        manual_tasks,
+        reconcile::{ExistingCluster, Role, Stage, address::old_address},
         tasks,
     },
 };
@@ -29,17 +30,17 @@ use crate::{
 pub struct RunProgress {
     pub nodes: BTreeMap<MemberName, NodeProgress>,
     /// All nodes were surveyed, and no finding blocks the run.
-    pub cleared: bool,
+    pub preflight_passed: bool,
     /// The last step that each node may run.
     pub run_until: BTreeMap<MemberName, Step>,
     /// The existing cluster, once all nodes were surveyed.
-    pub existing: Option<Arc<Existing>>,
+    pub existing: Option<Arc<ExistingCluster>>,
     /// `up` found an existing cluster, so the planner decides every change.
     pub reconciles: bool,
     /// How long workers pause before a survey, while the run waits for members.
     pub survey_delay: Duration,
     /// The nodes that were unreachable when the last survey began.
-    pub asked_through_others: Vec<MemberName>,
+    pub unreachable_at_survey: Vec<MemberName>,
     /// The current part of a change to an existing cluster.
     pub round: Option<Round>,
     /// All nodes are being surveyed again.
@@ -48,19 +49,19 @@ pub struct RunProgress {
     pub absent: BTreeSet<MemberName>,
     /// No new change may begin.
     pub stopping: bool,
-    pub write_proof: WriteProof,
+    pub write_check: WriteCheck,
     pub locks: Locks,
 }
 
 /// The state of the final check, in which one member writes a value and another reads it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum WriteProof {
+pub enum WriteCheck {
     #[default]
-    Before,
+    Pending,
     Write,
     Read,
     /// The value was read, or this check is not needed.
-    Over,
+    Finished,
 }
 
 #[derive(Clone, Debug)]
@@ -75,16 +76,16 @@ pub struct NodeProgress {
     pub step: Step,
     pub tasks: StepTasks,
     /// The current step is done by hand, so quorate only checks it.
-    pub by_hand: bool,
+    pub is_manual: bool,
     /// The step that the user does here, or is still watching.
     pub manual_step: Option<ManualStep>,
     /// The user has verified the cluster manually. quorate still runs its own checks.
-    pub asked: bool,
+    pub verified_manually: bool,
     /// The earliest step being undone, and the queue of tasks to undo.
     pub undo: Option<(Step, VecDeque<Task>)>,
-    pub donations: Donations,
+    pub peer_copies: PeerCopies,
     /// The member itself has been verified.
-    pub proved: bool,
+    pub verified: bool,
     pub ended: BTreeMap<Step, StepOutcome>,
     /// Time that the worker has spent on the current step.
     pub busy_ms: u64,
@@ -108,11 +109,11 @@ pub struct StepTasks {
 
 /// Files and packages that a failed node can copy from its peers.
 #[derive(Clone, Debug, Default)]
-pub struct Donations {
+pub struct PeerCopies {
     pub searches: Vec<DonorSearch>,
-    pub accepted: Vec<Donation>,
+    pub accepted: Vec<PeerCopy>,
     /// An accepted copy whose packages are still being downloaded from the donor.
-    pub awaits: Option<Donation>,
+    pub pending: Option<PeerCopy>,
 }
 
 /// Steps that a subset of the nodes runs together, while the others wait.
@@ -127,9 +128,9 @@ pub struct Round {
 pub struct Locks {
     pub(super) held: BTreeSet<MemberName>,
     /// All nodes were locked at some time, so something may have been changed.
-    pub(super) ever_whole: bool,
+    pub(super) ever_held_all: bool,
     /// A node that another run has locked.
-    pub(super) kept_out: Option<MemberName>,
+    pub(super) conflict: Option<MemberName>,
 }
 
 /// A step that the user does on a node, or still watches after it has ended.
@@ -139,19 +140,19 @@ pub struct ManualStep {
     /// It is time for the next check.
     pub due: bool,
     /// An earlier check found the step incomplete.
-    pub differed: bool,
+    pub was_incomplete: bool,
 }
 
 /// The state of the search for one missing item.
 #[derive(Clone, Debug)]
 pub struct DonorSearch {
-    pub missing: Missing,
+    pub missing: MissingItem,
     /// The node's OS release and architecture, which a donor's packages must match.
     pub(super) platform: (String, String),
     /// Peers that have already been checked.
-    pub(super) asked: BTreeSet<MemberName>,
+    pub(super) checked_peers: BTreeSet<MemberName>,
     /// The copy on offer, once a donor is found.
-    pub(super) offered: Option<(Donation, Remedy)>,
+    pub(super) offered: Option<(PeerCopy, Remedy)>,
 }
 
 impl NodeProgress {
@@ -162,12 +163,12 @@ impl NodeProgress {
             facts: None,
             step,
             tasks: StepTasks::default(),
-            by_hand: false,
+            is_manual: false,
             manual_step: None,
-            asked: false,
+            verified_manually: false,
             undo: None,
-            donations: Donations::default(),
-            proved: false,
+            peer_copies: PeerCopies::default(),
+            verified: false,
             ended: BTreeMap::new(),
             busy_ms: 0,
         }
@@ -189,7 +190,7 @@ impl RunProgress {
             nodes: names.map(|name| (name, NodeProgress::new(first))).collect(),
             ..Self::default()
         };
-        if config.go || !config.changes() {
+        if config.approved || !config.is_mutating() {
             run.let_all_run(config);
         }
         run
@@ -204,13 +205,13 @@ impl RunProgress {
     /// Whether all participating nodes have finished `step` without failing.
     #[must_use]
     pub fn all_ended(&self, step: Step) -> bool {
-        self.taking_part().all(|s| s.ended.contains_key(&step) && !s.failed())
+        self.participants().all(|s| s.ended.contains_key(&step) && !s.failed())
     }
 
     /// Whether each participating node has finished `step` or failed.
     #[must_use]
     pub fn all_past(&self, step: Step) -> bool {
-        self.taking_part().all(|s| s.ended.contains_key(&step) || s.failed())
+        self.participants().all(|s| s.ended.contains_key(&step) || s.failed())
     }
 
     #[must_use]
@@ -222,7 +223,7 @@ impl RunProgress {
             .collect()
     }
 
-    fn taking_part(&self) -> impl Iterator<Item = &NodeProgress> {
+    fn participants(&self) -> impl Iterator<Item = &NodeProgress> {
         self.nodes.iter().filter(|(name, _)| self.takes_part(name)).map(|(_, progress)| progress)
     }
 
@@ -233,7 +234,7 @@ impl RunProgress {
         nodes.filter_map(|(name, progress)| Some((name.clone(), progress.facts.clone()?))).collect()
     }
 
-    pub fn set_existing(&mut self, existing: Option<Arc<Existing>>) {
+    pub fn set_existing(&mut self, existing: Option<Arc<ExistingCluster>>) {
         for facts in self.nodes.values_mut().filter_map(|progress| progress.facts.as_mut()) {
             facts.existing.clone_from(&existing);
         }
@@ -243,7 +244,7 @@ impl RunProgress {
     /// Surveys all nodes again if an election seems to be in progress: enough members run for a
     /// quorum, but none responds. Returns whether a survey was scheduled.
     pub fn survey_electing_members(&mut self, config: &RunConfig) -> bool {
-        let lacks_quorum = |existing: &Arc<Existing>| existing.members.is_none();
+        let lacks_quorum = |existing: &Arc<ExistingCluster>| existing.members.is_none();
         let is_running = |f: &Facts| f.etcd_runs();
         let nodes = self.nodes.iter().filter(|(_, p)| p.facts.as_ref().is_some_and(is_running));
         let voters = nodes.filter(|(name, _)| !self.has_moved(config, name)).count();
@@ -293,7 +294,7 @@ impl RunProgress {
         // Without a quorum the membership is unknown, so an interrupted setup continues.
         let known = self.existing.as_ref().filter(|existing| existing.members.is_some());
         let role = known.map(|existing| existing.role(node));
-        matches!(role, Some(Role::Outside | Role::Removed(_)))
+        matches!(role, Some(Role::NonMember | Role::Removed(_)))
     }
 
     /// Updates the progress after a job.
@@ -301,70 +302,70 @@ impl RunProgress {
         &mut self,
         config: &RunConfig,
         node: &MemberName,
-        result: Done,
+        result: JobResult,
         took_ms: u64,
     ) -> Vec<RunEvent> {
-        self.note_lock(config, node, &result);
+        self.record_lock(config, node, &result);
         let Some(progress) = self.nodes.get_mut(node) else { return Vec::new() };
         progress.busy = false;
         progress.busy_ms += took_ms;
         match result {
-            Done::Refused => {
+            JobResult::Refused => {
                 progress.given_up = true;
-                progress.end(node, StepOutcome::Failed)
+                progress.end_step(node, StepOutcome::Failed)
             }
-            Done::Lost { reason, again } => {
+            JobResult::Disconnected { reason, will_retry: again } => {
                 (progress.facts, progress.given_up) = (None, !again);
                 let mut events = vec![RunEvent::Lost { node: node.clone(), reason, again }];
                 if !again {
-                    events.extend(progress.end(node, StepOutcome::Failed));
+                    events.extend(progress.end_step(node, StepOutcome::Failed));
                 }
                 events
             }
-            Done::Surveyed(mut facts) => {
-                facts.aside_agreed = config.request.move_aside.contains(node);
-                facts.donated.clone_from(&progress.donations.accepted);
+            JobResult::Surveyed(mut facts) => {
+                facts.may_move_aside = config.request.move_aside.contains(node);
+                facts.peer_copies.clone_from(&progress.peer_copies.accepted);
                 facts.existing.clone_from(&self.existing);
                 progress.facts = Some(*facts);
                 (progress.tasks.planned, progress.tasks.probed) = (false, false);
                 Vec::new()
             }
-            Done::Probed(completed) => {
+            JobResult::Probed(completed) => {
                 progress.tasks.probed = true;
                 progress.tasks.todo.retain(|task| !completed.contains(&task.id));
                 Vec::new()
             }
-            Done::Locked | Done::Unlocked => Vec::new(),
-            Done::KeptOut(finding) => self.kept_out(node, *finding),
-            Done::CheckedByHand(all_done) => progress.note_check(node, all_done),
-            Done::Undone(outcome) => self.undone(config, node, &outcome),
-            Done::Offers { to, missing, donation: copy } => {
-                self.offer_donation(&to, &missing, copy.map(|copy| *copy))
+            JobResult::Locked | JobResult::Unlocked => Vec::new(),
+            JobResult::LockConflict(finding) => self.record_lock_conflict(node, *finding),
+            JobResult::ManualStepChecked(all_done) => progress.record_check(node, all_done),
+            JobResult::Undone(outcome) => self.record_undo(config, node, &outcome),
+            JobResult::CopyOffer { to, missing, copy } => {
+                self.offer_copy(&to, &missing, copy.map(|copy| *copy))
             }
-            Done::Fetched { to, wrong: error } => self.fetched(&to, error),
-            Done::Applied(outcome) => progress.applied(node, &outcome),
-            Done::Proved => {
-                progress.proved = true;
+            JobResult::Fetched { to, error } => self.record_fetch(&to, error),
+            JobResult::Applied(outcome) => progress.record_task_outcome(node, &outcome),
+            JobResult::Verified => {
+                progress.verified = true;
                 Vec::new()
             }
-            Done::Written => {
-                self.write_proof = WriteProof::Read;
+            JobResult::Written => {
+                self.write_check = WriteCheck::Read;
                 Vec::new()
             }
-            Done::ReadBack => {
-                self.write_proof = WriteProof::Over;
+            JobResult::ReadBack => {
+                self.write_check = WriteCheck::Finished;
                 Vec::new()
             }
-            Done::Failed
-                if self.write_proof == WriteProof::Before || progress.step != Step::Verify =>
+            JobResult::Failed
+                if self.write_check == WriteCheck::Pending || progress.step != Step::Verify =>
             {
-                progress.end(node, StepOutcome::Failed)
+                progress.end_step(node, StepOutcome::Failed)
             }
-            Done::Failed => {
-                self.write_proof = WriteProof::Over;
-                progress.end(node, StepOutcome::Failed)
+            JobResult::Failed => {
+                self.write_check = WriteCheck::Finished;
+                progress.end_step(node, StepOutcome::Failed)
             }
-            Done::Cancelled => progress.end(node, StepOutcome::Stopped),
+            JobResult::Cancelled => progress.end_step(node, StepOutcome::Stopped),
         }
     }
 
@@ -374,12 +375,12 @@ impl RunProgress {
         let (Some(progress), Some(member)) = (self.nodes.get_mut(node), member) else {
             return Vec::new();
         };
-        let (Some(facts), Some(files)) = (&mut progress.facts, config.vault.material(node)) else {
+        let (Some(facts), Some(files)) = (&mut progress.facts, config.vault.files_for(node)) else {
             return Vec::new();
         };
         facts.stage = self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
         let first = !progress.tasks.announced;
-        let build_tasks = if progress.by_hand { by_hand } else { tasks };
+        let build_tasks = if progress.is_manual { manual_tasks } else { tasks };
         let context = NodeContext { cluster: &config.cluster, member, files, facts };
         let tasks = build_tasks(progress.step, &context);
         let plans = tasks.iter().map(Task::plan).collect();
@@ -390,8 +391,11 @@ impl RunProgress {
         if first { vec![RunEvent::StepStarted { node, step }, planned] } else { vec![planned] }
     }
 
-    pub fn end(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
-        self.nodes.get_mut(node).map(|progress| progress.end(node, outcome)).unwrap_or_default()
+    pub fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
+        self.nodes
+            .get_mut(node)
+            .map(|progress| progress.end_step(node, outcome))
+            .unwrap_or_default()
     }
 
     /// Retries a failed node. All members are then verified again, because verification covers the
@@ -405,10 +409,10 @@ impl RunProgress {
         progress.forget_failure();
         for progress in self.nodes.values_mut() {
             if progress.ended.remove(&Step::Verify).is_some() || progress.step == Step::Verify {
-                (progress.proved, progress.tasks.planned) = (false, false);
+                (progress.verified, progress.tasks.planned) = (false, false);
             }
         }
-        self.write_proof = WriteProof::Before;
+        self.write_check = WriteCheck::Pending;
         true
     }
 
@@ -418,43 +422,44 @@ impl RunProgress {
             progress.busy |= nodes.contains(name);
         }
         for (node, job) in jobs {
-            self.asks(node, job);
+            self.mark_donor_checked(node, job);
         }
-        if jobs.iter().any(|(_, job)| matches!(job, Job::Prove(Proof::Write(_)))) {
-            self.write_proof = WriteProof::Write;
+        if jobs.iter().any(|(_, job)| matches!(job, Job::Verify(VerifyCheck::Write(_)))) {
+            self.write_check = WriteCheck::Write;
         }
     }
 }
 
 impl NodeProgress {
-    fn applied(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<RunEvent> {
+    fn record_task_outcome(&mut self, node: &MemberName, outcome: &TaskOutcome) -> Vec<RunEvent> {
         match outcome {
-            TaskOutcome::Failed { .. } => return self.end(node, StepOutcome::Failed),
-            TaskOutcome::Stopped => return self.end(node, StepOutcome::Stopped),
+            TaskOutcome::Failed { .. } => return self.end_step(node, StepOutcome::Failed),
+            TaskOutcome::Stopped => return self.end_step(node, StepOutcome::Stopped),
             TaskOutcome::Changed => self.tasks.changed = true,
             TaskOutcome::Unchanged | TaskOutcome::Differs { .. } => {}
         }
-        if self.tasks.todo.pop_front().is_some_and(|task| task.learns) {
+        if self.tasks.todo.pop_front().is_some_and(|task| task.resurvey) {
             self.facts = None;
         }
         Vec::new()
     }
 
-    pub(crate) fn end(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
+    pub(crate) fn end_step(&mut self, node: &MemberName, outcome: StepOutcome) -> Vec<RunEvent> {
         if self.ended.insert(self.step, outcome).is_some() {
             return Vec::new();
         }
         let (took_ms, step) = (self.busy_ms, self.step);
         self.busy_ms = 0;
         self.tasks.todo.clear();
-        let by = if self.asked && step == Step::Verify { By::Person } else { By::Quorate };
+        let by =
+            if self.verified_manually && step == Step::Verify { By::Person } else { By::Quorate };
         let ended = RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms, by };
         std::iter::once(ended).chain(self.keep_watching(node)).collect()
     }
 
     /// Whether etcd was started and is not ready yet. Its peer port answers already.
     #[must_use]
-    pub fn starts_etcd(&self) -> bool {
+    pub fn is_starting_etcd(&self) -> bool {
         self.step == Step::Start
             && self.busy
             && self.tasks.probed
@@ -470,8 +475,8 @@ impl NodeProgress {
         self.ended.retain(|_, outcome| *outcome != StepOutcome::Failed);
         self.facts = None;
         // Copied files stay on the node. Packages are used only if the user accepts them again.
-        (self.donations.searches, self.donations.awaits) = (Vec::new(), None);
-        self.donations.accepted.retain(|copy| matches!(copy, Donation::File { .. }));
+        (self.peer_copies.searches, self.peer_copies.pending) = (Vec::new(), None);
+        self.peer_copies.accepted.retain(|copy| matches!(copy, PeerCopy::File { .. }));
         self.given_up = false;
     }
 
@@ -479,7 +484,7 @@ impl NodeProgress {
         self.step = step;
         self.tasks = StepTasks::default();
         // After a manual step, the facts may be stale.
-        self.facts = self.facts.take().filter(|_| !self.by_hand && self.manual_step.is_none());
-        (self.by_hand, self.manual_step) = (false, self.kept_manual_step());
+        self.facts = self.facts.take().filter(|_| !self.is_manual && self.manual_step.is_none());
+        (self.is_manual, self.manual_step) = (false, self.kept_manual_step());
     }
 }

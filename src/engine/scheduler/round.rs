@@ -31,7 +31,7 @@ impl RunProgress {
     /// Whether tasks may change something now. On an existing cluster, only those of a round do.
     #[must_use]
     pub fn applies_tasks(&self, config: &RunConfig) -> bool {
-        config.changes() && (!self.reconciles || self.round.is_some())
+        config.is_mutating() && (!self.reconciles || self.round.is_some())
     }
 
     pub(crate) fn has_ended_round(&self) -> bool {
@@ -40,7 +40,7 @@ impl RunProgress {
     }
 
     /// Begins a round. Its nodes repeat steps that they have done before.
-    pub(crate) fn begin(&mut self, round: Round) {
+    pub(crate) fn begin_round(&mut self, round: Round) {
         self.nodes.values_mut().for_each(|progress| progress.busy_ms = 0);
         for node in round.nodes.keys() {
             let Some((progress, first)) = self.nodes.get_mut(node).zip(round.steps.first()) else {
@@ -65,7 +65,7 @@ impl RunProgress {
     /// Surveys all nodes again, before anything else happens.
     pub(crate) fn observe(&mut self) {
         self.observing = true;
-        self.asked_through_others = self.unreachable();
+        self.unreachable_at_survey = self.unreachable();
         self.nodes.values_mut().for_each(|progress| progress.facts = None);
     }
 }

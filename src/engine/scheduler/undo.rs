@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use super::progress::{RunProgress, WriteProof};
+use super::progress::{RunProgress, WriteCheck};
 use crate::{
     cluster::{MemberName, Release},
     engine::config::RunConfig,
@@ -15,20 +15,20 @@ use crate::{
 impl RunProgress {
     /// Queues the undo of `step` and all later steps on a node. Returns `false` if there is nothing
     /// to undo, or undoing is not allowed now.
-    pub fn take_back(&mut self, config: &RunConfig, node: &MemberName, step: Step) -> bool {
+    pub fn begin_undo(&mut self, config: &RunConfig, node: &MemberName, step: Step) -> bool {
         let (Some(member), Some(files)) =
-            (config.cluster.member(node), config.vault.material(node))
+            (config.cluster.member(node), config.vault.files_for(node))
         else {
             return false;
         };
         let steps = config.steps().iter().rev();
         let Some(progress) = self.nodes.get_mut(node) else { return false };
-        let blocked = self.stopping || !self.cleared || progress.given_up;
-        if !config.changes() || self.reconciles || blocked {
+        let blocked = self.stopping || !self.preflight_passed || progress.given_up;
+        if !config.is_mutating() || self.reconciles || blocked {
             return false;
         }
         // No undo script depends on the facts.
-        let assumed = Facts::assumed(Release::Bookworm).wanting(&files.etcd);
+        let assumed = Facts::assumed(Release::Bookworm).with_etcd_config(&files.etcd);
         let facts = progress.facts.as_ref().unwrap_or(&assumed);
         let context = NodeContext { cluster: &config.cluster, member, files, facts };
         let undo: VecDeque<Task> = steps
@@ -45,7 +45,7 @@ impl RunProgress {
 
     /// Records an undo script's outcome. After the last script, the node returns to the previous
     /// step.
-    pub(crate) fn undone(
+    pub(crate) fn record_undo(
         &mut self,
         config: &RunConfig,
         node: &MemberName,
@@ -64,13 +64,13 @@ impl RunProgress {
         }
         let previous = config.steps().iter().take_while(|s| **s != step).last().copied();
         progress.ended.retain(|ended, _| *ended < step);
-        (progress.undo, progress.facts, progress.proved) = (None, None, false);
+        (progress.undo, progress.facts, progress.verified) = (None, None, false);
         progress.tasks.todo.clear();
         progress.go_to(previous.unwrap_or(step));
         if let Some(previous) = previous {
             self.run_until.insert(node.clone(), previous);
         }
-        self.write_proof = WriteProof::Before;
+        self.write_check = WriteCheck::Pending;
         vec![RunEvent::StepUndone { node: node.clone(), step }]
     }
 }

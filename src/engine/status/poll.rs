@@ -14,37 +14,37 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Asked, Status, needs_login};
+use super::{MemberStatus, Status, needs_login};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     engine::{
         connector::Connector,
         etcd::{
-            NoAnswer,
-            client::{ask_as_client, identity_for},
+            RequestError,
+            client::{identity_for, query_as_client},
         },
         vault::Vault,
     },
     event::observation::MemberSeen,
-    ssh::{Answer, Call, Cancel, Host, HostError, Stream, Wire},
-    steps::diagnose::{why_down, why_down::WhyDown},
+    ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream},
+    steps::diagnose::{why_down, why_down::DownCause},
 };
 
 /// The timeout for connecting, and for each response.
-const LIMIT: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a poll waits for diagnoses. Slower ones appear in the next poll.
-const PATIENCE: Duration = Duration::from_millis(500);
+const DIAGNOSIS_WAIT: Duration = Duration::from_millis(500);
 
 /// Logs in to a member's node.
-pub type LogIn = dyn Fn(&Member) -> Result<Box<dyn Host>, NoAnswer> + Send + Sync;
+pub type LogIn = dyn Fn(&Member) -> Result<Box<dyn Host>, RequestError> + Send + Sync;
 
 /// Logs in to a member's node through a [`Connector`].
 ///
 /// # Errors
 /// If the node is unreachable or rejects the login.
-pub fn log_in(connector: &dyn Connector, member: &Member) -> Result<Box<dyn Host>, NoAnswer> {
+pub fn log_in(connector: &dyn Connector, member: &Member) -> Result<Box<dyn Host>, RequestError> {
     let connection = connector.connect(member, &Cancel::default());
-    connection.map(|open| open.host).map_err(|failure| NoAnswer::Unusable(failure.reason))
+    connection.map(|open| open.host).map_err(|failure| RequestError::Unusable(failure.reason))
 }
 
 /// Polls the members directly, or through SSH if none is reachable from this computer.
@@ -53,7 +53,7 @@ pub struct StatusReader {
     vault: Arc<Vault>,
     log_in: Option<Box<LogIn>>,
     /// The last poll needed SSH.
-    far: AtomicBool,
+    tunneled: AtomicBool,
     /// SSH connections kept open between polls.
     hosts: Mutex<BTreeMap<MemberName, Box<dyn Host>>>,
     causes: Mutex<Causes>,
@@ -64,9 +64,9 @@ pub struct StatusReader {
 /// Diagnoses of the members that are down.
 #[derive(Default)]
 struct Causes {
-    known: BTreeMap<MemberName, WhyDown>,
+    known: BTreeMap<MemberName, DownCause>,
     /// Members whose diagnosis is still running.
-    asked: BTreeSet<MemberName>,
+    pending: BTreeSet<MemberName>,
 }
 
 impl StatusReader {
@@ -75,40 +75,40 @@ impl StatusReader {
     pub fn new(cluster: Arc<Cluster>, vault: Arc<Vault>, log_in: Option<Box<LogIn>>) -> Self {
         let (tunneled, hosts) = (AtomicBool::new(false), Mutex::default());
         let (causes, quotas) = (Mutex::default(), Mutex::default());
-        Self { cluster, vault, log_in, far: tunneled, hosts, causes, quotas }
+        Self { cluster, vault, log_in, tunneled, hosts, causes, quotas }
     }
 
     /// Polls all members, and diagnoses those that are down.
-    pub fn with_causes(self: &Arc<Self>) -> Status {
-        let mut status = self.members();
+    pub fn poll_and_diagnose(self: &Arc<Self>) -> Status {
+        let mut status = self.poll();
         // `status.members` starts with the cluster file's members, in the same order.
         let pairs = self.cluster.members.iter().zip(&mut status.members);
         let (down, up): (Vec<_>, Vec<_>) =
-            pairs.partition(|(_, member_status)| member_status.said.is_err());
+            pairs.partition(|(_, member_status)| member_status.response.is_err());
         for (member, _) in up {
             self.causes().known.remove(&member.name);
         }
-        self.ask_why(down.iter().map(|(member, _)| (*member).clone()));
+        self.diagnose_all(down.iter().map(|(member, _)| (*member).clone()));
         for (member, member_status) in down {
-            member_status.why = self.causes().known.get(&member.name).cloned();
+            member_status.cause = self.causes().known.get(&member.name).cloned();
         }
         status
     }
 
     /// Diagnoses each member on a background thread, because connecting to a machine that is off
     /// takes too long to wait for.
-    fn ask_why(self: &Arc<Self>, down: impl Iterator<Item = Member>) {
+    fn diagnose_all(self: &Arc<Self>, down: impl Iterator<Item = Member>) {
         let (done, answers) = channel();
         let mut pending = 0;
         for member in down {
-            if self.log_in.is_none() || !self.causes().asked.insert(member.name.clone()) {
+            if self.log_in.is_none() || !self.causes().pending.insert(member.name.clone()) {
                 continue;
             }
             let (reader, done) = (Arc::clone(self), done.clone());
             let spawned = thread::Builder::new().name("cause".to_owned()).spawn(move || {
-                let cause = reader.why(&member);
+                let cause = reader.diagnose(&member);
                 let mut causes = reader.causes();
-                causes.asked.remove(&member.name);
+                causes.pending.remove(&member.name);
                 causes.known.remove(&member.name);
                 causes.known.extend(cause.map(|cause| (member.name, cause)));
                 drop(causes);
@@ -117,7 +117,7 @@ impl StatusReader {
             });
             pending += usize::from(spawned.is_ok());
         }
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + DIAGNOSIS_WAIT;
         for _ in 0..pending {
             let remaining = deadline.saturating_duration_since(Instant::now());
             if answers.recv_timeout(remaining).is_err() {
@@ -126,61 +126,66 @@ impl StatusReader {
         }
     }
 
-    fn why(&self, member: &Member) -> Option<WhyDown> {
+    fn diagnose(&self, member: &Member) -> Option<DownCause> {
         let script = why_down::script(&self.cluster);
-        let call = Call { text: script.text.as_bytes(), root: true, limit: script.limit() };
-        let mut host = self.host(member).ok()?;
+        let call =
+            Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
+        let mut host = self.take_host(member).ok()?;
         let answers = host.run(&[call], &mut |_, _, _| {}).ok()?;
         self.hosts().insert(member.name.clone(), host);
-        why_down::read(&member.name, &answers.first()?.stdout)
+        why_down::parse(&member.name, &answers.first()?.stdout)
     }
 
     /// Polls all members, without diagnosing those that are down.
-    pub fn members(&self) -> Status {
+    pub fn poll(&self) -> Status {
         let mut refused = BTreeMap::new();
         if !self.is_tunneled() {
-            let status = self.ask(&|member| self.directly(member));
-            let any_responded = status.members.iter().any(|member| member.said.is_ok());
+            let status = self.query_all(&|member| self.query_directly(member));
+            let any_responded = status.members.iter().any(|member| member.response.is_ok());
             // A firewall's REJECT looks like a closed port (iptables-extensions(8)).
-            let unreachable = |member: &Asked| {
-                matches!(member.said, Err(NoAnswer::TimedOut | NoAnswer::NotListening(_)))
+            let unreachable = |member: &MemberStatus| {
+                matches!(
+                    member.response,
+                    Err(RequestError::TimedOut | RequestError::NotListening(_))
+                )
             };
             if any_responded || self.log_in.is_none() || !status.members.iter().any(unreachable) {
                 return status;
             }
             let errors =
-                status.members.into_iter().filter_map(|m| Some((m.address, m.said.err()?)));
-            refused.extend(errors.filter(|(_, error)| *error != NoAnswer::TimedOut));
+                status.members.into_iter().filter_map(|m| Some((m.address, m.response.err()?)));
+            refused.extend(errors.filter(|(_, error)| *error != RequestError::TimedOut));
         }
-        let status = self.ask(&|member| {
+        let status = self.query_all(&|member| {
             // Monitoring often has no login, and must still see an outage.
             let direct_error = |error| refused.get(&member.address).cloned().unwrap_or(error);
-            self.through_ssh(self.host(member).map_err(direct_error)?, member)
+            self.query_over_ssh(self.take_host(member).map_err(direct_error)?, member)
         });
-        self.far.store(status.members.iter().any(|member| member.said.is_ok()), Ordering::Relaxed);
+        self.tunneled
+            .store(status.members.iter().any(|member| member.response.is_ok()), Ordering::Relaxed);
         status
     }
 
     /// Whether the members last answered over SSH, but not on their client port from this computer.
     pub fn is_tunneled(&self) -> bool {
-        self.far.load(Ordering::Relaxed)
+        self.tunneled.load(Ordering::Relaxed)
     }
 
     /// Logs in only if the member answers, but its JSON gateway cannot be used.
-    fn directly(&self, member: &Member) -> Result<MemberSeen, NoAnswer> {
-        match self.one(&mut Direct, member) {
+    fn query_directly(&self, member: &Member) -> Result<MemberSeen, RequestError> {
+        match self.query_one(&mut DirectHost, member) {
             Err(error) if needs_login(&error) => {
-                self.through_ssh(self.host(member).map_err(|_| error)?, member)
+                self.query_over_ssh(self.take_host(member).map_err(|_| error)?, member)
             }
             answer => answer,
         }
     }
 
     /// Queries the members in the cluster file, then any others in etcd's member list.
-    fn ask(&self, query: &AskOne<'_>) -> Status {
+    fn query_all(&self, query: &QueryFn<'_>) -> Status {
         let in_file = &self.cluster.members;
-        let mut status = Status { members: side_by_side(in_file, query) };
-        let unlisted = status.list().iter().filter_map(|known| {
+        let mut status = Status { members: query_in_parallel(in_file, query) };
+        let unlisted = status.member_list().iter().filter_map(|known| {
             let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
             let is_in_file = in_file.iter().any(|member| member.address == address);
             let first = in_file.first().filter(|_| !is_in_file)?;
@@ -188,7 +193,7 @@ impl StatusReader {
             Some(Member { name, address, ..first.clone() })
         });
         let unlisted: Vec<_> = unlisted.collect();
-        status.members.extend(side_by_side(&unlisted, query));
+        status.members.extend(query_in_parallel(&unlisted, query));
         for member_status in &mut status.members {
             member_status.quota_bytes =
                 self.quotas().get(&member_status.address).copied().flatten();
@@ -196,23 +201,23 @@ impl StatusReader {
         status
     }
 
-    fn through_ssh(
+    fn query_over_ssh(
         &self,
         mut host: Box<dyn Host>,
         member: &Member,
-    ) -> Result<MemberSeen, NoAnswer> {
-        let response = self.one(host.as_mut(), member);
+    ) -> Result<MemberSeen, RequestError> {
+        let response = self.query_one(host.as_mut(), member);
         // After any other error, the SSH connection may be broken.
-        if matches!(response, Ok(_) | Err(NoAnswer::NotListening(_))) {
+        if matches!(response, Ok(_) | Err(RequestError::NotListening(_))) {
             self.hosts().insert(member.name.clone(), host);
         }
         response
     }
 
-    fn one(&self, host: &mut dyn Host, member: &Member) -> Result<MemberSeen, NoAnswer> {
+    fn query_one(&self, host: &mut dyn Host, member: &Member) -> Result<MemberSeen, RequestError> {
         let identity = identity_for(&self.vault, &member.name)?;
         let with_quota = !self.quotas().contains_key(&member.address);
-        let result = ask_as_client(host, member, identity, with_quota);
+        let result = query_as_client(host, member, identity, with_quota);
         match &result {
             Ok((_, quota)) if with_quota => drop(self.quotas().insert(member.address, *quota)),
             Ok(_) => {}
@@ -222,11 +227,11 @@ impl StatusReader {
     }
 
     /// Takes the cached connection to a member's node, or opens a new one.
-    fn host(&self, member: &Member) -> Result<Box<dyn Host>, NoAnswer> {
+    fn take_host(&self, member: &Member) -> Result<Box<dyn Host>, RequestError> {
         let cached = self.hosts().remove(&member.name);
         let log_in = || match &self.log_in {
             Some(log_in) => log_in(member),
-            None => Err(NoAnswer::TimedOut),
+            None => Err(RequestError::TimedOut),
         };
         cached.map_or_else(log_in, Ok)
     }
@@ -245,22 +250,22 @@ impl StatusReader {
 }
 
 /// A [`Host`] that dials from this computer, without SSH. It cannot run scripts.
-struct Direct;
+struct DirectHost;
 
-impl Host for Direct {
+impl Host for DirectHost {
     fn run(
         &mut self,
         _: &[Call<'_>],
         _: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
+    ) -> Result<Vec<ScriptOutput>, HostError> {
         Err(HostError::NoRoot(
             "it answers, but has authentication on or its JSON gateway off".to_owned(),
         ))
     }
 
-    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn Wire + '_>, HostError> {
-        let connected = TcpStream::connect_timeout(&to, LIMIT).and_then(|wire| {
-            wire.set_read_timeout(Some(LIMIT))?;
+    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
+        let connected = TcpStream::connect_timeout(&to, TIMEOUT).and_then(|wire| {
+            wire.set_read_timeout(Some(TIMEOUT))?;
             wire.set_nodelay(true)?;
             Ok(wire)
         });
@@ -269,23 +274,23 @@ impl Host for Direct {
             Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
                 Err(HostError::Unreachable { to, reason: error.to_string() })
             }
-            Err(_) => Err(HostError::TimedOut { after: LIMIT }),
+            Err(_) => Err(HostError::TimedOut { after: TIMEOUT }),
         }
     }
 }
 
-type AskOne<'a> = dyn Fn(&Member) -> Result<MemberSeen, NoAnswer> + Sync + 'a;
+type QueryFn<'a> = dyn Fn(&Member) -> Result<MemberSeen, RequestError> + Sync + 'a;
 
-fn side_by_side(members: &[Member], query: &AskOne<'_>) -> Vec<Asked> {
+fn query_in_parallel(members: &[Member], query: &QueryFn<'_>) -> Vec<MemberStatus> {
     thread::scope(|scope| {
         let threads: Vec<_> =
             members.iter().map(|member| (member, scope.spawn(move || query(member)))).collect();
         let answers = threads.into_iter().map(|(member, thread)| {
             let panicked =
-                |_| Err(NoAnswer::Unusable("internal error; please report it".to_owned()));
+                |_| Err(RequestError::Unusable("internal error; please report it".to_owned()));
             let response = thread.join().unwrap_or_else(panicked);
             let (name, address) = (member.name.to_string(), member.address);
-            Asked { name, address, said: response, quota_bytes: None, why: None }
+            MemberStatus { name, address, response, quota_bytes: None, cause: None }
         });
         answers.collect()
     })

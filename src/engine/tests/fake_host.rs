@@ -11,7 +11,7 @@ use crate::{
     cluster::{Member, MemberName, file::tests::lab},
     engine::*,
     event::{Ended, RunEvent, RunState, Step, StepOutcome, state::NodeState},
-    ssh::{Answer, Call, Host, HostError, Stream, Wire, connect::With},
+    ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
     steps::{Facts, NodeContext, tasks},
 };
 
@@ -23,54 +23,54 @@ pub(crate) type Behavior =
     Arc<dyn Fn(&MemberName, &str) -> Option<Result<i32, HostError>> + Send + Sync>;
 
 /// Records the scripts it runs. A probe passes once its task's change has run.
-pub(crate) struct Pretended {
+pub(crate) struct FakeHost {
     node: MemberName,
     behavior: Behavior,
-    world: Arc<World>,
+    world: Arc<FakeCluster>,
 }
 
 #[derive(Default)]
-pub(crate) struct World {
-    pub(crate) ran: Mutex<Vec<(MemberName, String)>>,
+pub(crate) struct FakeCluster {
+    pub(crate) executed: Mutex<Vec<(MemberName, String)>>,
     pub(crate) logins: Mutex<BTreeMap<MemberName, usize>>,
     pub(crate) changes: BTreeMap<String, String>,
 }
 
-impl World {
+impl FakeCluster {
     /// Maps each task's probe to its change script.
-    pub(crate) fn of(config: &RunConfig) -> Self {
+    pub(crate) fn new(config: &RunConfig) -> Self {
         let assumed = Facts::assumed(crate::cluster::Release::Bookworm);
         let mut changes = BTreeMap::new();
         for member in &config.cluster.members {
-            let files = config.vault.material(&member.name).unwrap();
+            let files = config.vault.files_for(&member.name).unwrap();
             let node = NodeContext { cluster: &config.cluster, member, files, facts: &assumed };
             for step in config.steps() {
                 for task in tasks(*step, &node) {
-                    let change = config.vault.fill(&task.change);
+                    let change = config.vault.fill_placeholder(&task.change);
                     let change = String::from_utf8(change.reveal().to_vec()).unwrap();
-                    changes.insert(task.holds.text, change);
+                    changes.insert(task.probe.text, change);
                 }
             }
         }
         Self { changes, ..Self::default() }
     }
 
-    pub(crate) fn changed(&self) -> Vec<(MemberName, String)> {
+    pub(crate) fn applied_changes(&self) -> Vec<(MemberName, String)> {
         let is_change = |script: &String| self.changes.values().any(|change| change == script);
-        let ran = self.ran.lock().unwrap();
+        let ran = self.executed.lock().unwrap();
         ran.iter().filter(|(_, script)| is_change(script)).cloned().collect()
     }
 }
 
-impl Host for Pretended {
+impl Host for FakeHost {
     fn run(
         &mut self,
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
+    ) -> Result<Vec<ScriptOutput>, HostError> {
         let mut answers = Vec::new();
         for (index, call) in calls.iter().enumerate() {
-            let script = String::from_utf8(call.text.to_vec()).unwrap();
+            let script = String::from_utf8(call.script.to_vec()).unwrap();
             let mut stdout = String::new();
             let status = if script.contains("survey ends") {
                 stdout = SURVEY.replace("NOW", &now().to_string());
@@ -79,34 +79,39 @@ impl Host for Pretended {
             } else if let Some(answer) = (self.behavior)(&self.node, &script) {
                 answer?
             } else if let Some(change) = self.world.changes.get(&script) {
-                let ran = self.world.ran.lock().unwrap();
+                let ran = self.world.executed.lock().unwrap();
                 i32::from(!ran.contains(&(self.node.clone(), change.clone())))
             } else {
                 0
             };
             if status == 0 {
-                self.world.ran.lock().unwrap().push((self.node.clone(), script));
+                self.world.executed.lock().unwrap().push((self.node.clone(), script));
             }
             let (stderr, took) = (String::new(), Duration::ZERO);
-            answers.push(Answer { status, stdout, stderr, took });
+            answers.push(ScriptOutput { status, stdout, stderr, duration: took });
         }
         Ok(answers)
     }
 
-    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn Wire + '_>, HostError> {
+    fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
         Err(HostError::Unreachable { to, reason: "pretended".to_owned() })
     }
 }
 
-pub(crate) struct Pretend(pub(crate) Behavior, pub(crate) Arc<World>);
+pub(crate) struct FakeConnector(pub(crate) Behavior, pub(crate) Arc<FakeCluster>);
 
-impl Connector for Pretend {
+impl Connector for FakeConnector {
     fn connect(&self, member: &Member, _: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         *self.1.logins.lock().unwrap().entry(member.name.clone()).or_default() += 1;
         let node = member.name.clone();
-        let host = Pretended { node, behavior: Arc::clone(&self.0), world: Arc::clone(&self.1) };
+        let host = FakeHost { node, behavior: Arc::clone(&self.0), world: Arc::clone(&self.1) };
         let (user, root) = ("root".to_owned(), "root".to_owned());
-        Ok(Connection { host: Box::new(host), user, with: With::Nothing, root })
+        Ok(Connection {
+            host: Box::new(host),
+            user,
+            auth_method: AuthMethod::NotRequired,
+            root_method: root,
+        })
     }
 }
 
@@ -133,30 +138,30 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
         cluster: Arc::new(cluster),
         intent: Intent::Up,
         practice: false,
-        go: true,
-        stays: false,
+        approved: true,
+        keep_open: false,
         request: Arc::default(),
         lock: None,
         reviewed: None,
         nonce: "1".to_owned(),
-        soon_days: 1,
-        at: String::new(),
-        at_unix: now,
+        expiry_warning_days: 1,
+        started_at: String::new(),
+        started_unix: now,
     }
 }
 
 /// Runs the engine to the end. `react` receives each event, and may send commands.
 pub(crate) fn run(
     config: RunConfig,
-    world: &Arc<World>,
+    world: &Arc<FakeCluster>,
     behavior: Behavior,
-    mut react: impl FnMut(&RunEvent, &Sender<Order>),
+    mut react: impl FnMut(&RunEvent, &Sender<RunCommand>),
 ) -> (RunState, Ended) {
-    let run = start(config, Arc::new(Pretend(behavior, Arc::clone(world)))).unwrap();
+    let run = start(config, Arc::new(FakeConnector(behavior, Arc::clone(world)))).unwrap();
     let mut state = RunState::default();
     for Stamped { ms, event } in &run.events {
         state.apply(ms, &event);
-        react(&event, &run.orders);
+        react(&event, &run.commands);
         if let RunEvent::RunEnded { ended } = event {
             run.join();
             return (state, ended);
@@ -165,12 +170,12 @@ pub(crate) fn run(
     panic!("the run ended without a final event");
 }
 
-pub(crate) fn well() -> Behavior {
+pub(crate) fn no_faults() -> Behavior {
     Arc::new(|_, _| None)
 }
 
 /// icc-etcd-2 loses its connection while it installs etcd, once.
-pub(crate) fn cut_off_once() -> Behavior {
+pub(crate) fn disconnect_once() -> Behavior {
     let disconnected = Mutex::new(false);
     Arc::new(move |node, script| {
         let is_target = node.as_str() == "icc-etcd-2" && script.contains("apt-get install");

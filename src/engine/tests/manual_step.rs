@@ -6,24 +6,24 @@ use super::{fake_host::*, *};
 use crate::event::By;
 
 /// Simulates the user completing a task, so that its probe passes.
-fn by_hand(world: &World, node: &MemberName, probe: &str) {
+fn complete_task(world: &FakeCluster, node: &MemberName, probe: &str) {
     if let Some(change) = world.changes.get(probe) {
-        world.ran.lock().unwrap().push((node.clone(), change.clone()));
+        world.executed.lock().unwrap().push((node.clone(), change.clone()));
     }
 }
 
 #[test]
 fn a_manual_step_is_credited_to_the_user() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
+    let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let (shared_world, mut probes) = (Arc::clone(&world), Vec::new());
     let mut checks = 0;
-    let (state, _) = run(config, &world, well(), |event, commands| match event {
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
-            commands.send(Order::Watch { nodes, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
         RunEvent::Planned { tasks, .. } => {
             probes = tasks.iter().map(|t| t.holds.clone()).collect();
@@ -31,11 +31,11 @@ fn a_manual_step_is_credited_to_the_user() {
         RunEvent::Watched { .. } => {
             checks += 1;
             for probe in &probes {
-                by_hand(&shared_world, &first, probe);
+                complete_task(&shared_world, &first, probe);
             }
         }
         RunEvent::StepEnded { step: Step::Certificates, .. } => {
-            commands.send(Order::Stop { at_once: false }).unwrap();
+            commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
         _ => {}
     });
@@ -51,13 +51,13 @@ fn a_manual_step_is_credited_to_the_user() {
 #[test]
 fn all_members_are_verified_even_after_manual_verification() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
+    let config = RunConfig { approved: false, ..config(dir.path()) };
     let all: Vec<_> = config.cluster.members.iter().map(|m| m.name.clone()).collect();
     let first = all[0].clone();
-    let world = Arc::new(World::of(&config));
-    let task = crate::steps::verify::by_hand();
+    let world = Arc::new(FakeCluster::new(&config));
+    let task = crate::steps::verify::manual_task();
     let (written, mut checks) = (Arc::new(std::sync::atomic::AtomicBool::new(false)), 0);
-    let (holds, written_flag) = (task.holds.text.clone(), Arc::clone(&written));
+    let (holds, written_flag) = (task.probe.text.clone(), Arc::clone(&written));
     let behavior: Behavior = Arc::new(move |_, text| {
         let written = written_flag.load(std::sync::atomic::Ordering::SeqCst);
         (text == holds).then(|| Ok(i32::from(!written)))
@@ -66,11 +66,11 @@ fn all_members_are_verified_even_after_manual_verification() {
     let (state, _) = run(config, &world, behavior, |event, commands| match event {
         RunEvent::Ready => {
             let nodes = all.clone();
-            commands.send(Order::RunUntil { nodes, step: Step::Start }).unwrap();
+            commands.send(RunCommand::RunUntil { nodes, step: Step::Start }).unwrap();
         }
         RunEvent::StepEnded { node, step: Step::Start, .. } if *node == first => {
             let nodes = vec![first.clone()];
-            commands.send(Order::Watch { nodes, step: Step::Verify }).unwrap();
+            commands.send(RunCommand::Watch { nodes, step: Step::Verify }).unwrap();
         }
         RunEvent::Watched { step: Step::Verify, .. } => {
             checks += 1;
@@ -79,16 +79,16 @@ fn all_members_are_verified_even_after_manual_verification() {
         RunEvent::TaskEnded { task, .. } if task.step == Step::Verify => {
             assert_eq!(checks, 2, "one failing check, then one passing");
             let (nodes, step) = (all.clone(), Step::Verify);
-            commands.send(Order::Unwatch).unwrap();
-            commands.send(Order::RunUntil { nodes, step }).unwrap();
+            commands.send(RunCommand::Unwatch).unwrap();
+            commands.send(RunCommand::RunUntil { nodes, step }).unwrap();
         }
         RunEvent::StepEnded { node, step: Step::Verify, by, .. } => {
             verified.push((node.clone(), *by))
         }
-        RunEvent::Judged { .. } => commands.send(Order::Leave).unwrap(),
+        RunEvent::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
         _ => {}
     });
-    assert!(world.changed().iter().all(|(_, text)| *text != task.change.text));
+    assert!(world.applied_changes().iter().all(|(_, text)| *text != task.change.text));
     assert_eq!(verified.len(), 5, "{verified:?}");
     for (node, by) in verified {
         assert_eq!(by == By::Person, node == first, "{node}");
@@ -99,23 +99,23 @@ fn all_members_are_verified_even_after_manual_verification() {
 #[test]
 fn watching_is_read_only_and_quorate_can_take_over() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
+    let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let (shared_world, mut changed_before) = (Arc::clone(&world), None);
-    let (state, _) = run(config, &world, well(), |event, commands| match event {
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
-            commands.send(Order::Watch { nodes, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
         RunEvent::Watched { .. } => {
-            changed_before = Some(shared_world.changed());
+            changed_before = Some(shared_world.applied_changes());
             let nodes = vec![first.clone()];
-            commands.send(Order::Unwatch).unwrap();
-            commands.send(Order::RunUntil { nodes, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::Unwatch).unwrap();
+            commands.send(RunCommand::RunUntil { nodes, step: Step::Certificates }).unwrap();
         }
         RunEvent::StepEnded { step: Step::Certificates, .. } => {
-            commands.send(Order::Stop { at_once: false }).unwrap();
+            commands.send(RunCommand::Stop { at_once: false }).unwrap();
         }
         _ => {}
     });
@@ -128,24 +128,24 @@ fn watching_is_read_only_and_quorate_can_take_over() {
 #[test]
 fn undo_runs_in_reverse_and_returns_to_the_previous_step() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
+    let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let mut undone = Vec::new();
-    let (state, _) = run(config, &world, well(), |event, commands| match event {
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
-            commands.send(Order::RunUntil { nodes, step: Step::Install }).unwrap();
+            commands.send(RunCommand::RunUntil { nodes, step: Step::Install }).unwrap();
         }
         RunEvent::StepEnded { step: Step::Install, .. } => {
             let node = first.clone();
-            commands.send(Order::Undo { node, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::Undo { node, step: Step::Certificates }).unwrap();
         }
         RunEvent::TaskUndone { task, outcome, .. } => {
             assert_eq!(*outcome, TaskOutcome::Changed);
             undone.push(task.to_string());
         }
-        RunEvent::StepUndone { .. } => commands.send(Order::Stop { at_once: false }).unwrap(),
+        RunEvent::StepUndone { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
         _ => {}
     });
     let install_tasks = ["install.packages", "install.hold-back", "install.after-boot"];
@@ -156,38 +156,38 @@ fn undo_runs_in_reverse_and_returns_to_the_previous_step() {
 }
 
 /// Simulates the user reverting a task, so that its probe fails.
-fn broken(world: &World, node: &MemberName, probe: &str) {
+fn revert_task(world: &FakeCluster, node: &MemberName, probe: &str) {
     let change = world.changes.get(probe);
-    world.ran.lock().unwrap().retain(|(name, text)| name != node || Some(text) != change);
+    world.executed.lock().unwrap().retain(|(name, text)| name != node || Some(text) != change);
 }
 
 #[test]
 fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { go: false, ..config(dir.path()) };
+    let config = RunConfig { approved: false, ..config(dir.path()) };
     let first = config.cluster.members[0].name.clone();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let (shared_world, mut probe, mut results) = (Arc::clone(&world), String::new(), Vec::new());
-    let (state, _) = run(config, &world, well(), |event, commands| match event {
+    let (state, _) = run(config, &world, no_faults(), |event, commands| match event {
         RunEvent::Ready => {
             let nodes = vec![first.clone()];
-            commands.send(Order::RunUntil { nodes, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::RunUntil { nodes, step: Step::Certificates }).unwrap();
         }
         RunEvent::Planned { tasks, .. } => {
             let key = tasks.iter().find(|task| task.id.name == "key");
             probe = key.map(|task| task.holds.clone()).unwrap_or_default();
         }
         RunEvent::StepEnded { step: Step::Certificates, .. } => {
-            broken(&shared_world, &first, &probe);
+            revert_task(&shared_world, &first, &probe);
             let nodes = vec![first.clone()];
-            commands.send(Order::Watch { nodes, step: Step::Certificates }).unwrap();
+            commands.send(RunCommand::Watch { nodes, step: Step::Certificates }).unwrap();
         }
         RunEvent::Probed { task, holds, .. } if task.name == "key" => results.push(*holds),
         RunEvent::Watched { .. } if results.last() == Some(&false) => {
-            by_hand(&shared_world, &first, &probe);
-            commands.send(Order::LookAgain { soon: false }).unwrap();
+            complete_task(&shared_world, &first, &probe);
+            commands.send(RunCommand::Recheck { delayed: false }).unwrap();
         }
-        RunEvent::Watched { .. } => commands.send(Order::Stop { at_once: false }).unwrap(),
+        RunEvent::Watched { .. } => commands.send(RunCommand::Stop { at_once: false }).unwrap(),
         _ => {}
     });
     assert_eq!(results, [false, false, true], "initial, broken, fixed");
@@ -199,8 +199,8 @@ fn a_finished_step_is_still_probed_but_keeps_its_outcome() {
 #[test]
 fn a_manually_fixed_step_continues_only_on_retry() {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { stays: true, ..config(dir.path()) };
-    let world = Arc::new(World::of(&config));
+    let config = RunConfig { keep_open: true, ..config(dir.path()) };
+    let world = Arc::new(FakeCluster::new(&config));
     let node: MemberName = "icc-etcd-4".parse().unwrap();
     let failing_node = node.clone();
     let fails: Behavior = Arc::new(move |node, text| {
@@ -215,20 +215,20 @@ fn a_manually_fixed_step_continues_only_on_retry() {
         RunEvent::Judged { .. } if log.is_empty() => {
             log.push("judged");
             let nodes = vec![node.clone()];
-            commands.send(Order::Watch { nodes, step: Step::Install }).unwrap();
+            commands.send(RunCommand::Watch { nodes, step: Step::Install }).unwrap();
         }
-        RunEvent::Judged { .. } => commands.send(Order::Leave).unwrap(),
+        RunEvent::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
         RunEvent::Probed { task, holds, .. } if task.name == "packages" && !log.is_empty() => {
             log.push(if *holds { "holds" } else { "differs" });
         }
         RunEvent::Watched { .. } if log.last() == Some(&"differs") => {
-            by_hand(&shared_world, &node, &probe);
-            commands.send(Order::LookAgain { soon: false }).unwrap();
+            complete_task(&shared_world, &node, &probe);
+            commands.send(RunCommand::Recheck { delayed: false }).unwrap();
         }
         RunEvent::Watched { .. } if log.last() == Some(&"holds") => {
             log.push("retried");
-            commands.send(Order::Unwatch).unwrap();
-            commands.send(Order::Retry(node.clone())).unwrap();
+            commands.send(RunCommand::Unwatch).unwrap();
+            commands.send(RunCommand::Retry(node.clone())).unwrap();
         }
         RunEvent::StepEnded { node: name, step: Step::Install, .. } if *name == node => {
             assert!(log.is_empty() || log.contains(&"retried"), "nothing moves on by itself");

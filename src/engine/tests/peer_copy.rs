@@ -6,17 +6,17 @@ use super::*;
 use crate::{
     cluster::{Digest, Member},
     event::{Remedy, Severity},
-    ssh::{Answer, Call, Cancel, Host, Stream, Wire, transfer},
+    ssh::{ByteStream, Call, Cancel, Host, ScriptOutput, Stream, transfer},
     steps::install::{
         peer_copy,
-        peer_copy::{Donation, Missing},
+        peer_copy::{MissingItem, PeerCopy},
     },
 };
 
 const DEB: &[u8] = b"!<arch>\nof that very node\0\xff";
 
 /// The package listing that a donor prints.
-fn lines() -> String {
+fn package_listing() -> String {
     let line = |p| format!("deb {p} 3.4.23 amd64 {} {}\n", DEB.len(), Digest::of(DEB));
     format!("{}{}whole", line("etcd-server"), line("etcd-client"))
 }
@@ -25,7 +25,7 @@ fn lines() -> String {
 struct Donor {
     node: MemberName,
     inner: Box<dyn Host>,
-    bad: Arc<AtomicBool>,
+    corrupt: Arc<AtomicBool>,
     installed: bool,
 }
 
@@ -34,8 +34,8 @@ impl Host for Donor {
         &mut self,
         calls: &[Call<'_>],
         sink: &mut dyn FnMut(usize, Stream, &str),
-    ) -> Result<Vec<Answer>, HostError> {
-        let text = String::from_utf8_lossy(calls[0].text).into_owned();
+    ) -> Result<Vec<ScriptOutput>, HostError> {
+        let text = String::from_utf8_lossy(calls[0].script).into_owned();
         if text.contains("survey ends") && self.node.as_str() != "icc-etcd-4" {
             let mut answers = self.inner.run(calls, sink)?;
             let package_line = |p| format!("package {p} installed 3.4.23\n");
@@ -54,24 +54,28 @@ impl Host for Donor {
         } else if self.node.as_str() == "icc-etcd-4" && text.contains("apt-get install") {
             "E: Failed to fetch http://mirror/etcd.deb  timed out\n".to_owned()
         } else if text.contains("apt-cache show") {
-            lines()
+            package_listing()
         } else if text.contains("give() {") {
-            let corrupt = self.bad.load(Ordering::SeqCst);
+            let corrupt = self.corrupt.load(Ordering::SeqCst);
             let bytes = if corrupt { b"something else" } else { DEB };
-            format!("{0}.\n{0}.\n", transfer::encoded(bytes))
+            format!("{0}.\n{0}.\n", transfer::encode_base64(bytes))
         } else {
             let mut answers = self.inner.run(calls, sink)?;
             for (call, answer) in calls.iter().zip(&mut answers) {
                 let is_package_probe =
-                    call.text.starts_with(b"state=$(dpkg-query -W -f '${Package}");
+                    call.script.starts_with(b"state=$(dpkg-query -W -f '${Package}");
                 answer.status *= i32::from(!(is_package_probe && self.installed));
             }
             return Ok(answers);
         };
         stdout.lines().for_each(|line| sink(0, Stream::Out, line));
         let status = i32::from(stdout.starts_with("E:")) * 100;
-        let output =
-            |stdout| Answer { status, stdout, stderr: String::new(), took: Duration::ZERO };
+        let output = |stdout| ScriptOutput {
+            status,
+            stdout,
+            stderr: String::new(),
+            duration: Duration::ZERO,
+        };
         let mut answers = vec![output(stdout)];
         answers.extend(calls.iter().skip(1).map(|_| output(String::new())));
         Ok(answers)
@@ -81,37 +85,41 @@ impl Host for Donor {
         &mut self,
         to: std::net::SocketAddr,
         limit: Duration,
-    ) -> Result<Box<dyn Wire + '_>, HostError> {
+    ) -> Result<Box<dyn ByteStream + '_>, HostError> {
         self.inner.dial(to, limit)
     }
 }
 
-struct Donors(Pretend, Arc<AtomicBool>);
+struct DonorConnector(FakeConnector, Arc<AtomicBool>);
 
-impl Connector for Donors {
+impl Connector for DonorConnector {
     fn connect(&self, member: &Member, cancel: &Cancel) -> Result<Connection, Box<ConnectFailure>> {
         let connection = self.0.connect(member, cancel)?;
         let (node, corrupt) = (member.name.clone(), Arc::clone(&self.1));
-        let host = Box::new(Donor { node, inner: connection.host, bad: corrupt, installed: false });
+        let host = Box::new(Donor { node, inner: connection.host, corrupt, installed: false });
         Ok(Connection { host, ..connection })
     }
 }
 
 /// Accepts the remedy that is offered, and returns all events.
-fn taken(corrupt: bool) -> (Vec<RunEvent>, Arc<World>) {
+fn run_with_peer_copy(corrupt: bool) -> (Vec<RunEvent>, Arc<FakeCluster>) {
     let dir = tempfile::tempdir().unwrap();
-    let config = RunConfig { stays: true, ..config(dir.path()) };
-    let mut world = World::of(&config);
+    let config = RunConfig { keep_open: true, ..config(dir.path()) };
+    let mut world = FakeCluster::new(&config);
     let member = &config.cluster.members[0].name;
-    let (copy, _) = peer_copy::read(&Missing::Packages, member, &lines()).unwrap();
-    let Donation::Packages { debs, .. } = copy else { panic!() };
-    for task in peer_copy::packages(member, &debs).iter().take(2) {
-        let (before, after) = task.change.around_file().unwrap();
-        let change = format!("{before}{}{after}", transfer::encoded(DEB));
-        world.changes.insert(task.holds.text.clone(), change);
+    let (copy, _) =
+        peer_copy::parse_offer(&MissingItem::Packages, member, &package_listing()).unwrap();
+    let PeerCopy::Packages { debs, .. } = copy else { panic!() };
+    for task in peer_copy::receive_packages(member, &debs).iter().take(2) {
+        let (before, after) = task.change.split_at_placeholder().unwrap();
+        let change = format!("{before}{}{after}", transfer::encode_base64(DEB));
+        world.changes.insert(task.probe.text.clone(), change);
     }
     let world = Arc::new(world);
-    let donors = Donors(Pretend(well(), Arc::clone(&world)), Arc::new(AtomicBool::new(corrupt)));
+    let donors = DonorConnector(
+        FakeConnector(no_faults(), Arc::clone(&world)),
+        Arc::new(AtomicBool::new(corrupt)),
+    );
     let run = start(config, Arc::new(donors)).unwrap();
     let (mut events, mut offers, mut verdicts) = (Vec::new(), Vec::new(), 0);
     for Stamped { event, ms } in &run.events {
@@ -121,10 +129,10 @@ fn taken(corrupt: bool) -> (Vec<RunEvent>, Arc<World>) {
             RunEvent::Judged { .. } => {
                 verdicts += 1;
                 let command = match (verdicts, offers.pop()) {
-                    (1, Some((node, remedy))) => Order::Remedy { node, remedy },
-                    _ => Order::Leave,
+                    (1, Some((node, remedy))) => RunCommand::Remedy { node, remedy },
+                    _ => RunCommand::Leave,
                 };
-                run.orders.send(command).unwrap();
+                run.commands.send(command).unwrap();
             }
             _ => {}
         }
@@ -140,7 +148,7 @@ fn taken(corrupt: bool) -> (Vec<RunEvent>, Arc<World>) {
 
 #[test]
 fn copied_packages_are_installed_and_the_run_continues() {
-    let (events, world) = taken(false);
+    let (events, world) = run_with_peer_copy(false);
     let offers = events.iter().filter(|e| matches!(e, RunEvent::Offered { .. })).count();
     assert_eq!(offers, 1, "one of four is enough");
     let with = events.iter().find_map(|event| match event {
@@ -156,9 +164,9 @@ fn copied_packages_are_installed_and_the_run_continues() {
         })
     };
     assert!(changed(from.as_str(), "lend"));
-    let ran = world.ran.lock().unwrap();
+    let ran = world.executed.lock().unwrap();
     let sent = ran.iter().filter(|(node, _)| node.as_str() == "icc-etcd-4");
-    let encoded = transfer::encoded(DEB);
+    let encoded = transfer::encode_base64(DEB);
     let uploads = sent.filter(|(_, text)| text.contains(&format!("<<'EOF'\n{encoded}EOF"))).count();
     assert_eq!(uploads, 2, "both packages arrive intact");
     let log = serde_json::to_string(&events).unwrap();
@@ -167,7 +175,7 @@ fn copied_packages_are_installed_and_the_run_continues() {
 
 #[test]
 fn packages_with_wrong_checksums_are_rejected() {
-    let (events, world) = taken(true);
+    let (events, world) = run_with_peer_copy(true);
     let mismatch = events.iter().find_map(|event| match event {
         RunEvent::Found { finding } if finding.id == "packages-not-lent" => Some(finding),
         _ => None,
@@ -175,6 +183,6 @@ fn packages_with_wrong_checksums_are_rejected() {
     let mismatch = mismatch.expect("the mismatch is reported");
     assert_eq!(mismatch.severity, Severity::Stop);
     assert!(mismatch.says.contains("do not match apt's checksums"), "{}", mismatch.says);
-    let ran = world.ran.lock().unwrap();
+    let ran = world.executed.lock().unwrap();
     assert!(!ran.iter().any(|(_, text)| text.contains("base64 -d")), "nothing is uploaded");
 }

@@ -9,10 +9,10 @@ fn the_first_member_responds_before_the_others_start() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let first = config.cluster.asked_first().unwrap().name.clone();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let mut others = Vec::new();
     let mut first_responded = false;
-    run(config, &world, well(), |event, _| match event {
+    run(config, &world, no_faults(), |event, _| match event {
         RunEvent::TaskStarted { node, task, .. } if task.name == "started" && *node != first => {
             others.push(first_responded);
         }
@@ -22,7 +22,7 @@ fn the_first_member_responds_before_the_others_start() {
         _ => {}
     });
     assert_eq!(others, [true; 4]);
-    let scripts: BTreeSet<_> = world.changed().into_iter().collect();
+    let scripts: BTreeSet<_> = world.applied_changes().into_iter().collect();
     let waits = scripts.iter().filter(|(_, script)| script.contains("member/wal ] && exit 0"));
     let waits: Vec<_> = waits.map(|(node, _)| node).collect();
     assert_eq!(waits, [&first], "only the first member waits for etcd");
@@ -33,13 +33,13 @@ fn the_others_start_if_the_first_member_fails() {
     let dir = tempfile::tempdir().unwrap();
     let config = config(dir.path());
     let first = config.cluster.asked_first().unwrap().name.clone();
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let failing_node = first.clone();
     let behavior: Behavior = Arc::new(move |node, script| {
         (*node == failing_node && script.contains(START)).then_some(Ok(1))
     });
     run(config, &world, behavior, |_, _| {});
-    let starts = world.changed().into_iter().filter(|(_, script)| script.contains(START));
+    let starts = world.applied_changes().into_iter().filter(|(_, script)| script.contains(START));
     let started: BTreeSet<_> = starts.map(|(node, _)| node).collect();
     assert_eq!(started.len(), 4, "{started:?}");
     assert!(!started.contains(&first));

@@ -8,7 +8,7 @@ use super::*;
 use crate::event::Intent;
 
 /// Formats a node's event as one line. Omits timings, and scripts, which have their own tests.
-fn line(event: &RunEvent) -> Option<(String, String)> {
+fn format_event(event: &RunEvent) -> Option<(String, String)> {
     let Value::Object(mut fields) = serde_json::to_value(event).unwrap() else { return None };
     let finding = fields.remove("finding");
     let node = fields.remove("node").or_else(|| finding.as_ref()?.get("node").cloned())?;
@@ -32,15 +32,15 @@ fn line(event: &RunEvent) -> Option<(String, String)> {
 }
 
 /// Runs the engine and lists each node's events, grouping nodes with identical lists.
-fn story(
+fn event_trace(
     config: RunConfig,
     behavior: Behavior,
-    mut react: impl FnMut(&RunEvent, &Sender<Order>),
+    mut react: impl FnMut(&RunEvent, &Sender<RunCommand>),
 ) -> String {
-    let world = Arc::new(World::of(&config));
+    let world = Arc::new(FakeCluster::new(&config));
     let mut nodes = BTreeMap::<String, String>::new();
     let (_, ended) = run(config, &world, behavior, |event, commands| {
-        if let Some((node, line)) = line(event) {
+        if let Some((node, line)) = format_event(event) {
             writeln!(nodes.entry(node).or_default(), "  {line}").unwrap();
         }
         react(event, commands);
@@ -68,7 +68,7 @@ fn events_of_each_command() {
     ] {
         insta::assert_snapshot!(
             name,
-            story(RunConfig { intent, ..config.clone() }, well(), |_, _| ())
+            event_trace(RunConfig { intent, ..config.clone() }, no_faults(), |_, _| ())
         );
     }
 }
@@ -76,7 +76,7 @@ fn events_of_each_command() {
 #[test]
 fn events_after_a_lost_connection() {
     let dir = tempfile::tempdir().unwrap();
-    insta::assert_snapshot!("lost", story(config(dir.path()), cut_off_once(), |_, _| ()));
+    insta::assert_snapshot!("lost", event_trace(config(dir.path()), disconnect_once(), |_, _| ()));
 }
 
 #[test]
@@ -85,11 +85,12 @@ fn events_after_a_retry() {
     let broken = Arc::new(Mutex::new(true));
     let behavior = apt_fails_while(&broken);
     let node: MemberName = "icc-etcd-4".parse().unwrap();
-    let config = RunConfig { stays: true, ..config(dir.path()) };
-    let events = story(config, behavior, |event, commands| {
+    let config = RunConfig { keep_open: true, ..config(dir.path()) };
+    let events = event_trace(config, behavior, |event, commands| {
         if let RunEvent::Judged { .. } = event {
             let was_broken = std::mem::take(&mut *broken.lock().unwrap());
-            let command = if was_broken { Order::Retry(node.clone()) } else { Order::Leave };
+            let command =
+                if was_broken { RunCommand::Retry(node.clone()) } else { RunCommand::Leave };
             commands.send(command).unwrap();
         }
     });

@@ -34,7 +34,7 @@ pub(crate) fn read(
     let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap_or_default();
     let mut archives = BTreeMap::new();
     for (arch, _) in tarball::ARCHITECTURES {
-        let name = tarball::archive(version, arch);
+        let name = tarball::archive_name(version, arch);
         let path = folder.join(&name);
         let content = match fs::read(&path) {
             Ok(content) => content,

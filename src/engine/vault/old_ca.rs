@@ -10,7 +10,7 @@ pub(crate) struct OldCa(OnceLock<String>);
 
 impl OldCa {
     /// Stores the certificates that are in a member's `trusted` bundle, but not in `new`.
-    pub(crate) fn learn(&self, trusted: &[u8], new: &str) {
+    pub(crate) fn record(&self, trusted: &[u8], new: &str) {
         let parse = |pem: &[u8]| X509::stack_from_pem(pem).unwrap_or_default();
         let new = parse(new.as_bytes());
         let old = parse(trusted).into_iter().filter(|ca| !new.contains(ca));
@@ -28,7 +28,7 @@ impl OldCa {
 
     /// Returns a PEM bundle of `new` and the old CA, if there is one.
     #[must_use]
-    pub(crate) fn beside<'a>(&self, new: &'a str) -> Cow<'a, str> {
+    pub(crate) fn bundle_with<'a>(&self, new: &'a str) -> Cow<'a, str> {
         self.0.get().map_or(Cow::Borrowed(new), |old| Cow::Owned(format!("{new}{old}")))
     }
 }

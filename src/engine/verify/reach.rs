@@ -9,15 +9,15 @@ use std::{
 
 use serde::de::IgnoredAny;
 
-use super::{Node, Prover, SETTLE, Tell, fatal};
+use super::{EventSink, NodeConnection, SETTLE_TIMEOUT, Verifier, is_fatal};
 use crate::{
     cluster::{CLIENT_PORT, Member, PEER_PORT},
     engine::{
         etcd::{
-            NoAnswer,
+            RequestError,
             connection::{EtcdConnection, get},
         },
-        exec::micros,
+        exec::elapsed_micros,
     },
     event::{Observation, RunEvent, observation::PathSeen},
     ssh::{Cancel, Host, HostError},
@@ -26,17 +26,17 @@ use crate::{
 
 /// The timeout for connecting, and for each response. It is ample, given etcd's election timeout of
 /// 1 s.
-const LIMIT: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Exceeds any MTU, including jumbo frames, as Raft messages can.
-const LARGE: usize = 10_000;
+const PADDING_BYTES: usize = 10_000;
 
-impl Prover {
+impl Verifier {
     /// Probes the path to each other member, and emits the results.
-    pub(super) fn reach_others(
+    pub(super) fn check_paths(
         &self,
-        node: &mut Node<'_>,
+        node: &mut NodeConnection<'_>,
         cancel: &Cancel,
-        emit: &mut Tell<'_>,
+        emit: &mut EventSink<'_>,
     ) -> Result<(), HostError> {
         let started_at = Instant::now();
         let ports = |index| if index == 0 { &[PEER_PORT, CLIENT_PORT][..] } else { &[PEER_PORT] };
@@ -44,7 +44,7 @@ impl Prover {
             ports(index).iter().map(|port| SocketAddr::new(other.address.ip(), *port))
         });
         let addresses: Vec<_> = addresses.collect();
-        let answers = self.requests(node.host.as_mut(), &addresses);
+        let answers = self.probe_all(node.host.as_mut(), &addresses);
         let answered =
             addresses.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
         let answered: Vec<_> = answered.collect();
@@ -55,10 +55,12 @@ impl Prover {
                     continue;
                 }
                 // Retry this address alone, to classify the failure.
-                fault = self.reach(node, other, *port)?;
+                fault = self.diagnose_path(node, other, *port)?;
                 // Tolerate a brief network outage.
-                if matches!(fault, Some(PathFault::Silent(_))) && started_at.elapsed() < SETTLE {
-                    fault = self.reach(node, other, *port)?;
+                if matches!(fault, Some(PathFault::Timeout(_)))
+                    && started_at.elapsed() < SETTLE_TIMEOUT
+                {
+                    fault = self.diagnose_path(node, other, *port)?;
                 }
                 if fault.is_some() {
                     break;
@@ -72,52 +74,54 @@ impl Prover {
                 to: other.name.clone(),
                 address: other.address,
                 fault: fault.map(|fault| fault.to_string()),
-                took_us: micros(started_at),
+                took_us: elapsed_micros(started_at),
             });
             emit(RunEvent::Seen { what: observation });
         }
         Ok(())
     }
 
-    fn reach(
+    fn diagnose_path(
         &self,
-        node: &mut Node<'_>,
+        node: &mut NodeConnection<'_>,
         other: &Member,
         port: u16,
     ) -> Result<Option<PathFault>, HostError> {
         let to = SocketAddr::new(other.address.ip(), port);
         let started_at = Instant::now();
-        let fault = match self.requests(node.host.as_mut(), &[to]).pop() {
+        let fault = match self.probe_all(node.host.as_mut(), &[to]).pop() {
             Some(Ok(())) => return Ok(None),
-            Some(Err(NoAnswer::Node(error))) if fatal(&error) => return Err(error),
+            Some(Err(RequestError::Node(error))) if is_fatal(&error) => return Err(error),
             Some(Err(fault)) => fault,
-            None => NoAnswer::TimedOut,
+            None => RequestError::TimedOut,
         };
         Ok(Some(match fault {
-            NoAnswer::NotListening(_) if started_at.elapsed() >= LIMIT => {
+            RequestError::NotListening(_) if started_at.elapsed() >= TIMEOUT => {
                 // sshd is still trying to connect, which blocks other tunnels on this connection.
                 let reason = "no second connection to it".to_owned();
-                *node.host = (node.connect)().ok_or(HostError::Lost { reason })?;
-                PathFault::Silent(port)
+                *node.host = (node.reconnect)().ok_or(HostError::Lost { reason })?;
+                PathFault::Timeout(port)
             }
-            NoAnswer::NotListening(_) => PathFault::Refused(port),
-            NoAnswer::TimedOut if answers_a_small_packet(node.host.as_mut(), to) => {
+            RequestError::NotListening(_) => PathFault::Refused(port),
+            RequestError::TimedOut if answers_a_small_packet(node.host.as_mut(), to) => {
                 PathFault::LargePackets(port)
             }
-            NoAnswer::TimedOut => PathFault::Silent(port),
+            RequestError::TimedOut => PathFault::Timeout(port),
             other => PathFault::Other(other.to_string()),
         }))
     }
 
     /// Probes the addresses concurrently. If the result is shorter, the remaining ones were not
     /// tried.
-    fn requests(&self, host: &mut dyn Host, to: &[SocketAddr]) -> Vec<Result<(), NoAnswer>> {
-        let request = get(&format!("/version?{}", "0".repeat(LARGE)));
-        let dialed = host.dial_all(to, LIMIT).into_iter().zip(to);
-        let handshakes: Vec<Result<_, NoAnswer>> = dialed
-            .map(|(wire, to)| Ok(self.identity.on(to.port()).greet(wire?, to.ip())?))
+    fn probe_all(&self, host: &mut dyn Host, to: &[SocketAddr]) -> Vec<Result<(), RequestError>> {
+        let request = get(&format!("/version?{}", "0".repeat(PADDING_BYTES)));
+        let dialed = host.dial_all(to, TIMEOUT).into_iter().zip(to);
+        let handshakes: Vec<Result<_, RequestError>> = dialed
+            .map(|(wire, to)| {
+                Ok(self.identity.for_port(to.port()).start_handshake(wire?, to.ip())?)
+            })
             .collect();
-        let connections: Vec<Result<_, NoAnswer>> = handshakes
+        let connections: Vec<Result<_, RequestError>> = handshakes
             .into_iter()
             .map(|handshake| {
                 let mut connection = EtcdConnection::from_handshake(handshake?)?;
@@ -135,6 +139,6 @@ impl Prover {
 /// Whether a small packet gets through. A TLS server either responds to it or closes the
 /// connection.
 fn answers_a_small_packet(host: &mut dyn Host, to: SocketAddr) -> bool {
-    let Ok(mut wire) = host.dial(to, LIMIT) else { return false };
+    let Ok(mut wire) = host.dial(to, TIMEOUT) else { return false };
     wire.write_all(b"GET / HTTP/1.0\r\n\r\n").is_ok() && wire.read(&mut [0; 1]).is_ok()
 }

@@ -6,54 +6,54 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Worker, gone};
+use super::{Worker, not_connected};
 use crate::{
-    engine::{config::RunConfig, diagnose::failures, job::Done},
+    engine::{config::RunConfig, diagnose::failures, job::JobResult},
     event::RunEvent,
-    ssh::{Answer, Call, HostError},
+    ssh::{Call, HostError, ScriptOutput},
     steps::{
         Script,
-        node_lock::{Holder, NodeLock, holder},
+        node_lock::{Holder, NodeLock, parse_holder},
     },
 };
 
 /// How long to wait for another run's lock. A killed run loses its lock within this time.
-const PATIENCE: Duration = Duration::from_secs(3);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(3);
 /// Two runs that start together may each lock some nodes. The earlier one waits longer, and wins.
-const FIRST: Duration = Duration::from_secs(30);
+const EARLIER_RUN_TIMEOUT: Duration = Duration::from_secs(30);
 /// An interrupted run may have left apt running, which can take this long.
-const ENDS: Duration = Duration::from_mins(10);
-const EVERY: Duration = Duration::from_millis(300);
-const IDLE: Duration = Duration::from_secs(10);
+const INTERRUPTED_RUN_TIMEOUT: Duration = Duration::from_mins(10);
+const RETRY_INTERVAL: Duration = Duration::from_millis(300);
+const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub(super) struct State {
-    own: NodeLock,
+pub(super) struct LockState {
+    lock: NodeLock,
     /// The run may change the node, so it needs the lock.
-    wanted: bool,
+    required: bool,
     /// This connection has the lock.
     pub(super) held: bool,
 }
 
-impl State {
+impl LockState {
     pub(super) fn new(config: &RunConfig) -> Self {
         let user = ["SUDO_USER", "USER", "LOGNAME"].iter().find_map(|name| env::var(name).ok());
         let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
         let run = format!("{:0>16}-{}-{host}", config.nonce, std::process::id());
         let (user, cluster) = (user.unwrap_or_default(), config.cluster.name.clone());
         let own = NodeLock { run, user, host, cluster };
-        Self { own, wanted: config.changes() && config.go, held: false }
+        Self { lock: own, required: config.is_mutating() && config.approved, held: false }
     }
 
     /// The script that locks the node, if it should run with the survey.
-    pub(super) fn taken_with_survey(&self) -> Option<Script> {
-        (self.wanted && !self.held).then(|| self.own.take())
+    pub(super) fn script_for_survey(&self) -> Option<Script> {
+        (self.required && !self.held).then(|| self.lock.acquire())
     }
 
-    fn patience(&self, holder: &Holder) -> Duration {
+    fn timeout_for(&self, holder: &Holder) -> Duration {
         match holder {
-            Holder { ends: true, .. } => ENDS,
-            Holder { by, .. } if self.own.run < by.run => FIRST,
-            Holder { .. } => PATIENCE,
+            Holder { disconnected: true, .. } => INTERRUPTED_RUN_TIMEOUT,
+            Holder { owner: by, .. } if self.lock.run < by.run => EARLIER_RUN_TIMEOUT,
+            Holder { .. } => LOCK_TIMEOUT,
         }
     }
 }
@@ -66,64 +66,67 @@ impl Worker {
             let _ = host.keep_alive();
             return;
         }
-        let no_op = Call { text: b"", root: true, limit: IDLE };
+        let no_op = Call { script: b"", as_root: true, timeout: KEEP_ALIVE_TIMEOUT };
         if host.run(&[no_op], &mut |_, _, _| {}).is_err() {
             // The next job notices, and connects again.
             self.host = None;
         }
     }
 
-    pub(super) fn lock_node(&mut self) -> Result<Done, HostError> {
-        self.lock.wanted = true;
-        Ok(self.has_node()?.unwrap_or(Done::Locked))
+    pub(super) fn lock_node(&mut self) -> Result<JobResult, HostError> {
+        self.lock.required = true;
+        Ok(self.ensure_locked()?.unwrap_or(JobResult::Locked))
     }
 
-    pub(super) fn unlock_node(&mut self) -> Result<Done, HostError> {
+    pub(super) fn unlock_node(&mut self) -> Result<JobResult, HostError> {
         // The lock ends with the connection.
         if self.host.is_some() {
-            self.run(&[&self.lock.own.release()], &mut |_, _, _| {})?;
+            self.run(&[&self.lock.lock.release()], &mut |_, _, _| {})?;
         }
         self.lock.held = false;
-        Ok(Done::Unlocked)
+        Ok(JobResult::Unlocked)
     }
 
     /// Locks the node unless this connection holds the lock. Returns `Some` if locking failed.
-    pub(super) fn has_node(&mut self) -> Result<Option<Done>, HostError> {
-        if self.lock.held || !self.lock.wanted {
+    pub(super) fn ensure_locked(&mut self) -> Result<Option<JobResult>, HostError> {
+        if self.lock.held || !self.lock.required {
             return Ok(None);
         }
-        let answers = self.run(&[&self.lock.own.take()], &mut |_, _, _| {})?;
-        self.waits_for_node(answers.first().ok_or_else(gone)?)
+        let answers = self.run(&[&self.lock.lock.acquire()], &mut |_, _, _| {})?;
+        self.wait_for_lock(answers.first().ok_or_else(not_connected)?)
     }
 
     /// Retries the lock until the timeout, given the first attempt's output. Returns `Some` if
     /// locking failed.
-    pub(super) fn waits_for_node(&mut self, first: &Answer) -> Result<Option<Done>, HostError> {
+    pub(super) fn wait_for_lock(
+        &mut self,
+        first: &ScriptOutput,
+    ) -> Result<Option<JobResult>, HostError> {
         let started_at = Instant::now();
         let mut output = first.clone();
         let mut announced = false;
         while output.status != 0 {
-            let Some(holder) = holder(&output.stdout) else {
+            let Some(holder) = parse_holder(&output.stdout) else {
                 let reason = output.stderr.lines().last().unwrap_or("it says nothing").to_owned();
-                let finding = failures::no_lock(&self.member.name, &reason);
-                return Ok(Some(Done::KeptOut(Box::new(finding))));
+                let finding = failures::lock_failed(&self.member.name, &reason);
+                return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             };
-            if started_at.elapsed() >= self.lock.patience(&holder) {
-                let since = jiff::Timestamp::now() - holder.since;
+            if started_at.elapsed() >= self.lock.timeout_for(&holder) {
+                let since = jiff::Timestamp::now() - holder.held_for;
                 let since = since.strftime("%H:%M UTC").to_string();
-                let finding = failures::at_work(&self.member.name, &holder, &since);
-                return Ok(Some(Done::KeptOut(Box::new(finding))));
+                let finding = failures::node_locked(&self.member.name, &holder, &since);
+                return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             }
             if !std::mem::replace(&mut announced, true) {
-                let NodeLock { user, host, .. } = &holder.by;
+                let NodeLock { user, host, .. } = &holder.owner;
                 let activity = format!("waiting for the run that {user} began on {host}");
-                self.tell(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
+                self.emit(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
             }
-            if self.cancel.sleep(EVERY) {
+            if self.cancel.sleep(RETRY_INTERVAL) {
                 return Err(HostError::Cancelled);
             }
-            let take = self.lock.own.take();
-            output = self.run(&[&take], &mut |_, _, _| {})?.pop().ok_or_else(gone)?;
+            let take = self.lock.lock.acquire();
+            output = self.run(&[&take], &mut |_, _, _| {})?.pop().ok_or_else(not_connected)?;
         }
         self.lock.held = true;
         Ok(None)

@@ -2,28 +2,28 @@
 
 use std::time::Instant;
 
-use super::{Worker, gone, ms};
+use super::{Worker, millis, not_connected};
 use crate::{
     cluster::{Digest, MemberName, Secret},
-    engine::{exec::lines, job::Done, message::Message, observe},
+    engine::{exec::output_lines, job::JobResult, message::Message, observe},
     event::{RunEvent, Step, TaskOutcome},
     sanitize,
     ssh::{Call, HostError, transfer},
     steps,
     steps::install::{
         peer_copy,
-        peer_copy::{Deb, Missing},
+        peer_copy::{Deb, MissingItem},
     },
 };
 
 impl Worker {
     /// Surveys a failed node again, to compare it with the others.
-    pub(super) fn look_anew(&mut self) {
-        let dns_probe = steps::diagnose::compare_nodes::resolves();
+    pub(super) fn resurvey(&mut self) {
+        let dns_probe = steps::diagnose::compare_nodes::dns_check();
         let answers = self.run(&[&dns_probe], &mut |_, _, _| {}).unwrap_or_default();
         let resolved = answers
             .first()
-            .and_then(|answer| steps::diagnose::compare_nodes::resolved(&answer.stdout));
+            .and_then(|answer| steps::diagnose::compare_nodes::parse_dns_check(&answer.stdout));
         let Some(host) = self.host.as_mut() else { return };
         let (cluster, etcd) = (&self.config.cluster, self.config.vault.etcd());
         if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {
@@ -34,43 +34,47 @@ impl Worker {
     }
 
     /// Checks whether this node has an intact copy of the missing file or packages.
-    pub(super) fn ask(
+    pub(super) fn find_copy(
         &mut self,
         recipient: MemberName,
-        missing: Missing,
-    ) -> Result<Done, HostError> {
-        let answers = self.run(&[&peer_copy::ask(&missing)], &mut |_, _, _| {})?;
-        let answer = answers.first().ok_or_else(gone)?;
-        let copy = peer_copy::read(&missing, &self.member.name, answer.stdout.trim_end());
+        missing: MissingItem,
+    ) -> Result<JobResult, HostError> {
+        let answers = self.run(&[&peer_copy::query_script(&missing)], &mut |_, _, _| {})?;
+        let answer = answers.first().ok_or_else(not_connected)?;
+        let copy = peer_copy::parse_offer(&missing, &self.member.name, answer.stdout.trim_end());
         let copy = copy.filter(|_| answer.status == 0).and_then(|(copy, content)| {
-            let peer_copy::Donation::File { content: file, .. } = &copy else {
+            let peer_copy::PeerCopy::File { content: file, .. } = &copy else {
                 let remedy = copy.remedy(&[]);
                 return Some((copy, remedy));
             };
-            let bytes = Secret::new(transfer::decoded(&content)?);
+            let bytes = Secret::new(transfer::decode_base64(&content)?);
             if Digest::of(bytes.reveal()) != file.digest {
                 return None;
             }
             let text: Vec<_> = bytes.reveal().split(|b| *b == b'\n').map(sanitize::line).collect();
-            self.config.vault.donate(file, transfer::encoded(bytes.reveal()).into());
+            self.config.vault.store_peer_file(file, transfer::encode_base64(bytes.reveal()).into());
             let remedy = copy.remedy(&text);
             Some((copy, remedy))
         });
-        Ok(Done::Offers { to: recipient, missing, donation: copy.map(Box::new) })
+        Ok(JobResult::CopyOffer { to: recipient, missing, copy: copy.map(Box::new) })
     }
 
     /// Copies packages to this computer, if their checksums match the node's apt lists.
-    pub(super) fn fetch(&mut self, recipient: MemberName, debs: &[Deb]) -> Result<Done, HostError> {
-        let task = peer_copy::fetched(debs, &recipient);
+    pub(super) fn fetch(
+        &mut self,
+        recipient: MemberName,
+        debs: &[Deb],
+    ) -> Result<JobResult, HostError> {
+        let task = peer_copy::send_packages(debs, &recipient);
         let (node, id) = (self.member.name.clone(), task.id.clone());
         let (step, tasks) = (Step::Install, vec![task.plan()]);
-        self.tell(RunEvent::Planned { node: node.clone(), step, tasks });
-        self.tell(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
+        self.emit(RunEvent::Planned { node: node.clone(), step, tasks });
+        self.emit(RunEvent::TaskStarted { node: node.clone(), task: id.clone() });
         let total_bytes: usize = debs.iter().map(|deb| deb.content.bytes).sum();
         let (reports, started_at, mut last_percent) = (self.reports.clone(), Instant::now(), 0);
         let text = task.change.text.as_bytes();
-        let call = Call { text, root: true, limit: task.change.limit() };
-        let host = self.host.as_mut().ok_or_else(gone)?;
+        let call = Call { script: text, as_root: true, timeout: task.change.timeout() };
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
         let fetched =
             transfer::fetch(host.as_mut(), call, total_bytes + 3 * debs.len(), &mut |received| {
                 let percent =
@@ -84,13 +88,13 @@ impl Worker {
                 }
             });
         let ended = |outcome| {
-            let (node, task, took_ms) = (node.clone(), id.clone(), ms(started_at.elapsed()));
+            let (node, task, took_ms) = (node.clone(), id.clone(), millis(started_at.elapsed()));
             RunEvent::TaskEnded { node, task, outcome, took_ms }
         };
         let (answer, files) = match fetched {
             Ok(fetched) => fetched,
             Err(error) => {
-                self.tell(ended(TaskOutcome::Stopped));
+                self.emit(ended(TaskOutcome::Stopped));
                 return Err(error);
             }
         };
@@ -101,23 +105,25 @@ impl Worker {
                 0 => "the packages do not match apt's checksums".to_owned(),
                 status => format!("apt failed there with status {status}"),
             };
-            let tail = lines(&crate::ssh::Answer { stdout: String::new(), ..answer });
+            let tail = output_lines(&crate::ssh::ScriptOutput { stdout: String::new(), ..answer });
             let detail = tail.last().map(|line| format!(" ({line})")).unwrap_or_default();
             let failure = Some(format!("{error}{detail}"));
-            self.tell(ended(TaskOutcome::Failed { error, tail }));
-            return Ok(Done::Fetched { to: recipient, wrong: failure });
+            self.emit(ended(TaskOutcome::Failed { error, tail }));
+            return Ok(JobResult::Fetched { to: recipient, error: failure });
         }
         for (file, deb) in files.iter().zip(debs) {
-            self.config.vault.donate(&deb.content, transfer::encoded(file).into());
+            self.config.vault.store_peer_file(&deb.content, transfer::encode_base64(file).into());
         }
-        let probe = self.run(&[&task.holds], &mut |_, _, _| {})?;
+        let probe = self.run(&[&task.probe], &mut |_, _, _| {})?;
         if let Some(probe) = probe.first().filter(|probe| probe.status != 0) {
-            let (error, tail) =
-                ("the command succeeded, but the check still fails".to_owned(), lines(probe));
-            self.tell(ended(TaskOutcome::Failed { error: error.clone(), tail }));
-            return Ok(Done::Fetched { to: recipient, wrong: Some(error) });
+            let (error, tail) = (
+                "the command succeeded, but the check still fails".to_owned(),
+                output_lines(probe),
+            );
+            self.emit(ended(TaskOutcome::Failed { error: error.clone(), tail }));
+            return Ok(JobResult::Fetched { to: recipient, error: Some(error) });
         }
-        self.tell(ended(TaskOutcome::Changed));
-        Ok(Done::Fetched { to: recipient, wrong: None })
+        self.emit(ended(TaskOutcome::Changed));
+        Ok(JobResult::Fetched { to: recipient, error: None })
     }
 }

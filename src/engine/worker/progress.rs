@@ -11,7 +11,7 @@ impl ProgressFilter {
     const MAX_EVENTS: usize = 1000;
 
     /// Records an update, and returns whether it is new and within the limit.
-    pub(super) fn is_news(&mut self, percent: u8, activity: &str) -> bool {
+    pub(super) fn should_emit(&mut self, percent: u8, activity: &str) -> bool {
         let same = self.last.as_ref().is_some_and(|(p, d)| *p == percent && d == activity);
         if same || self.emitted == Self::MAX_EVENTS {
             return false;
@@ -29,9 +29,9 @@ mod tests {
     #[test]
     fn a_flood_of_progress_does_not_fill_the_run_log() {
         let mut progress = ProgressFilter::default();
-        assert!(progress.is_news(1, "unpacking etcd"));
-        assert!(!progress.is_news(1, "unpacking etcd"), "nothing new");
-        let emitted = (0..800_000).filter(|n| progress.is_news(2, &n.to_string())).count();
+        assert!(progress.should_emit(1, "unpacking etcd"));
+        assert!(!progress.should_emit(1, "unpacking etcd"), "nothing new");
+        let emitted = (0..800_000).filter(|n| progress.should_emit(2, &n.to_string())).count();
         assert_eq!(emitted, ProgressFilter::MAX_EVENTS - 1);
     }
 }

@@ -1,6 +1,6 @@
 //! Uploads the file that a task needs.
 
-use super::{Worker, gone, progress::ProgressFilter};
+use super::{Worker, not_connected, progress::ProgressFilter};
 use crate::{
     engine::message::Message,
     event::RunEvent,
@@ -16,10 +16,10 @@ impl Worker {
         let activity = format!("uploading {}", upload.file.name);
         let mut filter = ProgressFilter::default();
         let (node, reports) = (&self.member.name, &self.reports);
-        let host = self.host.as_mut().ok_or_else(gone)?;
+        let host = self.host.as_mut().ok_or_else(not_connected)?;
         host.upload(&file, &mut |sent| {
             let percent = u8::try_from(sent * 100 / bytes.max(1)).unwrap_or(100);
-            if filter.is_news(percent, &activity) {
+            if filter.should_emit(percent, &activity) {
                 let (node, task, activity) = (node.clone(), task.id.clone(), activity.clone());
                 let event = RunEvent::Progress { node, task, percent, doing: activity };
                 // The channel closes only during shutdown.

@@ -163,14 +163,14 @@ impl NodeState {
 
     /// Records a finding from the user's shell, dropping its duplicate and the oldest entries over
     /// the limit.
-    pub(super) fn overhears(&mut self, finding: &Finding) {
+    pub(super) fn add_shell_finding(&mut self, finding: &Finding) {
         self.overheard.retain(|old| old.id != finding.id);
         self.overheard.push(finding.clone());
         let excess = self.overheard.len().saturating_sub(Self::MAX_SHELL_FINDINGS);
         self.overheard.drain(..excess);
     }
 
-    pub(super) fn say(&mut self, lines: &[String], left_out: u64) {
+    pub(super) fn append_output(&mut self, lines: &[String], left_out: u64) {
         let gap = (left_out > 0).then(|| format!("… {left_out} lines left out …"));
         for line in gap.iter().chain(lines) {
             if self.log.len() == Self::LOG_LINES {

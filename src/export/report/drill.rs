@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use super::super::markdown::{row, table_header, text};
+use super::super::markdown::{escape_markdown, row, table_header};
 use crate::{
     event::{
         RunEvent, Stamped,
@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Renders one section for each drill.
-pub(super) fn drills(events: &[Stamped]) -> String {
+pub(super) fn render_drills(events: &[Stamped]) -> String {
     let mut records: Vec<DrillRecord> = Vec::new();
     for stamped in events {
         let RunEvent::Drill { what } = &stamped.event else { continue };
@@ -56,7 +56,7 @@ impl DrillRecord {
             }
             Drilled::Back { node, by_timer: false } => format!("{node} is up again"),
             Drilled::CaughtUp { node, .. } => format!("{node} has caught up"),
-            Drilled::Refused { says } | Drilled::Failed { says } => text(says),
+            Drilled::Refused { says } | Drilled::Failed { says } => escape_markdown(says),
             _ => return,
         };
         self.timeline.push((ms, description));

@@ -28,12 +28,12 @@ pub struct Verdict {
     /// The number of members checked.
     pub members: usize,
     /// One sentence for each mismatch.
-    pub wrong: Vec<String>,
+    pub mismatches: Vec<String>,
 }
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.wrong.is_empty() {
+        if self.mismatches.is_empty() {
             return writeln!(
                 f,
                 "✓ The IDs of the cluster and its {} members match the token {} and the addresses.",
@@ -41,7 +41,7 @@ impl fmt::Display for Verdict {
             );
         }
         writeln!(f, "✗ The IDs do not match the token {} and the addresses:", self.token)?;
-        self.wrong.iter().try_for_each(|line| writeln!(f, "  {line}"))
+        self.mismatches.iter().try_for_each(|line| writeln!(f, "  {line}"))
     }
 }
 
@@ -98,7 +98,7 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
             wrong.push(format!("the member list says {name} is {id} at {peer}"));
         }
     }
-    Ok(Verdict { token, members: members.len(), wrong })
+    Ok(Verdict { token, members: members.len(), mismatches: wrong })
 }
 
 /// Splits a table row into cells, without padding or markup.
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn the_labs_ids_verify() {
         let verdict = verify(REPORT).unwrap();
-        assert_eq!((verdict.members, verdict.wrong.as_slice()), (5, &[][..]));
+        assert_eq!((verdict.members, verdict.mismatches.as_slice()), (5, &[][..]));
     }
 
     #[test]
@@ -159,7 +159,7 @@ mod tests {
         let answered = REPORT.replace("# Report", "# Mine | all mine\n\nAnswer: | a | b |\n\n> no");
         let padded =
             answered.replace("| member | icc", "   | **member**    |   icc").replace('\n', "\r\n");
-        assert_eq!(verify(&padded).unwrap().wrong, Vec::<String>::new());
+        assert_eq!(verify(&padded).unwrap().mismatches, Vec::<String>::new());
     }
 
     #[test]
@@ -170,7 +170,7 @@ mod tests {
             ("141.22.30.34", "141.22.30.44"),
             ("f65430d6c44d7a2a", "f65430d6c44d7a2b"),
         ] {
-            let wrong = verify(&REPORT.replace(from, to)).unwrap().wrong;
+            let wrong = verify(&REPORT.replace(from, to)).unwrap().mismatches;
             assert!(!wrong.is_empty(), "{from}");
         }
         let dropped: String = REPORT
@@ -178,11 +178,11 @@ mod tests {
             .filter(|l| !l.contains("icc-etcd-5"))
             .map(|l| format!("{l}\n"))
             .collect();
-        assert!(!verify(&dropped).unwrap().wrong.is_empty());
+        assert!(!verify(&dropped).unwrap().mismatches.is_empty());
         let listed = format!(
             "{REPORT}\n| f15071bb2bcc0510 | started | icc-etcd-1 | https://141.22.30.99:2380 | x |\n"
         );
-        assert!(!verify(&listed).unwrap().wrong.is_empty());
+        assert!(!verify(&listed).unwrap().mismatches.is_empty());
     }
 
     #[test]

@@ -70,15 +70,15 @@ impl Strip {
 
 /// A builder for an animated SVG.
 #[derive(Default)]
-pub struct Moving {
+pub struct Animation {
     strips: Vec<Strip>,
     last: Option<Buffer>,
     end_ms: u64,
 }
 
-impl Moving {
+impl Animation {
     /// Appends a frame.
-    pub fn show(&mut self, at_ms: u64, picture: &Buffer) {
+    pub fn push_frame(&mut self, at_ms: u64, picture: &Buffer) {
         self.strips.resize_with(usize::from(picture.area.height), Strip::default);
         for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(picture)) {
             strip.push(at_ms, Row::from_cells(cells));

@@ -29,7 +29,7 @@ struct EventHeader {
 /// `None` if the line is not an event.
 pub(in crate::history) fn event(line: &[u8]) -> Option<Stamped> {
     let sanitized;
-    let line = if sanitize::may_harm(line) {
+    let line = if sanitize::may_need_sanitizing(line) {
         let value = sanitize::json(serde_json::from_slice(line).ok()?);
         sanitized = serde_json::to_vec(&value).ok()?;
         &sanitized
@@ -54,5 +54,5 @@ pub(super) fn is_plausible_time(ms: u64) -> bool {
 pub(super) fn format(line: &[u8]) -> Option<(u32, String)> {
     let Envelope { event, .. } = serde_json::from_slice(line).ok()?;
     let format = event.format.filter(|_| event.is == "run_started")?;
-    Some((format, sanitize::words(&event.quorate.unwrap_or_default(), 40)))
+    Some((format, sanitize::truncated_line(&event.quorate.unwrap_or_default(), 40)))
 }

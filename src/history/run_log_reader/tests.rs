@@ -151,13 +151,13 @@ fn appended_events_are_picked_up() {
     assert!(events.next().is_some() && events.next().is_none());
     for to in (first..HEALTHY.len()).step_by(997).chain([HEALTHY.len()]) {
         std::fs::write(file.path(), &HEALTHY[..to]).unwrap();
-        reader.grow().unwrap();
+        reader.refresh().unwrap();
         for stamped in events.by_ref() {
             assert!(stamped.unwrap().ms <= reader.end_ms());
         }
         assert_eq!(reader.len(), HEALTHY[..to].matches("}}\n").count().max(1));
     }
-    assert!(!reader.grow().unwrap(), "nothing was appended");
+    assert!(!reader.refresh().unwrap(), "nothing was appended");
     assert_eq!(reader.ended(), Some(Ended::Well));
     assert!(reader.state_at(3000) == replay_until(HEALTHY, 3000));
     assert_eq!(reader.notes(), Vec::<String>::new());

@@ -13,7 +13,7 @@ const STAGES: [(&str, u8, &str); 6] = [
     ("I: running --customize-hook", 92, "downloading the etcd packages for later"),
 ];
 /// The percentage at which the last stage ends.
-const END: u8 = 96;
+const END_PERCENT: u8 = 96;
 
 /// Converts output lines to progress updates.
 #[derive(Debug, Default)]
@@ -55,14 +55,14 @@ impl Gauge {
 
     fn step(&mut self, activity: String) -> Progress {
         let begin = STAGES.get(self.stage).map_or(0, |s| s.1);
-        let end = STAGES.get(self.stage + 1).map_or(END, |s| s.1);
+        let end = STAGES.get(self.stage + 1).map_or(END_PERCENT, |s| s.1);
         // A package is fetched, unpacked and set up: up to three lines.
         let total_lines = self.packages.max(1).saturating_mul(if self.stage < 3 { 1 } else { 3 });
         let within =
             u32::from(end - begin).saturating_mul(self.done.min(total_lines)) / total_lines;
         let percent = begin.saturating_add(u8::try_from(within).unwrap_or(0));
         self.percent = self.percent.max(percent);
-        Progress { percent: self.percent, doing: activity }
+        Progress { percent: self.percent, activity }
     }
 }
 
@@ -101,7 +101,7 @@ I: success in 26.7 seconds
         let mut gauge = Gauge::default();
         let steps: Vec<_> = OUTPUT.lines().filter_map(|l| gauge.read(l)).collect();
         assert!(steps.is_sorted_by_key(|s| s.percent), "{steps:?}");
-        let activity: Vec<_> = steps.iter().map(|s| s.doing.as_str()).collect();
+        let activity: Vec<_> = steps.iter().map(|s| s.activity.as_str()).collect();
         assert!(activity.contains(&"downloading libc6"), "{activity:?}");
         assert!(activity.contains(&"unpacking openssh-server"), "{activity:?}");
         assert!(activity.contains(&"installing openssh-server"), "{activity:?}");

@@ -4,8 +4,8 @@ use std::{fmt::Write as _, fs, path::Path};
 
 use super::super::{
     command,
-    error::{At, Error},
-    place::write_whole,
+    error::{Error, PathContext},
+    place::write_atomic,
 };
 use crate::cluster::{Digest, Release};
 
@@ -27,7 +27,8 @@ Description: mentions etcd, as packages on the real mirrors do
 pub(super) fn index(root: &Path, release: Release) -> Result<(), Error> {
     let repo = root.join(REPO);
     let mut index = String::new();
-    let mut packages: Vec<_> = fs::read_dir(&repo).at(&repo)?.flatten().map(|e| e.path()).collect();
+    let mut packages: Vec<_> =
+        fs::read_dir(&repo).with_path(&repo)?.flatten().map(|e| e.path()).collect();
     packages.sort();
     for path in packages {
         if path.extension().is_none_or(|e| e != "deb") {
@@ -35,18 +36,18 @@ pub(super) fn index(root: &Path, release: Release) -> Result<(), Error> {
             continue;
         }
         let control = command::run("dpkg-deb", &["-f".as_ref(), path.as_os_str()])?;
-        let content = fs::read(&path).at(&path)?;
+        let content = fs::read(&path).with_path(&path)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         index.push_str(&stanza(&control, &name, content.len(), &Digest::of(&content)));
     }
     if release != Release::Bullseye {
         index.push_str(MENTIONS_ETCD);
     }
-    write_whole(&repo.join("Packages"), index.as_bytes(), 0o644)?;
+    write_atomic(&repo.join("Packages"), index.as_bytes(), 0o644)?;
     let apt = root.join("etc/apt");
     let source = format!("deb [trusted=yes] file:/{REPO} ./\n");
-    write_whole(&apt.join("sources.list"), source.as_bytes(), 0o644)?;
-    for entry in fs::read_dir(apt.join("sources.list.d")).at(&apt)?.flatten() {
+    write_atomic(&apt.join("sources.list"), source.as_bytes(), 0o644)?;
+    for entry in fs::read_dir(apt.join("sources.list.d")).with_path(&apt)?.flatten() {
         super::remove(&entry.path())?;
     }
     Ok(())

@@ -3,12 +3,12 @@
 use std::{fs, os::unix::fs::symlink, path::Path};
 
 use super::super::{
-    error::{At, Error},
-    place::{remove, write_whole},
+    error::{Error, PathContext},
+    place::{remove, write_atomic},
 };
 
 /// Units that only delay booting a disposable machine with no network, console or clock of its own.
-const MASKED: [&str; 18] = [
+const MASKED_UNITS: [&str; 18] = [
     "apt-daily.timer",
     "apt-daily-upgrade.timer",
     "console-getty.service",
@@ -46,9 +46,9 @@ const FILES: [(&str, &str); 6] = [
 ];
 
 /// Turns the bootstrapped system at `root` into a shareable image.
-pub(super) fn settle(root: &Path) -> Result<(), Error> {
+pub(super) fn customize(root: &Path) -> Result<(), Error> {
     let ssh = root.join("etc/ssh");
-    for entry in fs::read_dir(&ssh).at(&ssh)?.flatten() {
+    for entry in fs::read_dir(&ssh).with_path(&ssh)?.flatten() {
         if entry.file_name().to_string_lossy().starts_with("ssh_host_") {
             remove(&entry.path())?;
         }
@@ -57,12 +57,12 @@ pub(super) fn settle(root: &Path) -> Result<(), Error> {
     for (name, content) in FILES {
         let path = root.join(name);
         if let Some(dir) = path.parent() {
-            fs::create_dir_all(dir).at(dir)?;
+            fs::create_dir_all(dir).with_path(dir)?;
         }
-        write_whole(&path, content.as_bytes(), 0o644)?;
+        write_atomic(&path, content.as_bytes(), 0o644)?;
     }
     let units = root.join("etc/systemd/system");
-    for unit in MASKED {
+    for unit in MASKED_UNITS {
         link(Path::new("/dev/null"), &units.join(unit))?;
     }
     // Debian defaults to graphical.target, which the machines do not need.
@@ -71,5 +71,5 @@ pub(super) fn settle(root: &Path) -> Result<(), Error> {
 
 fn link(target: &Path, path: &Path) -> Result<(), Error> {
     remove(path)?;
-    symlink(target, path).at(path)
+    symlink(target, path).with_path(path)
 }

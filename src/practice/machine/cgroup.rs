@@ -9,7 +9,7 @@ use std::{
 
 use super::super::{
     command,
-    error::{At, Error},
+    error::{Error, PathContext},
 };
 
 /// The same test as `sd_booted(3)`. On such a host, systemd creates the cgroup.
@@ -42,7 +42,7 @@ pub(super) fn create(handle: &str) -> Result<String, Error> {
     }
     let mut files = Vec::new();
     for group in cgroup_dirs(handle) {
-        fs::create_dir_all(&group).at(&group)?;
+        fs::create_dir_all(&group).with_path(&group)?;
         files.push(group.join("cgroup.procs").to_string_lossy().into_owned());
     }
     Ok(files.join(" "))

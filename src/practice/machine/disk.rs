@@ -5,10 +5,10 @@ use std::{fs, net::Ipv4Addr, os::unix::fs::DirBuilderExt, path::Path};
 use super::{
     super::{
         command,
-        error::{At, Error},
+        error::{Error, PathContext},
         keys,
         mounts::{self, Mount},
-        place::{remove, write_whole},
+        place::{remove, write_atomic},
     },
     Machine,
 };
@@ -37,10 +37,10 @@ pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
     }
     // The mode of the upper directory becomes the mode of the machine's `/`.
     let [upper, work] = ["upper", "work"].map(|name| machine.dir.join(name));
-    fs::create_dir_all(&machine.dir).at(&machine.dir)?;
+    fs::create_dir_all(&machine.dir).with_path(&machine.dir)?;
     for dir in [&upper, &work, &root] {
         if !dir.exists() {
-            fs::DirBuilder::new().mode(0o755).create(dir).at(dir)?;
+            fs::DirBuilder::new().mode(0o755).create(dir).with_path(dir)?;
         }
     }
     let options = format!(
@@ -78,33 +78,33 @@ pub(super) fn prepare(machine: &Machine, config: &MachineConfig) -> Result<(), E
     let write = |name: &str, content: &str, mode| {
         let path = root.join(name);
         if let Some(dir) = path.parent() {
-            fs::create_dir_all(dir).at(dir)?;
+            fs::create_dir_all(dir).with_path(dir)?;
         }
-        write_whole(&path, content.as_bytes(), mode)
+        write_atomic(&path, content.as_bytes(), mode)
     };
     write("etc/hostname", &format!("{}\n", machine.name), 0o644)?;
     write("etc/hosts", &hosts_file(config), 0o644)?;
     write("etc/machine-id", &format!("{}\n", keys::machine_id()?), 0o444)?;
     let ssh = root.join("root/.ssh");
     if !ssh.exists() {
-        fs::DirBuilder::new().mode(0o700).create(&ssh).at(&ssh)?;
+        fs::DirBuilder::new().mode(0o700).create(&ssh).with_path(&ssh)?;
     }
     write("root/.ssh/authorized_keys", &config.authorized_key, 0o600)?;
     for (name, content) in &config.tls {
         let mode = if name.ends_with("-key.pem") { 0o600 } else { 0o644 };
-        write_whole(&root.join("root").join(name), content.reveal(), mode)?;
+        write_atomic(&root.join("root").join(name), content.reveal(), mode)?;
     }
     write("etc/systemd/system/practice-address.service", &address_unit(machine.address), 0o644)?;
     let wants = root.join("etc/systemd/system/multi-user.target.wants");
-    fs::create_dir_all(&wants).at(&wants)?;
+    fs::create_dir_all(&wants).with_path(&wants)?;
     let link = wants.join("practice-address.service");
     remove(&link)?;
-    std::os::unix::fs::symlink("../practice-address.service", &link).at(&link)?;
+    std::os::unix::fs::symlink("../practice-address.service", &link).with_path(&link)?;
     let key = keys::generate_key_pair(machine.name.as_str())?;
-    write_whole(&root.join("etc/ssh/ssh_host_ed25519_key"), key.private.reveal(), 0o600)?;
+    write_atomic(&root.join("etc/ssh/ssh_host_ed25519_key"), key.private.reveal(), 0o600)?;
     write("etc/ssh/ssh_host_ed25519_key.pub", &key.public, 0o644)?;
     // Written last: this file marks the disk as prepared.
-    write_whole(&machine.host_key(), key.public.as_bytes(), 0o644)
+    write_atomic(&machine.host_key(), key.public.as_bytes(), 0o644)
 }
 
 fn hosts_file(config: &MachineConfig) -> String {

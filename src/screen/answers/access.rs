@@ -10,26 +10,26 @@ mod selection;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use self::selection::focus;
+use self::selection::auto_focus;
 pub(crate) use self::{
-    events::{asked, compared, saw, tried},
-    login::{edited, named},
+    events::{on_host_key, on_key_compared, on_login_result, on_prompt},
+    login::{adopt_user, on_user_edited},
     pasted_keys::paste,
     secrets::edit,
 };
 pub use self::{
-    keys::{Key, Row, member_called, rows, to_go, twins},
-    login::refused,
-    pasted_keys::{PastedKey, kind},
-    secrets::typing,
-    selection::At,
+    keys::{HostKeyState, Row, duplicate_keys, member_by_host, rows, unconfirmed_count},
+    login::is_refused,
+    pasted_keys::{PastedKey, parse_key_type},
+    secrets::is_typing_secret,
+    selection::Focus,
 };
-use super::nodes::{self, Gate, Tried};
+use super::nodes::{self, LoginResult, LoginStage};
 use crate::{
     cluster::Address,
     screen::{
         Context, Effect, PageId, RunMode,
-        dialog::Asked,
+        dialog::PendingPrompt,
         input::form::{Field, Form},
     },
     ssh::prompt::Prompt,
@@ -40,19 +40,19 @@ pub struct State {
     /// One field: the SSH user.
     pub form: Form,
     /// By host, as written in `known_hosts`.
-    pub keys: BTreeMap<String, Key>,
+    pub keys: BTreeMap<String, HostKeyState>,
     /// Open prompts for passwords and passphrases; the first is on screen.
-    pub secrets: VecDeque<Asked>,
+    pub secrets: VecDeque<PendingPrompt>,
     /// Answered prompts, without the answers.
-    pub given: Vec<Prompt>,
+    pub answered: Vec<Prompt>,
     /// Host keys that the user has pasted.
-    pub pasted: Vec<PastedKey>,
+    pub pasted_keys: Vec<PastedKey>,
     /// The selected item.
-    pub at: At,
+    pub focus: Focus,
     /// The user has moved the selection, so it no longer moves by itself.
-    pub moved: bool,
+    pub focus_moved: bool,
     /// Machines tried since the page opened.
-    pub began: BTreeSet<Address>,
+    pub attempted: BTreeSet<Address>,
 }
 
 impl Default for State {
@@ -62,11 +62,11 @@ impl Default for State {
             form,
             keys: BTreeMap::new(),
             secrets: VecDeque::new(),
-            given: Vec::new(),
-            pasted: Vec::new(),
-            at: At::default(),
-            moved: false,
-            began: BTreeSet::new(),
+            answered: Vec::new(),
+            pasted_keys: Vec::new(),
+            focus: Focus::default(),
+            focus_moved: false,
+            attempted: BTreeSet::new(),
         }
     }
 }
@@ -75,59 +75,68 @@ impl State {
     /// The SSH user; empty if ssh decides. A name that is still being edited does not count yet.
     #[must_use]
     pub fn user(&self) -> &str {
-        self.form.before.as_deref().map_or_else(|| self.form.text(0), str::trim)
+        self.form.original.as_deref().map_or_else(|| self.form.text(0), str::trim)
     }
 }
 
 /// Whether the login needs something from the user.
-pub(crate) fn needs_somebody(login: &Tried) -> bool {
-    matches!(login, Tried::Out { at: Gate::NewKey | Gate::WrongKey | Gate::Login | Gate::Root, .. })
+pub(crate) fn needs_user_input(login: &LoginResult) -> bool {
+    matches!(
+        login,
+        LoginResult::Failed {
+            stage: LoginStage::NewKey
+                | LoginStage::ChangedKey
+                | LoginStage::Login
+                | LoginStage::Root,
+            ..
+        }
+    )
 }
 
 /// Whether any login needs something from the user.
 #[must_use]
-pub fn asks(cx: &Context) -> bool {
+pub fn has_prompts(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let login = |address: &Address| cx.nodes.tried.get(address);
-    cx.setting == RunMode::Live
-        && members.iter().any(|(_, address)| login(address).is_some_and(needs_somebody))
+    let login = |address: &Address| cx.nodes.logins.get(address);
+    cx.mode == RunMode::Live
+        && members.iter().any(|(_, address)| login(address).is_some_and(needs_user_input))
 }
 
 /// Opens the page and retries failed logins, now that the user can answer prompts.
 pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
     cx.page = PageId::Access;
-    cx.access.at = At::Continue;
-    cx.access.moved = false;
-    cx.access.began.clear();
-    if cx.nodes.ways.values().all(|route| route.via.is_empty()) {
+    cx.access.focus = Focus::Continue;
+    cx.access.focus_moved = false;
+    cx.access.attempted.clear();
+    if cx.nodes.routes.values().all(|route| route.via.is_empty()) {
         let member_hosts: BTreeSet<String> = rows(cx)
             .into_iter()
-            .filter(|row| row.member)
-            .filter_map(|row| row.key.map(|key| key.seen.host.clone()))
+            .filter(|row| row.is_member)
+            .filter_map(|row| row.key.map(|key| key.presented.host.clone()))
             .collect();
         cx.access.keys.retain(|host, _| member_hosts.contains(host));
     }
-    let mut effects = vec![Effect::BeAsked(true)];
-    effects.extend(try_again(cx));
-    focus(cx);
+    let mut effects = vec![Effect::AcceptPrompts(true)];
+    effects.extend(retry_failed(cx));
+    auto_focus(cx);
     effects
 }
 
 /// Stops asking the user; logins that are waiting continue without an answer.
 pub(crate) fn leave(cx: &mut Context) -> Vec<Effect> {
     cx.access.secrets.clear();
-    cx.access.began.clear();
-    cx.access.keys.values_mut().for_each(|key| key.asked.clear());
-    vec![Effect::BeAsked(false)]
+    cx.access.attempted.clear();
+    cx.access.keys.values_mut().for_each(|key| key.prompt_ids.clear());
+    vec![Effect::AcceptPrompts(false)]
 }
 
 /// Retries every failed login.
-pub(crate) fn try_again(cx: &mut Context) -> Vec<Effect> {
-    cx.nodes.tried.retain(|_, login| !matches!(login, Tried::Out { .. }));
-    let effects = nodes::try_rows(cx);
+pub(crate) fn retry_failed(cx: &mut Context) -> Vec<Effect> {
+    cx.nodes.logins.retain(|_, login| !matches!(login, LoginResult::Failed { .. }));
+    let effects = nodes::start_logins(cx);
     for effect in &effects {
-        if let Effect::Try { address: Some(address), .. } = effect {
-            cx.access.began.insert(*address);
+        if let Effect::TryLogin { address: Some(address), .. } = effect {
+            cx.access.attempted.insert(*address);
         }
     }
     effects

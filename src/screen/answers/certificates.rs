@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, path::PathBuf};
 
-use super::nodes::{self, Tried};
+use super::nodes::{self, LoginResult};
 use crate::{
     cluster::{MemberName, TlsPaths},
     pki::{
@@ -30,11 +30,11 @@ pub const CHECKS: [Check; 8] = [
 
 /// A request to read a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct FolderRequest {
     /// The path as typed.
     pub folder: String,
     /// The cluster file's folder, which also has the signing requests and their keys.
-    pub beside: String,
+    pub cluster_dir: String,
     /// What each member needs, and how many seconds its clock is ahead.
     pub needs: Vec<(Need, i64)>,
 }
@@ -45,13 +45,13 @@ pub struct FolderContents {
     /// One column per member.
     pub columns: Vec<Column>,
     /// Keys found where quorate created the signing requests.
-    pub requested: Vec<PathBuf>,
+    pub csr_keys: Vec<PathBuf>,
     /// Files that are unusable or need attention, each with the reason as a clause.
-    pub troubles: Vec<(String, String)>,
+    pub problems: Vec<(String, String)>,
     /// The files' current paths, if the cluster can use them as they are.
     pub in_place: Option<TlsPaths>,
     /// Their paths relative to the cluster file, once they are saved next to it.
-    pub beside: TlsPaths,
+    pub saved_paths: TlsPaths,
 }
 
 /// The progress of reading the folder.
@@ -59,22 +59,22 @@ pub struct FolderContents {
 pub enum Folder {
     /// No folder given: quorate creates the certificates.
     #[default]
-    Unnamed,
-    Reading(Box<Wanted>),
-    Read(Box<Wanted>, Box<FolderContents>),
+    Unset,
+    Reading(Box<FolderRequest>),
+    Read(Box<FolderRequest>, Box<FolderContents>),
     /// Reading failed; the text says why.
-    Unread(Box<Wanted>, String),
+    Failed(Box<FolderRequest>, String),
 }
 
 /// Where the cluster's certificates come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
     /// quorate creates a CA and one certificate for all members.
-    Made,
+    Generated,
     /// The files are used where they are.
     InPlace(TlsPaths),
     /// The files are saved next to the cluster file, in the format etcd reads.
-    Written(TlsPaths),
+    Imported(TlsPaths),
 }
 
 /// The choices below the table.
@@ -83,16 +83,16 @@ pub enum Choice {
     /// Write keys, signing requests, and an email to the CA team.
     Request,
     /// Read the folder again.
-    Again,
+    Reload,
     /// Enter another folder.
-    Other,
+    OtherFolder,
     /// Create new certificates, whatever the folder contains.
-    Make,
+    Generate,
 }
 
 /// The selected item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum At {
+pub enum Focus {
     Folder,
     /// A table cell: this is its row, and [`State::column`] its column.
     Row(usize),
@@ -106,8 +106,8 @@ pub struct State {
     /// One field: the folder.
     pub form: Form,
     pub folder: Folder,
-    /// Index of the selected item in [`places`].
-    pub place: usize,
+    /// Index of the selected item in [`focus_order`].
+    pub focus_index: usize,
     /// Index of the selected member.
     pub column: usize,
 }
@@ -117,7 +117,7 @@ impl Default for State {
         Self {
             form: Form::new(1, vec![Field::path("Folder", "")]),
             folder: Folder::default(),
-            place: 0,
+            focus_index: 0,
             column: 0,
         }
     }
@@ -125,32 +125,34 @@ impl Default for State {
 
 /// Everything that can be selected, from top to bottom.
 #[must_use]
-pub fn places(cx: &Context) -> Vec<At> {
-    let mut items = vec![At::Folder];
+pub fn focus_order(cx: &Context) -> Vec<Focus> {
+    let mut items = vec![Focus::Folder];
     if let Folder::Read(..) = &cx.certificates.folder {
-        items.extend((0..CHECKS.len()).map(At::Row));
+        items.extend((0..CHECKS.len()).map(Focus::Row));
     }
     let choices: &[Choice] = match &cx.certificates.folder {
-        Folder::Read(..) => &[Choice::Request, Choice::Again, Choice::Other, Choice::Make],
-        Folder::Unread(..) => &[Choice::Again, Choice::Other, Choice::Make],
+        Folder::Read(..) => {
+            &[Choice::Request, Choice::Reload, Choice::OtherFolder, Choice::Generate]
+        }
+        Folder::Failed(..) => &[Choice::Reload, Choice::OtherFolder, Choice::Generate],
         // A network folder can be slow, so offer a way out while it is being read.
-        Folder::Reading(_) => &[Choice::Other, Choice::Make],
-        Folder::Unnamed => &[Choice::Request],
+        Folder::Reading(_) => &[Choice::OtherFolder, Choice::Generate],
+        Folder::Unset => &[Choice::Request],
     };
-    items.extend(choices.iter().copied().map(At::Choice));
-    items.push(At::Button);
+    items.extend(choices.iter().copied().map(Focus::Choice));
+    items.push(Focus::Button);
     items
 }
 
 /// The selected item.
 #[must_use]
-pub fn at(cx: &Context) -> At {
-    places(cx).get(cx.certificates.place).copied().unwrap_or(At::Button)
+pub fn current_focus(cx: &Context) -> Focus {
+    focus_order(cx).get(cx.certificates.focus_index).copied().unwrap_or(Focus::Button)
 }
 
 /// The folder's contents, once it has been read.
 #[must_use]
-pub fn looked(cx: &Context) -> Option<&FolderContents> {
+pub fn folder_contents(cx: &Context) -> Option<&FolderContents> {
     match &cx.certificates.folder {
         Folder::Read(_, contents) => Some(contents),
         _ => None,
@@ -159,7 +161,7 @@ pub fn looked(cx: &Context) -> Option<&FolderContents> {
 
 /// The number of failed cells and of warnings. A member without a certificate fails every check.
 #[must_use]
-pub fn count(contents: &FolderContents) -> (usize, usize) {
+pub fn count_problems(contents: &FolderContents) -> (usize, usize) {
     let cells = |column: &Column, verdict| {
         let matching = column.rows.iter().filter(|row| row.verdict == verdict).count();
         let missing = column.rows.is_empty() && verdict == Verdict::Wrong;
@@ -171,9 +173,9 @@ pub fn count(contents: &FolderContents) -> (usize, usize) {
 
 /// The cell explained on the page: the selected one, or else the worst.
 #[must_use]
-pub fn spoken(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
-    let contents = looked(cx)?;
-    if let At::Row(row) = at(cx) {
+pub fn explained_cell(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
+    let contents = folder_contents(cx)?;
+    if let Focus::Row(row) = current_focus(cx) {
         let column = contents.columns.get(cx.certificates.column)?;
         return Some((column, CHECKS.get(row).and_then(|check| column.cell(*check))));
     }
@@ -188,7 +190,7 @@ pub fn spoken(cx: &Context) -> Option<(&Column, Option<&Requirement>)> {
 
 /// The cell's result, as a clause that names its member.
 #[must_use]
-pub fn told(column: &Column, cell: &Requirement) -> String {
+pub fn describe_cell(column: &Column, cell: &Requirement) -> String {
     if cell.says.starts_with(column.member.as_str()) {
         cell.says.clone()
     } else {
@@ -202,14 +204,14 @@ pub fn told(column: &Column, cell: &Requirement) -> String {
 /// A sentence saying why the wizard cannot continue yet.
 pub fn source(cx: &Context) -> Result<Source, String> {
     match &cx.certificates.folder {
-        Folder::Unnamed => Ok(Source::Made),
+        Folder::Unset => Ok(Source::Generated),
         Folder::Reading(_) => Err("The folder is being read.".to_owned()),
-        Folder::Unread(_, message) => Err(message.clone()),
-        Folder::Read(_, contents) => match count(contents) {
+        Folder::Failed(_, message) => Err(message.clone()),
+        Folder::Read(_, contents) => match count_problems(contents) {
             (0, _) => Ok(contents
                 .in_place
                 .clone()
-                .map_or_else(|| Source::Written(contents.beside.clone()), Source::InPlace)),
+                .map_or_else(|| Source::Imported(contents.saved_paths.clone()), Source::InPlace)),
             (failures, _) => {
                 Err(format!("{failures} ✗ to fix first. The cluster would not run like this."))
             }
@@ -221,8 +223,8 @@ pub fn source(cx: &Context) -> Result<Source, String> {
 #[must_use]
 pub fn paths(source: &Source) -> TlsPaths {
     match source {
-        Source::InPlace(paths) | Source::Written(paths) => paths.clone(),
-        Source::Made => TlsPaths {
+        Source::InPlace(paths) | Source::Imported(paths) => paths.clone(),
+        Source::Generated => TlsPaths {
             ca: "ca.pem".into(),
             cert: "kubernetes.pem".into(),
             key: "kubernetes-key.pem".into(),
@@ -231,15 +233,15 @@ pub fn paths(source: &Source) -> TlsPaths {
 }
 
 /// Called when the page opens: reads the folder again if it or the members have changed.
-pub(crate) fn opened(cx: &mut Context) -> Vec<Effect> {
-    let request = wanted(cx);
+pub(crate) fn on_open(cx: &mut Context) -> Vec<Effect> {
+    let request = folder_request(cx);
     if request.is_none() {
         // Select Continue, so that pressing Enter is enough.
-        (cx.certificates.place, cx.certificates.form.at) = (places(cx).len() - 1, 1);
+        (cx.certificates.focus_index, cx.certificates.form.focus) = (focus_order(cx).len() - 1, 1);
     }
     let last_request = match &cx.certificates.folder {
-        Folder::Unnamed => None,
-        Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Unread(previous, _) => {
+        Folder::Unset => None,
+        Folder::Reading(previous) | Folder::Read(previous, _) | Folder::Failed(previous, _) => {
             Some(&**previous)
         }
     };
@@ -248,24 +250,26 @@ pub(crate) fn opened(cx: &mut Context) -> Vec<Effect> {
 
 /// Reads the folder, if one is given.
 pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
-    let Some(request) = wanted(cx) else {
-        cx.certificates.folder = Folder::Unnamed;
+    let Some(request) = folder_request(cx) else {
+        cx.certificates.folder = Folder::Unset;
         return Vec::new();
     };
     cx.certificates.folder = Folder::Reading(Box::new(request.clone()));
-    (cx.certificates.place, cx.certificates.form.at) = (0, 0);
-    vec![Effect::Sort(Box::new(request))]
+    (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
+    vec![Effect::ReadFolder(Box::new(request))]
 }
 
-pub(crate) fn wanted(cx: &Context) -> Option<Wanted> {
+pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {
     let folder = cx.certificates.form.text(0).to_owned();
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let clock_offsets: BTreeMap<_, _> = cx
         .nodes
-        .tried
+        .logins
         .iter()
         .filter_map(|(address, login)| match login {
-            Tried::In { facts: Some(facts), .. } => Some((*address, facts.ahead_ms / 1000)),
+            LoginResult::LoggedIn { facts: Some(facts), .. } => {
+                Some((*address, facts.ahead_ms / 1000))
+            }
             _ => None,
         })
         .collect();
@@ -273,11 +277,15 @@ pub(crate) fn wanted(cx: &Context) -> Option<Wanted> {
         (Need::member(name, address.ip()), clock_offsets.get(&address).copied().unwrap_or_default())
     });
     let cluster_dir = cx.etcd.folder().to_owned();
-    (!folder.is_empty()).then(|| Wanted { folder, beside: cluster_dir, needs: needs.collect() })
+    (!folder.is_empty()).then(|| FolderRequest { folder, cluster_dir, needs: needs.collect() })
 }
 
 /// Takes the result of reading a folder, unless a newer request has replaced it.
-pub(crate) fn sorted(cx: &mut Context, request: Wanted, result: Result<FolderContents, String>) {
+pub(crate) fn on_folder_read(
+    cx: &mut Context,
+    request: FolderRequest,
+    result: Result<FolderContents, String>,
+) {
     let state = &mut cx.certificates;
     if !matches!(&state.folder, Folder::Reading(pending) if **pending == request) {
         return;
@@ -287,30 +295,31 @@ pub(crate) fn sorted(cx: &mut Context, request: Wanted, result: Result<FolderCon
         Ok(contents) => state.folder = Folder::Read(request, Box::new(contents)),
         Err(message) => {
             // Most likely the path is wrong, so its field stays selected.
-            state.folder = Folder::Unread(request, message);
+            state.folder = Folder::Failed(request, message);
             return;
         }
     }
     // Select the worst failure, or Continue if there is none.
-    let worst = spoken(cx).and_then(|(column, cell)| {
+    let worst = explained_cell(cx).and_then(|(column, cell)| {
         let row = CHECKS.iter().position(|check| cell.is_some_and(|cell| cell.check == *check));
         cell.is_none_or(|cell| cell.verdict == Verdict::Wrong)
             .then(|| (column.member.clone(), row.unwrap_or_default()))
     });
-    let last = places(cx).len().saturating_sub(1);
-    let position = worst.and_then(|(member, row)| Some((place_of(cx, &member)?, row)));
+    let last = focus_order(cx).len().saturating_sub(1);
+    let position = worst.and_then(|(member, row)| Some((column_of(cx, &member)?, row)));
     let state = &mut cx.certificates;
-    (state.column, state.place) = position.map_or((0, last), |(column, row)| (column, row + 1));
-    state.form.at = 1;
+    (state.column, state.focus_index) =
+        position.map_or((0, last), |(column, row)| (column, row + 1));
+    state.form.focus = 1;
 }
 
-pub(crate) fn place_of(cx: &Context, member: &MemberName) -> Option<usize> {
-    looked(cx)?.columns.iter().position(|column| column.member == *member)
+pub(crate) fn column_of(cx: &Context, member: &MemberName) -> Option<usize> {
+    folder_contents(cx)?.columns.iter().position(|column| column.member == *member)
 }
 
 /// Says where the signing requests were saved, or why they were not.
-pub(crate) fn requested(cx: &mut Context, result: Result<PathBuf, String>) {
-    cx.said = Some(match result {
+pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, String>) {
+    cx.notice = Some(match result {
         Ok(folder) => {
             format!("Saved in {}. Leave the keys there; quorate finds them.", folder.display())
         }

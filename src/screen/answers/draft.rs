@@ -45,20 +45,20 @@ pub struct Draft {
 impl Draft {
     /// The current answers; `None` if they are all still the defaults.
     #[must_use]
-    pub fn of(cx: &Context) -> Option<Self> {
-        let done = wizard::place(cx.page).unwrap_or_default();
-        let initial = Context { etcd: cx.etcd.untouched(), ..Context::default() };
-        let (draft, empty) = (Self::taken(cx, done), Self::taken(&initial, done));
+    pub fn from_context(cx: &Context) -> Option<Self> {
+        let done = wizard::page_index(cx.page).unwrap_or_default();
+        let initial = Context { etcd: cx.etcd.defaults(), ..Context::default() };
+        let (draft, empty) = (Self::capture(cx, done), Self::capture(&initial, done));
         (draft != empty).then_some(draft)
     }
 
-    fn taken(cx: &Context, done: usize) -> Self {
+    fn capture(cx: &Context, done: usize) -> Self {
         let rows = cx.nodes.form.fields.chunks(COLUMNS).map(|row| {
             let text = |index: usize| row.get(index).map_or("", Field::text).to_owned();
             (text(0), text(1))
         });
         // Fields that 0.1 did not have are saved only if they were changed.
-        let defaults = cx.etcd.untouched().form;
+        let defaults = cx.etcd.defaults().form;
         let is_saved =
             |index: usize, field: &Field| index < PURPOSE || field.text() != defaults.text(index);
         let fields = cx.etcd.form.fields.iter().enumerate();
@@ -88,7 +88,7 @@ impl Draft {
     }
 
     /// Restores the answers and opens the page where you left off.
-    pub(crate) fn take_up(self, cx: &mut Context) -> Vec<Effect> {
+    pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
         for (index, field) in cx.etcd.form.fields.iter_mut().enumerate() {
             if let Some(text) = self.etcd_field(index) {
                 field.set(text);
@@ -99,7 +99,7 @@ impl Draft {
             .iter()
             .flat_map(|(name, address)| [Field::new("name", name), Field::new("address", address)]);
         cx.nodes.form = Form::new(COLUMNS, fields.collect());
-        cx.nodes.form.at = cx.nodes.form.fields.len();
+        cx.nodes.form.focus = cx.nodes.form.fields.len();
         cx.nodes.aliases = self.aliases;
         cx.access.form.set(0, &self.user);
         cx.certificates.form.set(0, &self.certificates);
@@ -111,7 +111,7 @@ impl Draft {
             .unwrap_or_default();
         // On every other page, too: a certificate folder that is not read would count as none.
         if cx.page != PageId::Certificates {
-            effects.extend(certificates::opened(cx));
+            effects.extend(certificates::on_open(cx));
         }
         effects
     }
@@ -126,11 +126,12 @@ mod tests {
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
         let mut model = Model::from(Context { page: PageId::Etcd, ..Context::default() });
         model.certificates.form.set(0, "~/of-our-ca");
-        let draft = Draft::of(&model).unwrap();
+        let draft = Draft::from_context(&model).unwrap();
         let mut restored = Model::default();
-        let effects = draft.take_up(&mut restored);
+        let effects = draft.restore(&mut restored);
         assert_eq!(restored.page, PageId::Etcd);
-        let read = |effect: &Effect| matches!(effect, Effect::Sort(w) if w.folder == "~/of-our-ca");
+        let read =
+            |effect: &Effect| matches!(effect, Effect::ReadFolder(w) if w.folder == "~/of-our-ca");
         assert!(effects.iter().any(read));
         assert!(source(&restored).is_err(), "nothing is made while it is being read");
     }

@@ -7,7 +7,7 @@ pub mod purpose;
 use std::path::PathBuf;
 
 pub use self::{
-    machines::{Machine, Seen, Standing, machines, notes},
+    machines::{Machine, SurveyState, SurveySummary, machines, notes},
     purpose::Purpose,
 };
 use super::{
@@ -19,7 +19,7 @@ use crate::{
     screen::{
         Context, Dialog, Effect, Exit,
         input::form::{Field, Form},
-        pages::welcome::Chosen,
+        pages::welcome::MenuItem,
     },
 };
 
@@ -74,7 +74,7 @@ impl State {
 
     /// The defaults for the same year.
     #[must_use]
-    pub fn untouched(&self) -> Self {
+    pub fn defaults(&self) -> Self {
         let mut state = Self::default();
         state.propose_token(self.year);
         state
@@ -97,7 +97,7 @@ pub(crate) fn proposed_token(name: &str, year: Option<i16>) -> String {
 
 /// The complete answers, ready to be saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Made {
+pub struct Answers {
     /// Certificates that will be saved next to the cluster file have bare file names as paths.
     pub cluster: Cluster,
     /// The etcd version and its source; a source folder is as typed.
@@ -110,11 +110,11 @@ pub struct Made {
 
 /// Why the cluster was not saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NotSaved {
+pub enum SaveError {
     /// A different cluster file exists at this path.
     Exists { file: String },
     /// Any other reason, as a sentence.
-    Says(String),
+    Other(String),
 }
 
 /// The cluster that the answers describe.
@@ -136,7 +136,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
         return Err("Name a folder to save the cluster file in.".to_owned());
     }
     // The Certificates page reports what is wrong with its folder.
-    let source = certificates::source(cx).unwrap_or(Source::Made);
+    let source = certificates::source(cx).unwrap_or(Source::Generated);
     Ok(Cluster {
         name,
         token,
@@ -146,7 +146,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
         members: members
             .into_iter()
             .map(|(name, address)| {
-                let ssh_host = cx.nodes.ways.get(&name).and_then(|route| route.host.clone());
+                let ssh_host = cx.nodes.routes.get(&name).and_then(|route| route.host.clone());
                 Member { name, address, login: Login::default(), ssh_host }
             })
             .collect(),
@@ -164,32 +164,32 @@ pub fn name(cx: &Context) -> &str {
 
 /// The IDs that etcd will give the cluster and its members, if the answers are valid.
 #[must_use]
-pub fn predicted(cx: &Context) -> Option<Identity> {
+pub fn predict_ids(cx: &Context) -> Option<Identity> {
     cluster(cx).ok().map(|cluster| Identity::predict(&cluster))
 }
 
 /// Saves the cluster, or says what is wrong with the answers.
-pub(crate) fn made(cx: &mut Context) -> Vec<Effect> {
+pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     let folder = cx.etcd.folder().to_owned();
     let answers = cluster(cx)
         .and_then(|cluster| Ok((cluster, purpose::etcd(&cx.etcd)?, certificates::source(cx)?)));
     match answers {
         Ok((cluster, etcd, source)) => {
-            let made = Box::new(Made { cluster, etcd, folder, source });
-            vec![Effect::Save { made, aside: false }]
+            let answers = Box::new(Answers { cluster, etcd, folder, source });
+            vec![Effect::Save { answers, move_aside: false }]
         }
         Err(message) => {
-            cx.said = Some(message);
+            cx.notice = Some(message);
             Vec::new()
         }
     }
 }
 
 /// Saves the cluster, and moves an existing file aside.
-pub(crate) fn made_aside(cx: &mut Context) -> Vec<Effect> {
-    let mut effects = made(cx);
+pub(crate) fn save_moving_aside(cx: &mut Context) -> Vec<Effect> {
+    let mut effects = save(cx);
     for effect in &mut effects {
-        if let Effect::Save { aside: move_aside, .. } = effect {
+        if let Effect::Save { move_aside, .. } = effect {
             *move_aside = true;
         }
     }
@@ -197,20 +197,20 @@ pub(crate) fn made_aside(cx: &mut Context) -> Vec<Effect> {
 }
 
 /// Handles the result of saving the cluster.
-pub(crate) fn saved(cx: &mut Context, result: Result<PathBuf, NotSaved>) -> Vec<Effect> {
+pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> Vec<Effect> {
     match result {
         Ok(file) => {
-            cx.chosen = Some(Chosen::Made(file));
-            return vec![Effect::Exit(Exit::Chosen)];
+            cx.menu_choice = Some(MenuItem::NewCluster(file));
+            return vec![Effect::Exit(Exit::MenuChoice)];
         }
-        Err(NotSaved::Exists { file }) => cx.dialogs.push_back(Dialog::aside(file)),
-        Err(NotSaved::Says(message)) => cx.said = Some(message),
+        Err(SaveError::Exists { file }) => cx.dialogs.push_back(Dialog::move_aside(file)),
+        Err(SaveError::Other(message)) => cx.notice = Some(message),
     }
     Vec::new()
 }
 
 /// Updates what depends on the edited field.
-pub(crate) fn edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
+pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
     let State { form, year } = &mut cx.etcd;
     match index {
         // Folder and token follow the name until the user changes them.
@@ -225,9 +225,9 @@ pub(crate) fn edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect
             Vec::new()
         }
         // The survey looks for existing data in this directory, so it has to run again.
-        DATA => nodes::try_again(cx),
+        DATA => nodes::retry_logins(cx),
         PURPOSE => {
-            purpose::edited(&mut cx.etcd, before);
+            purpose::restore_if_empty(&mut cx.etcd, before);
             Vec::new()
         }
         _ => Vec::new(),

@@ -7,15 +7,15 @@ mod rows;
 
 use std::collections::BTreeMap;
 
-use self::rows::proposed;
+use self::rows::default_name;
 pub use self::{
-    login::{Gate, SshRoute, Tried},
-    paste::{Pasted, read_pasted},
-    rows::{COLUMNS, Wrong, count, member, members, rows},
+    login::{LoginResult, LoginStage, SshRoute},
+    paste::{PastedMembers, parse_paste},
+    rows::{COLUMNS, RowError, describe_tolerance, member, members, rows},
 };
 pub(crate) use self::{
-    login::{found, try_again, try_rows},
-    paste::with_user,
+    login::{on_route_resolved, retry_logins, start_logins},
+    paste::split_user,
     rows::row,
 };
 use crate::{
@@ -29,24 +29,24 @@ pub struct State {
     /// Two fields per row: name and address.
     pub form: Form,
     /// The SSH route to each member looked up so far.
-    pub ways: BTreeMap<MemberName, SshRoute>,
+    pub routes: BTreeMap<MemberName, SshRoute>,
     /// Pasted host aliases, to give to ssh instead of the member's name.
     pub aliases: BTreeMap<MemberName, String>,
     /// Login results by address, so that they stay right when rows move.
-    pub tried: BTreeMap<Address, Tried>,
+    pub logins: BTreeMap<Address, LoginResult>,
     /// What the last paste contained, in a sentence.
-    pub pasted: Option<String>,
+    pub paste_summary: Option<String>,
 }
 
 impl Default for State {
     fn default() -> Self {
-        let row = |n: usize| row(&proposed(n), "");
+        let row = |n: usize| row(&default_name(n), "");
         Self {
             form: Form::new(COLUMNS, (1..=5).flat_map(row).collect()),
-            ways: BTreeMap::new(),
+            routes: BTreeMap::new(),
             aliases: BTreeMap::new(),
-            tried: BTreeMap::new(),
-            pasted: None,
+            logins: BTreeMap::new(),
+            paste_summary: None,
         }
     }
 }

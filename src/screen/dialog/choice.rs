@@ -1,57 +1,57 @@
 //! The answers that a dialog can offer.
 
-use crate::steps::training::faults::Mishap;
+use crate::steps::training::faults::InjectedFault;
 
 /// An answer in a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
-    GoOn,
+    KeepGoing,
     /// Stop after the current change.
     Stop,
     /// Stop now, in the middle of a change.
-    StopAtOnce,
+    StopNow,
 
-    NotYet,
+    Cancel,
 
-    TakeBack,
+    Undo,
     /// Change the machines.
-    Go,
+    StartRun,
     /// Accept the host key.
     Accept,
     /// Install the packages.
     Install,
     /// Choose another folder.
-    Other,
+    OtherFolder,
     /// Rename the old file, with the date added.
-    Aside,
+    MoveAside,
     /// Write the file.
     Write,
     /// Stop members one by one, until there is no quorum.
-    OneByOne,
+    StopOneByOne,
     /// Cause this fault.
-    Break(Mishap),
+    InjectFault(InjectedFault),
     /// Send what was typed.
-    Give,
+    Submit,
 }
 
 impl Choice {
     #[must_use]
     pub fn title(self) -> &'static str {
         match self {
-            Self::GoOn => "Keep going",
+            Self::KeepGoing => "Keep going",
             Self::Stop => "Stop after this change",
-            Self::StopAtOnce => "Stop now",
-            Self::NotYet => "Cancel",
-            Self::TakeBack => "Undo it",
-            Self::Go => "Change them",
+            Self::StopNow => "Stop now",
+            Self::Cancel => "Cancel",
+            Self::Undo => "Undo it",
+            Self::StartRun => "Change them",
             Self::Accept => "Accept this key",
             Self::Install => "Build them",
-            Self::Other => "Choose another folder",
-            Self::Aside => "Rename the old file, and save mine",
+            Self::OtherFolder => "Choose another folder",
+            Self::MoveAside => "Rename the old file, and save mine",
             Self::Write => "Write it and try again",
-            Self::OneByOne => "Stop members one by one",
-            Self::Break(fault) => fault.title(),
-            Self::Give => "Continue",
+            Self::StopOneByOne => "Stop members one by one",
+            Self::InjectFault(fault) => fault.title(),
+            Self::Submit => "Continue",
         }
     }
 }

@@ -8,10 +8,10 @@ use crate::{screen::Model, ssh::prompt::Prompt};
 /// Compares a pasted host key, as printed on the machine's console, with the one that the dialog
 /// shows. A match preselects the answer; giving it is up to the user.
 pub(crate) fn compare(model: &mut Model, text: &str) -> Option<String> {
-    let Some(Dialog::Ask(pending)) = model.dialogs.front_mut() else { return None };
-    let Prompt::HostKey { fingerprint, .. } = &pending.ask else { return None };
+    let Some(Dialog::Prompt(pending)) = model.dialogs.front_mut() else { return None };
+    let Prompt::HostKey { fingerprint, .. } = &pending.prompt else { return None };
     let same = text.split_whitespace().any(|word| word == fingerprint);
-    pending.at = usize::from(same);
+    pending.selected = usize::from(same);
     Some(if same {
         "It matches what you pasted. Press Enter to accept it.".to_owned()
     } else {
@@ -22,8 +22,8 @@ pub(crate) fn compare(model: &mut Model, text: &str) -> Option<String> {
 /// Handles a key that types text.
 pub(crate) fn edit(model: &mut Model, request: InputRequest) {
     match model.dialogs.front_mut() {
-        Some(Dialog::Ask(pending)) => drop(pending.typed.0.handle(request)),
-        Some(Dialog::Type { typed, .. }) => drop(typed.0.handle(request)),
+        Some(Dialog::Prompt(pending)) => drop(pending.input.0.handle(request)),
+        Some(Dialog::Input { input: typed, .. }) => drop(typed.0.handle(request)),
         _ => {}
     }
 }

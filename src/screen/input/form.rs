@@ -28,9 +28,9 @@ pub struct Field {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {
     /// What all matching folders have in common after the cursor.
-    pub more: String,
+    pub suffix: String,
     /// A sentence, unless exactly one folder matches.
-    pub says: Option<String>,
+    pub message: Option<String>,
 }
 
 impl Field {
@@ -66,9 +66,9 @@ pub struct Form {
     /// Fields per row; at least 1.
     pub columns: usize,
     /// The selected field, counted from 0; after the last one comes the button.
-    pub at: usize,
+    pub focus: usize,
     /// The selected field's text before editing; `None` while nothing is edited.
-    pub before: Option<String>,
+    pub original: Option<String>,
 }
 
 impl Default for Form {
@@ -81,25 +81,25 @@ impl Form {
     /// A form with that many fields per row.
     #[must_use]
     pub fn new(columns: usize, fields: Vec<Field>) -> Self {
-        Self { fields, columns: columns.max(1), at: 0, before: None }
+        Self { fields, columns: columns.max(1), focus: 0, original: None }
     }
 
     /// Whether a field is being edited, so that letters are text.
     #[must_use]
     pub fn editing(&self) -> bool {
-        self.before.is_some()
+        self.original.is_some()
     }
 
     /// Whether the button is selected.
     #[must_use]
     pub fn on_button(&self) -> bool {
-        self.at >= self.fields.len()
+        self.focus >= self.fields.len()
     }
 
     /// The selected row, counted from 0.
     #[must_use]
     pub fn row(&self) -> usize {
-        self.at / self.columns
+        self.focus / self.columns
     }
 
     /// The trimmed text of that field.
@@ -110,7 +110,7 @@ impl Form {
 
     /// Starts editing the selected field.
     pub fn begin(&mut self) {
-        self.before = self.fields.get(self.at).map(|f| f.input.value().to_owned());
+        self.original = self.fields.get(self.focus).map(|f| f.input.value().to_owned());
     }
 
     /// Starts editing the selected field with this input; false if the button is selected.
@@ -128,7 +128,7 @@ impl Form {
     pub fn letter_keys(&self) -> LetterKeys {
         if self.editing() {
             LetterKeys::Type
-        } else if !self.on_button() && self.text(self.at).is_empty() {
+        } else if !self.on_button() && self.text(self.focus).is_empty() {
             LetterKeys::StartTyping
         } else {
             LetterKeys::Command
@@ -137,41 +137,42 @@ impl Form {
 
     /// Ends editing; true if the text has changed.
     pub fn end(&mut self) -> bool {
-        let before = self.before.take();
-        let current = self.fields.get(self.at).map(|f| f.input.value());
+        let before = self.original.take();
+        let current = self.fields.get(self.focus).map(|f| f.input.value());
         before.as_deref().is_some_and(|before| current != Some(before))
     }
 
     /// Ends editing and restores the old text.
     pub fn undo(&mut self) {
-        if let (Some(before), Some(field)) = (self.before.take(), self.fields.get_mut(self.at)) {
+        if let (Some(before), Some(field)) = (self.original.take(), self.fields.get_mut(self.focus))
+        {
             field.set(&before);
         }
     }
 
     /// Applies a key to the field being edited.
     pub fn edit(&mut self, request: InputRequest) {
-        if let Some(field) = self.fields.get_mut(self.at).filter(|_| self.before.is_some()) {
+        if let Some(field) = self.fields.get_mut(self.focus).filter(|_| self.original.is_some()) {
             field.input.handle(request);
         }
     }
 
     /// The path being edited, up to the cursor.
     #[must_use]
-    pub fn path_so_far(&self) -> Option<String> {
-        let field = self.fields.get(self.at).filter(|field| field.path && self.editing())?;
+    pub fn path_prefix(&self) -> Option<String> {
+        let field = self.fields.get(self.focus).filter(|field| field.path && self.editing())?;
         Some(field.input.value().chars().take(field.input.cursor()).collect())
     }
 
     /// What Tab does while a field is edited.
     #[must_use]
-    pub fn next_word(&self) -> &'static str {
-        if self.path_so_far().is_some() { "complete" } else { "next field" }
+    pub fn tab_label(&self) -> &'static str {
+        if self.path_prefix().is_some() { "complete" } else { "next field" }
     }
 
     /// Inserts a completion at the cursor; false if the path has changed since it was requested.
     pub fn complete(&mut self, prefix: &str, suffix: &str) -> bool {
-        let unchanged = self.path_so_far().as_deref() == Some(prefix);
+        let unchanged = self.path_prefix().as_deref() == Some(prefix);
         if unchanged {
             suffix.chars().for_each(|ch| self.edit(InputRequest::InsertChar(ch)));
         }
@@ -186,14 +187,14 @@ impl Form {
     }
 
     /// Selects another field; false if the command does not move.
-    pub fn go(&mut self, command: Command) -> bool {
+    pub fn move_focus(&mut self, command: Command) -> bool {
         let button = self.fields.len();
-        self.at = match command {
+        self.focus = match command {
             Command::Up if self.on_button() => button.saturating_sub(self.columns),
-            Command::Up => self.at.checked_sub(self.columns).unwrap_or(self.at),
-            Command::Down => self.at.saturating_add(self.columns).min(button),
-            Command::Left | Command::Previous => self.at.saturating_sub(1),
-            Command::Right | Command::Next => self.at.saturating_add(1).min(button),
+            Command::Up => self.focus.checked_sub(self.columns).unwrap_or(self.focus),
+            Command::Down => self.focus.saturating_add(self.columns).min(button),
+            Command::Left | Command::Previous => self.focus.saturating_sub(1),
+            Command::Right | Command::Next => self.focus.saturating_add(1).min(button),
             _ => return false,
         };
         true
@@ -224,18 +225,18 @@ mod tests {
     fn a_path_is_completed_at_the_cursor_unless_it_has_changed() {
         let mut form =
             Form::new(1, vec![Field::path("folder", "~/ic/old"), Field::new("name", "")]);
-        assert_eq!(form.path_so_far(), None, "it is not edited");
+        assert_eq!(form.path_prefix(), None, "it is not edited");
         form.begin();
         (0..4).for_each(|_| form.edit(InputRequest::GoToPrevChar));
-        assert_eq!(form.path_so_far().as_deref(), Some("~/ic"));
+        assert_eq!(form.path_prefix().as_deref(), Some("~/ic"));
         assert!(!form.complete("~/i", "cc"), "more was typed meanwhile");
         assert!(form.complete("~/ic", "c-certs"));
         assert_eq!(form.text(0), "~/icc-certs/old");
-        assert_eq!(form.path_so_far().as_deref(), Some("~/icc-certs"));
+        assert_eq!(form.path_prefix().as_deref(), Some("~/icc-certs"));
         form.end();
-        form.at = 1;
+        form.focus = 1;
         form.begin();
-        assert_eq!(form.path_so_far(), None, "a name is no path");
+        assert_eq!(form.path_prefix(), None, "a name is no path");
     }
 
     #[test]
@@ -251,9 +252,9 @@ mod tests {
             (Command::Up, 0),
             (Command::Previous, 0),
         ] {
-            form.go(command);
-            assert_eq!(form.at, index, "{command:?}");
+            form.move_focus(command);
+            assert_eq!(form.focus, index, "{command:?}");
         }
-        assert!(!form.go(Command::Enter));
+        assert!(!form.move_focus(Command::Enter));
     }
 }

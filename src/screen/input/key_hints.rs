@@ -17,13 +17,13 @@ pub struct KeyHint {
     /// The hint line shows their keys.
     pub commands: &'static [Command],
     /// What they do here; empty to leave them out of the hint line.
-    pub word: Cow<'static, str>,
+    pub label: Cow<'static, str>,
 }
 
 impl KeyHint {
     #[must_use]
     pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
-        Self { commands, word: label.into() }
+        Self { commands, label: label.into() }
     }
 
     #[must_use]
@@ -56,28 +56,28 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(dialog) = model.dialogs.front() {
         return dialog.key_hints();
     }
-    let mut key_hints = on_page(model);
+    let mut key_hints = page_hints(model);
     if let Some(overlay) = model.overlay {
         key_hints.retain(|hint| {
             hint.commands.iter().any(|c| matches!(c, Command::Quit | Command::Play))
         });
-        key_hints.splice(0..0, over(model, overlay));
+        key_hints.splice(0..0, overlay_hints(model, overlay));
     }
     with_common(model, key_hints)
 }
 
 /// What the keys do on the page below an overlay.
 #[must_use]
-pub fn below(model: &Model) -> Vec<KeyHint> {
-    with_common(model, on_page(model))
+pub fn below_overlay(model: &Model) -> Vec<KeyHint> {
+    with_common(model, page_hints(model))
 }
 
-fn on_page(model: &Model) -> Vec<KeyHint> {
+fn page_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(replay) = &model.replay {
         return replay::key_hints(model, replay);
     }
-    let mut key_hints = model.front().key_hints(model);
-    if model.front().letter_keys(model) == LetterKeys::StartTyping {
+    let mut key_hints = model.current_page().key_hints(model);
+    if model.current_page().letter_keys(model) == LetterKeys::StartTyping {
         let is_letter = |command: &Command| {
             key_of(*command)
                 .is_some_and(|key| matches!(key.code, KeyCode::Char(ch) if ch.is_alphabetic()))
@@ -89,14 +89,14 @@ fn on_page(model: &Model) -> Vec<KeyHint> {
 }
 
 fn with_common(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
-    if !model.typing() && !model.shell_has_keys() {
+    if !model.typing() && !model.shell_has_focus() {
         key_hints.push(KeyHint::new(&[Command::Help], "help"));
     }
     key_hints.push(KeyHint::new(&[Command::Interrupt, Command::Suspend], ""));
     key_hints
 }
 
-fn over(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
+fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
     let mut key_hints = vec![KeyHint::new(&[Command::PageUp, Command::PageDown], "scroll")];
     if overlay == Overlay::Why && model.lesson().is_some() {
         key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "other lessons"));
@@ -123,6 +123,6 @@ fn over(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
 
 /// Bookmarks go into the run's log, so they need one that is still open.
 pub(crate) fn bookmark(cx: &Context) -> Option<KeyHint> {
-    let open = cx.run.started.is_some() && !cx.run_gone && cx.replay.is_none();
-    open.then(|| KeyHint::new(&[Command::Mark], ""))
+    let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
+    open.then(|| KeyHint::new(&[Command::Bookmark], ""))
 }

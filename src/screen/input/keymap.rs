@@ -28,7 +28,7 @@ pub enum Command {
     Log,
     /// A shell on a node.
     Shell,
-    Again,
+    Retry,
     /// Pause or continue.
     Pause,
     /// Undo a step on a node.
@@ -45,16 +45,16 @@ pub enum Command {
     /// Step by step.
     Guided,
     /// A bookmark in the recording.
-    Mark,
+    Bookmark,
     /// A support bundle.
     Bundle,
     Add,
     /// Remove one.
-    Drop,
+    Remove,
     /// Switch between shell and checklist.
     Focus,
     /// Type the command shown into the shell.
-    Fill,
+    TypeCommand,
     /// The keys that work here.
     Help,
     /// Switch a member of the quorum toy on or off, 1 to 5.
@@ -76,7 +76,7 @@ pub enum Command {
 
 /// A key and its meaning.
 #[derive(Clone, Copy, Debug)]
-pub struct Key {
+pub struct KeyBinding {
     pub code: KeyCode,
     /// Shift never counts.
     pub mods: KeyModifiers,
@@ -84,7 +84,7 @@ pub struct Key {
     /// As the screen writes it.
     pub name: &'static str,
     /// In words, for the help.
-    pub means: &'static str,
+    pub description: &'static str,
 }
 
 const NONE: KeyModifiers = KeyModifiers::NONE;
@@ -95,20 +95,30 @@ const fn plain(
     command: Command,
     name: &'static str,
     description: &'static str,
-) -> Key {
-    Key { code, mods: NONE, command, name, means: description }
+) -> KeyBinding {
+    KeyBinding { code, mods: NONE, command, name, description }
 }
 
-const fn letter(ch: char, command: Command, name: &'static str, description: &'static str) -> Key {
+const fn letter(
+    ch: char,
+    command: Command,
+    name: &'static str,
+    description: &'static str,
+) -> KeyBinding {
     plain(KeyCode::Char(ch), command, name, description)
 }
 
-const fn ctrl(ch: char, command: Command, name: &'static str, description: &'static str) -> Key {
-    Key { code: KeyCode::Char(ch), mods: CTRL, command, name, means: description }
+const fn ctrl(
+    ch: char,
+    command: Command,
+    name: &'static str,
+    description: &'static str,
+) -> KeyBinding {
+    KeyBinding { code: KeyCode::Char(ch), mods: CTRL, command, name, description }
 }
 
 /// All keys. There are no `[ ] { } \ | ~ @`, because many keyboards need `AltGr` for them.
-pub const KEYS: &[Key] = &[
+pub const KEYS: &[KeyBinding] = &[
     plain(KeyCode::Enter, Command::Enter, "Enter", "do what is selected"),
     plain(KeyCode::Esc, Command::Back, "Esc", "back; nothing is lost"),
     plain(KeyCode::Up, Command::Up, "↑", "up"),
@@ -127,7 +137,7 @@ pub const KEYS: &[Key] = &[
     letter('w', Command::Why, "w", "why, and all lessons"),
     letter('l', Command::Log, "l", "the log of the selected node"),
     letter('s', Command::Shell, "s", "a shell on the selected node"),
-    letter('r', Command::Again, "r", "again"),
+    letter('r', Command::Retry, "r", "again"),
     letter('p', Command::Pause, "p", "pause before the next step, or continue"),
     letter('u', Command::Undo, "u", "undo a step on a node"),
     letter('h', Command::Hint, "h", "a hint, then the whole line, then it is done for you"),
@@ -136,12 +146,12 @@ pub const KEYS: &[Key] = &[
     letter('x', Command::Script, "x", "the commands"),
     letter('t', Command::Table, "t", "the member table"),
     letter('g', Command::Guided, "g", "step by step"),
-    letter('m', Command::Mark, "m", "a bookmark in the recording"),
+    letter('m', Command::Bookmark, "m", "a bookmark in the recording"),
     letter('b', Command::Bundle, "b", "save a support bundle"),
     letter('a', Command::Add, "a", "add one"),
-    plain(KeyCode::Delete, Command::Drop, "Del", "remove one"),
+    plain(KeyCode::Delete, Command::Remove, "Del", "remove one"),
     plain(KeyCode::F(2), Command::Focus, "F2", "switch between shell and checklist"),
-    plain(KeyCode::F(3), Command::Fill, "F3", "type the command shown into the shell"),
+    plain(KeyCode::F(3), Command::TypeCommand, "F3", "type the command shown into the shell"),
     letter('1', Command::Member(1), "1", "switch the first member on or off"),
     letter('2', Command::Member(2), "2", "switch the second member on or off"),
     letter('3', Command::Member(3), "3", "switch the third member on or off"),
@@ -176,7 +186,7 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
 
 /// The key for a command.
 #[must_use]
-pub fn key_of(command: Command) -> Option<&'static Key> {
+pub fn key_of(command: Command) -> Option<&'static KeyBinding> {
     KEYS.iter().find(|k| k.command == command)
 }
 

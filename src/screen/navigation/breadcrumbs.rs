@@ -11,23 +11,23 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepStatus {
     Done,
-    Here,
-    Ahead,
-    Wrong,
+    Current,
+    Pending,
+    Failed,
 }
 
 impl StepStatus {
     /// The status of the step at `index`, if `current` is the index of the current one.
-    pub(crate) fn at(index: usize, current: usize) -> Self {
+    pub(crate) fn for_index(index: usize, current: usize) -> Self {
         match index.cmp(&current) {
             Ordering::Less => Self::Done,
-            Ordering::Equal => Self::Here,
-            Ordering::Greater => Self::Ahead,
+            Ordering::Equal => Self::Current,
+            Ordering::Greater => Self::Pending,
         }
     }
 }
 
-pub(crate) fn of_the_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let steps = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
     let current = cx.step();
     steps.iter().map(|step| (status(cx, *step, current), step.title())).collect()
@@ -36,17 +36,17 @@ pub(crate) fn of_the_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
 fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
     // A problem found by preflight prevents the first change.
     if cx.run.ended == Some(Ended::Refused) {
-        return if step == Step::Preflight { StepStatus::Wrong } else { StepStatus::Ahead };
+        return if step == Step::Preflight { StepStatus::Failed } else { StepStatus::Pending };
     }
     let is_failure = |outcome| matches!(outcome, StepOutcome::Failed | StepOutcome::Differs);
-    let stopped = cx.run.ended.is_some() && !cx.ended_well();
+    let stopped = cx.run.ended.is_some() && !cx.succeeded();
     if cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(is_failure)) {
-        StepStatus::Wrong
+        StepStatus::Failed
     } else if current.is_none_or(|current| step < current) {
         StepStatus::Done
     } else if current == Some(step) {
-        if stopped { StepStatus::Wrong } else { StepStatus::Here }
+        if stopped { StepStatus::Failed } else { StepStatus::Current }
     } else {
-        StepStatus::Ahead
+        StepStatus::Pending
     }
 }

@@ -11,12 +11,13 @@ use tui_input::InputRequest;
 use crate::{
     event::words::number,
     screen::{
-        About, Choice, Context, Dialog, Effect, Exit, KeyHint, Open, Page,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             access::{
-                At, compared, edit, edited, leave, paste, rows, secrets, to_go, try_again, typing,
+                Focus, edit, is_typing_secret, leave, on_key_compared, on_user_edited, paste,
+                retry_failed, rows, secrets, unconfirmed_count,
             },
-            nodes::{self, Tried},
+            nodes::{self, LoginResult},
         },
         input::{
             form::{Form, LetterKeys},
@@ -43,10 +44,10 @@ impl Page for Access {
             key_hints.push(KeyHint::new(&[Command::Back], "undo"));
             return key_hints;
         }
-        if typing(cx) {
+        if is_typing_secret(cx) {
             let secret = cx.access.secrets.front();
-            let typed = secret.is_some_and(|s| !s.typed.0.value().is_empty());
-            let passphrase = secret.is_some_and(|s| matches!(s.ask, Prompt::Passphrase { .. }));
+            let typed = secret.is_some_and(|s| !s.input.0.value().is_empty());
+            let passphrase = secret.is_some_and(|s| matches!(s.prompt, Prompt::Passphrase { .. }));
             // You can skip a passphrase, but a password is required.
             let label = if typed { "continue" } else { "skip" };
             let enter = (typed || passphrase).then(|| KeyHint::new(&[Command::Enter], label));
@@ -55,17 +56,17 @@ impl Page for Access {
             key_hints.push(KeyHint::new(&[Command::Back], if typed { "undo" } else { "back" }));
             return key_hints;
         }
-        let label = match &cx.access.at {
-            At::Continue => Some("continue"),
-            At::Login => Some("edit"),
-            At::Secret => None,
-            At::Row(name) => to_show(cx, name).map(|_| "compare"),
+        let label = match &cx.access.focus {
+            Focus::Continue => Some("continue"),
+            Focus::Login => Some("edit"),
+            Focus::Secret => None,
+            Focus::Row(name) => key_to_compare(cx, name).map(|_| "compare"),
         };
         let enter = label.map(|label| KeyHint::new(&[Command::Enter], label));
         let mut key_hints: Vec<_> = enter.into_iter().collect();
         key_hints.extend(navigation);
         key_hints.extend([
-            KeyHint::new(&[Command::Again], "again"),
+            KeyHint::new(&[Command::Retry], "again"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(&[Command::Quit], "quit"),
@@ -75,27 +76,27 @@ impl Page for Access {
 
     fn status_line(&self, cx: &Context) -> String {
         let access = &cx.access;
-        match &access.at {
-            At::Secret => match access.secrets.front().map(|secret| &secret.ask) {
+        match &access.focus {
+            Focus::Secret => match access.secrets.front().map(|secret| &secret.prompt) {
                 Some(Prompt::Passphrase { .. }) => {
                     "Kept in memory only. Leave it empty to try another way to log in.".to_owned()
                 }
                 _ => "Kept in memory only: never written to disk, logged or recorded.".to_owned(),
             },
-            At::Login => status::login_status(cx),
-            At::Row(_) => status::selected_row(cx)
+            Focus::Login => status::login_status(cx),
+            Focus::Row(_) => status::selected_row(cx)
                 .map_or_else(String::new, |row| status::row_status(&row, cx)),
-            At::Continue => {
+            Focus::Continue => {
                 let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-                let count_logins = |predicate: fn(&Tried) -> bool| {
+                let count_logins = |predicate: fn(&LoginResult) -> bool| {
                     members
                         .iter()
-                        .filter(|(_, a)| cx.nodes.tried.get(a).is_some_and(predicate))
+                        .filter(|(_, a)| cx.nodes.logins.get(a).is_some_and(predicate))
                         .count()
                 };
-                let logged_in = count_logins(|login| matches!(login, Tried::In { .. }));
-                let pending = count_logins(|login| *login == Tried::Trying);
-                match to_go(cx) {
+                let logged_in = count_logins(|login| matches!(login, LoginResult::LoggedIn { .. }));
+                let pending = count_logins(|login| *login == LoginResult::Pending);
+                match unconfirmed_count(cx) {
                     0 if logged_in == members.len() => {
                         format!(
                             "Logged in to all {}, with root access. Nothing was changed.",
@@ -119,18 +120,18 @@ impl Page for Access {
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
-            Command::Up | Command::Previous => step(cx, false),
-            Command::Down | Command::Next => step(cx, true),
-            Command::Again => return try_again(cx),
-            Command::Back if secrets::undo(cx) => {}
+            Command::Up | Command::Previous => move_focus(cx, false),
+            Command::Down | Command::Next => move_focus(cx, true),
+            Command::Retry => return retry_failed(cx),
+            Command::Back if secrets::clear(cx) => {}
             Command::Back => {
                 let mut effects = leave(cx);
-                effects.push(Effect::Open(Open::Previous));
+                effects.push(Effect::Open(Destination::Previous));
                 return effects;
             }
             Command::Quit | Command::Interrupt => {
                 let mut effects = leave(cx);
-                effects.push(Effect::Exit(Exit::Left));
+                effects.push(Effect::Exit(Exit::Quit));
                 return effects;
             }
             Command::Enter => return enter(cx),
@@ -148,17 +149,17 @@ impl Page for Access {
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::how_do_i_know(), skip);
+        sidebar::paragraphs(writer, &view::key_help(), skip);
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
-        Some(&mut cx.access.form).filter(|_| cx.access.at == At::Login)
+        Some(&mut cx.access.form).filter(|_| cx.access.focus == Focus::Login)
     }
 
     fn letter_keys(&self, cx: &Context) -> LetterKeys {
-        if cx.access.form.editing() || typing(cx) {
+        if cx.access.form.editing() || is_typing_secret(cx) {
             LetterKeys::Type
-        } else if cx.access.at == At::Login {
+        } else if cx.access.focus == Focus::Login {
             LetterKeys::StartTyping
         } else {
             LetterKeys::Command
@@ -173,64 +174,66 @@ impl Page for Access {
         }
     }
 
-    fn edited(&mut self, cx: &mut Context, _: usize, before: &str) -> Vec<Effect> {
-        edited(cx, before)
+    fn on_edit(&mut self, cx: &mut Context, _: usize, before: &str) -> Vec<Effect> {
+        on_user_edited(cx, before)
     }
 
-    fn pasted(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         paste(cx, text)
     }
 
-    fn answered(&mut self, cx: &mut Context, kind: About, choice: Choice) -> Vec<Effect> {
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
         match kind {
-            About::Compare(presented) => compared(cx, &presented, choice == Choice::Accept),
+            DialogKind::HostKey(presented) => {
+                on_key_compared(cx, &presented, choice == Choice::Accept)
+            }
             _ => Vec::new(),
         }
     }
 
-    fn still_for(&self, cx: &Context) -> Option<Duration> {
-        status::still_for(cx)
+    fn redraw_after(&self, cx: &Context) -> Option<Duration> {
+        status::redraw_after(cx)
     }
 }
 
 fn enter(cx: &mut Context) -> Vec<Effect> {
-    let name = match &cx.access.at {
-        At::Continue => {
+    let name = match &cx.access.focus {
+        Focus::Continue => {
             let mut effects = leave(cx);
-            effects.push(Effect::Open(Open::Next));
+            effects.push(Effect::Open(Destination::Next));
             return effects;
         }
-        At::Secret => return secrets::give(cx),
-        At::Login => {
+        Focus::Secret => return secrets::submit(cx),
+        Focus::Login => {
             cx.access.form.begin();
             return Vec::new();
         }
-        At::Row(name) => name.clone(),
+        Focus::Row(name) => name.clone(),
     };
-    if let Some(presented) = to_show(cx, &name).cloned() {
+    if let Some(presented) = key_to_compare(cx, &name).cloned() {
         cx.dialogs.push_front(Dialog::host_key(presented));
     }
     Vec::new()
 }
 
 /// The row's host key, if there is something to compare.
-fn to_show<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKey> {
+fn key_to_compare<'a>(cx: &'a Context, name: &str) -> Option<&'a PresentedHostKey> {
     let row = rows(cx).into_iter().find(|row| row.name == name)?;
-    row.key.filter(|key| key.to_show()).map(|key| &key.seen)
+    row.key.filter(|key| key.has_details()).map(|key| &key.presented)
 }
 
 /// Selects the next item if `forward`, otherwise the previous one.
-fn step(cx: &mut Context, forward: bool) {
-    let mut items: Vec<_> = rows(cx).into_iter().map(|row| At::Row(row.name)).collect();
-    items.push(At::Login);
+fn move_focus(cx: &mut Context, forward: bool) {
+    let mut items: Vec<_> = rows(cx).into_iter().map(|row| Focus::Row(row.name)).collect();
+    items.push(Focus::Login);
     if !cx.access.secrets.is_empty() {
-        items.push(At::Secret);
+        items.push(Focus::Secret);
     }
-    items.push(At::Continue);
-    let current = items.iter().position(|item| *item == cx.access.at).unwrap_or_default();
+    items.push(Focus::Continue);
+    let current = items.iter().position(|item| *item == cx.access.focus).unwrap_or_default();
     let next = if forward { current + 1 } else { current.saturating_sub(1) };
     if let Some(item) = items.into_iter().nth(next) {
-        cx.access.at = item;
+        cx.access.focus = item;
     }
-    cx.access.moved = true;
+    cx.access.focus_moved = true;
 }

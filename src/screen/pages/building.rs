@@ -18,18 +18,24 @@ pub struct Building {
     /// 0 to 100.
     pub percent: u8,
     /// The current task, as shown on screen.
-    pub doing: String,
+    pub task: String,
     /// When the build began, in the time of `Context::now`.
-    pub began: Option<Duration>,
+    pub started_at: Option<Duration>,
     /// The result. An error can have several lines.
     pub ended: Option<Result<(), String>>,
     /// Which of the five example members are up.
-    pub live: [bool; 5],
+    pub members_up: [bool; 5],
 }
 
 impl Default for Building {
     fn default() -> Self {
-        Self { percent: 0, doing: String::new(), began: None, ended: None, live: [true; 5] }
+        Self {
+            percent: 0,
+            task: String::new(),
+            started_at: None,
+            ended: None,
+            members_up: [true; 5],
+        }
     }
 }
 
@@ -47,9 +53,9 @@ pub fn verdict(up: &[bool; 5]) -> &'static str {
 
 impl Building {
     /// Updates the progress. The percentage never goes down.
-    pub(crate) fn told(&mut self, cx: &Context, percent: u8, task: String) {
-        self.began.get_or_insert(cx.now);
-        (self.percent, self.doing) = (percent.max(self.percent), task);
+    pub(crate) fn set_progress(&mut self, cx: &Context, percent: u8, task: String) {
+        self.started_at.get_or_insert(cx.now);
+        (self.percent, self.task) = (percent.max(self.percent), task);
     }
 
     pub(crate) fn on_finished(&mut self, result: Result<(), String>) {
@@ -61,8 +67,8 @@ impl Building {
 
     /// The estimated time left, once there is enough progress to tell.
     #[must_use]
-    pub fn left(&self, cx: &Context) -> Option<Duration> {
-        let elapsed = cx.now.checked_sub(self.began?)?;
+    pub fn time_left(&self, cx: &Context) -> Option<Duration> {
+        let elapsed = cx.now.checked_sub(self.started_at?)?;
         let percent = u32::from(self.percent);
         (self.ended.is_none() && (5..100).contains(&percent) && elapsed.as_secs() >= 3)
             .then(|| elapsed * (100 - percent) / percent)
@@ -98,16 +104,16 @@ impl Page for Building {
         match command {
             Command::Member(number) => {
                 let index = usize::from(number).saturating_sub(1);
-                if let Some(up) = self.live.get_mut(index) {
+                if let Some(up) = self.members_up.get_mut(index) {
                     *up = !*up;
                 }
                 Vec::new()
             }
             Command::Enter if self.ended == Some(Ok(())) => {
-                vec![Effect::Exit(Exit::Chosen)]
+                vec![Effect::Exit(Exit::MenuChoice)]
             }
             Command::Enter | Command::Back => vec![Effect::Exit(Exit::Back)],
-            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Left)],
+            Command::Quit | Command::Interrupt => vec![Effect::Exit(Exit::Quit)],
             _ => Vec::new(),
         }
     }
@@ -133,8 +139,8 @@ impl Page for Building {
         sidebar::paragraphs(writer, &sidebar::why_five(), skip);
     }
 
-    fn stations(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
-        vec![(StepStatus::Done, "Welcome"), (StepStatus::Here, "Machines")]
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        vec![(StepStatus::Done, "Welcome"), (StepStatus::Current, "Machines")]
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {

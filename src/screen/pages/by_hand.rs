@@ -7,7 +7,7 @@ pub(crate) mod view;
 
 use std::fmt;
 
-pub use self::keys::{bytes_of, pasted};
+pub use self::keys::{encode_key, encode_paste};
 use ratatui::buffer::Buffer;
 
 use super::PageId;
@@ -19,7 +19,7 @@ use crate::{
         words::number,
     },
     screen::{
-        BottomPane, Context, Dialog, Effect, Open, Order, Page,
+        BottomPane, Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -38,9 +38,9 @@ pub struct ByHand {
     pub node: Option<MemberName>,
     pub step: Option<Step>,
     /// The page that Enter and Esc return to.
-    pub from: PageId,
+    pub return_to: PageId,
     /// The shell has sent output.
-    pub opened: bool,
+    pub has_output: bool,
     /// Keys go to the shell.
     pub in_shell: bool,
     /// How the shell ended, if it has.
@@ -48,9 +48,9 @@ pub struct ByHand {
     /// The latest help given for the first open task.
     pub hint: Option<Hint>,
     /// The task that `hint` is about.
-    pub hinted: Option<String>,
+    pub hinted_task: Option<String>,
     /// Set in a replay: shell output is not recorded.
-    pub again: bool,
+    pub is_replay: bool,
     pub shell: Emulator,
 }
 
@@ -86,7 +86,7 @@ pub fn lesson_rows(rows: u16) -> u16 {
 /// The shell's size in rows and columns, in a terminal of this size. At least 2×2, because
 /// emulators cannot handle less.
 #[must_use]
-pub fn pane(columns: u16, rows: u16) -> (u16, u16) {
+pub fn shell_size(columns: u16, rows: u16) -> (u16, u16) {
     let side = if columns >= 108 { (columns - 81).min(60) + 1 } else { 0 };
     let lesson = lesson_rows(rows);
     (rows.saturating_sub(5 + lesson).max(2), (columns - side).saturating_sub(3).max(2))
@@ -98,39 +98,39 @@ impl ByHand {
         let from = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
-        let (rows, columns) = pane(cx.window.0, cx.window.1);
+        let (rows, columns) = shell_size(cx.window.0, cx.window.1);
         let shell = Emulator(vt100::Parser::new(rows, columns, 0));
         let (node, step) = (Some(node), Some(step));
-        *self = Self { node, step, from, in_shell: true, shell, ..Self::default() };
+        *self = Self { node, step, return_to: from, in_shell: true, shell, ..Self::default() };
         let node = self.node.clone();
-        let shell = node.map(|node| Effect::TakeOver { node, rows, columns });
+        let shell = node.map(|node| Effect::OpenShell { node, rows, columns });
         shell.into_iter().chain(self.watch(cx)).collect()
     }
 
     fn watch(&self, cx: &Context) -> Option<Effect> {
         let (node, step) = (self.node.clone()?, self.step?);
-        let can_watch = cx.listens() && step.has_hands();
-        can_watch.then(|| Effect::Order(Order::Watch { nodes: vec![node], step }))
+        let can_watch = cx.accepts_commands() && step.has_hands();
+        can_watch.then(|| Effect::Send(RunCommand::Watch { nodes: vec![node], step }))
     }
 
     /// Resizes the shell along with the terminal.
-    pub(crate) fn fit(&mut self, cx: &mut Context) -> Vec<Effect> {
+    pub(crate) fn resize(&mut self, cx: &mut Context) -> Vec<Effect> {
         if cx.page != PageId::ByHand {
             return Vec::new();
         }
-        let (rows, columns) = pane(cx.window.0, cx.window.1);
+        let (rows, columns) = shell_size(cx.window.0, cx.window.1);
         self.shell.0.screen_mut().set_size(rows, columns);
-        vec![Effect::FitShell { rows, columns }]
+        vec![Effect::ResizeShell { rows, columns }]
     }
 
     /// Shows output from the shell.
-    pub(crate) fn said(&mut self, bytes: &[u8]) {
-        self.opened = true;
+    pub(crate) fn on_output(&mut self, bytes: &[u8]) {
+        self.has_output = true;
         self.shell.0.process(bytes);
     }
 
     /// Handles an event of the run. After an undo, the step is checked again.
-    pub(crate) fn happened(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
+    pub(crate) fn on_event(&mut self, cx: &mut Context, event: &RunEvent) -> Vec<Effect> {
         let is_this_node = |node: &MemberName| self.node.as_ref() == Some(node);
         let recheck = match event {
             RunEvent::StepUndone { node, .. }
@@ -140,8 +140,8 @@ impl ByHand {
             _ => false,
         };
         let first = self.open_task(cx).map(|t| t.plan.id.to_string());
-        if first != self.hinted {
-            (self.hint, self.hinted) = (None, first);
+        if first != self.hinted_task {
+            (self.hint, self.hinted_task) = (None, first);
         }
         (recheck && cx.page == PageId::ByHand)
             .then(|| self.watch(cx))
@@ -151,13 +151,13 @@ impl ByHand {
     }
 
     /// Sends input to the shell. Enter may have completed a task, so it triggers a check.
-    pub(crate) fn typed(&self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
+    pub(crate) fn send_input(&self, cx: &Context, bytes: Vec<u8>) -> Vec<Effect> {
         if bytes.is_empty() {
             return Vec::new();
         }
-        let submitted = bytes.contains(&b'\r') && self.watched(cx).is_some();
-        let recheck = submitted.then_some(Effect::Order(Order::LookAgain { soon: true }));
-        std::iter::once(Effect::Type(bytes)).chain(recheck).collect()
+        let submitted = bytes.contains(&b'\r') && self.watch_state(cx).is_some();
+        let recheck = submitted.then_some(Effect::Send(RunCommand::Recheck { delayed: true }));
+        std::iter::once(Effect::ShellInput(bytes)).chain(recheck).collect()
     }
 
     /// The node that the step is done on.
@@ -182,9 +182,9 @@ impl ByHand {
 
     /// The state of the checks, while the step is being checked.
     #[must_use]
-    pub fn watched<'a>(&self, cx: &'a Context) -> Option<&'a WatchState> {
+    pub fn watch_state<'a>(&self, cx: &'a Context) -> Option<&'a WatchState> {
         let watch = self.node(cx)?.watch.as_ref()?;
-        (Some(watch.step) == self.step && cx.listens()).then_some(watch)
+        (Some(watch.step) == self.step && cx.accepts_commands()).then_some(watch)
     }
 
     /// Whether the step has ended with all its tasks done, by hand or by quorate.
@@ -203,8 +203,8 @@ impl ByHand {
 
     /// The keys to press once the step is done.
     #[must_use]
-    pub fn way_on(&self) -> &'static str {
-        match (self.in_shell, &self.from) {
+    pub fn continue_hint(&self) -> &'static str {
+        match (self.in_shell, &self.return_to) {
             (true, PageId::Cluster) => "Press F2, then Enter, to go back.",
             (true, _) => "Press F2, then Enter, to continue.",
             (false, PageId::Cluster) => "Press Enter to go back.",
@@ -214,24 +214,24 @@ impl ByHand {
 
     /// How long the start of this member has been waiting for the others, such as `14 s`.
     #[must_use]
-    pub fn waits<'a>(&self, cx: &'a Context) -> Option<&'a str> {
-        let finding = self.watched(cx)?.wrong.iter().find(|f| f.id == "start-waits")?;
+    pub fn start_wait_time<'a>(&self, cx: &'a Context) -> Option<&'a str> {
+        let finding = self.watch_state(cx)?.wrong.iter().find(|f| f.id == "start-waits")?;
         finding.evidence.first()?.strip_prefix("starts since ")
     }
 
     /// The problems found, the latest from the shell's output first.
     #[must_use]
-    pub fn wrong<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
+    pub fn problems<'a>(&self, cx: &'a Context) -> Vec<&'a Finding> {
         let Some(node) = self.node(cx) else { return Vec::new() };
-        let findings = self.watched(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
+        let findings = self.watch_state(cx).map(|watch| watch.wrong.as_slice()).unwrap_or_default();
         let findings = findings.iter().filter(|f| f.id != "start-waits");
         node.overheard.iter().rev().take(2).chain(findings).collect()
     }
 
     /// The members still to be started, if this one is waiting for them.
     #[must_use]
-    pub fn company(&self, cx: &Context) -> Vec<MemberName> {
-        if self.waits(cx).is_none() {
+    pub fn unstarted_peers(&self, cx: &Context) -> Vec<MemberName> {
+        if self.start_wait_time(cx).is_none() {
             return Vec::new();
         }
         let idle = |n: &&NodeState| {
@@ -243,7 +243,7 @@ impl ByHand {
     }
 
     fn can_undo(&self, cx: &Context) -> bool {
-        cx.running() && !cx.serves && self.step.is_some_and(Step::has_tasks)
+        cx.running() && !cx.was_running && self.step.is_some_and(Step::has_tasks)
     }
 
     /// First a hint, then the full command, then quorate does the task. It cannot do so in a step
@@ -265,13 +265,14 @@ impl ByHand {
             return Vec::new();
         };
         let Some(hint) = self.next_hint(cx) else { return Vec::new() };
-        (self.hint, self.hinted) = (Some(hint), Some(task.to_string()));
-        let mut effects = vec![Effect::Order(Order::Hinted { node: node.clone(), task, hint })];
+        (self.hint, self.hinted_task) = (Some(hint), Some(task.to_string()));
+        let mut effects =
+            vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
         if hint == Hint::Done {
             let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
             let together = matches!(step, Step::Start | Step::Verify);
             let nodes = if together { all } else { vec![node] };
-            effects.push(Effect::Order(Order::RunUntil { nodes, step }));
+            effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
         }
         effects
     }
@@ -279,8 +280,8 @@ impl ByHand {
     /// The command that the page shows: the one of the hint, or the lesson's.
     #[must_use]
     pub fn command(&self, cx: &Context) -> Option<String> {
-        let hinted = || checklist_item(&self.open_task(cx)?.plan)?.line;
-        let from_lesson = || lesson(self.step?).line().map(str::to_owned);
+        let hinted = || checklist_item(&self.open_task(cx)?.plan)?.command;
+        let from_lesson = || lesson(self.step?).manual_command().map(str::to_owned);
         let line = if self.hint == Some(Hint::Line) {
             hinted().or_else(from_lesson)
         } else {
@@ -290,39 +291,41 @@ impl ByHand {
     }
 
     /// Types the command shown, for the user to read and to run with Enter.
-    fn fill(&mut self, cx: &Context) -> Vec<Effect> {
+    fn type_command(&mut self, cx: &Context) -> Vec<Effect> {
         self.in_shell = true;
-        self.command(cx).map(|line| Effect::Type(line.into_bytes())).into_iter().collect()
+        self.command(cx).map(|line| Effect::ShellInput(line.into_bytes())).into_iter().collect()
     }
 
     fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
         // Keep checking a start that waits for the others, so that it counts as done by the user.
-        let unwatch = cx.listens() && self.waits(cx).is_none();
-        let unwatch = unwatch.then_some(Effect::Order(Order::Unwatch));
-        let back = Effect::Open(Open::BackTo { page: std::mem::take(self).from, step });
-        [Effect::LetGo, back].into_iter().chain(unwatch).collect()
+        let unwatch = cx.accepts_commands() && self.start_wait_time(cx).is_none();
+        let unwatch = unwatch.then_some(Effect::Send(RunCommand::Unwatch));
+        let back = Effect::Open(Destination::BackTo { page: std::mem::take(self).return_to, step });
+        [Effect::CloseShell, back].into_iter().chain(unwatch).collect()
     }
 }
 
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let fill =
-            (self.opened && self.ended.is_none() && !self.done(cx) && self.command(cx).is_some())
-                .then(|| KeyHint::new(&[Command::Fill], "type the command"));
+        let fill = (self.has_output
+            && self.ended.is_none()
+            && !self.done(cx)
+            && self.command(cx).is_some())
+        .then(|| KeyHint::new(&[Command::TypeCommand], "type the command"));
         if self.in_shell {
             let leave = KeyHint::new(&[Command::Focus], "leave the shell");
             return std::iter::once(leave).chain(fill).collect();
         }
-        let unstarted = self.company(cx);
+        let unstarted = self.unstarted_peers(cx);
         let label = match unstarted.len() {
-            0 if self.done(cx) && self.from != PageId::Cluster => "continue".to_owned(),
+            0 if self.done(cx) && self.return_to != PageId::Cluster => "continue".to_owned(),
             0 => "back".to_owned(),
             n => format!("start the other {}", number(n)),
         };
         let mut key_hints =
             vec![KeyHint::new(&[Command::Enter], label), KeyHint::new(&[Command::Focus], "shell")];
-        if self.watched(cx).is_some()
+        if self.watch_state(cx).is_some()
             && self.open_task(cx).is_some()
             && let Some(hint) = self.next_hint(cx)
         {
@@ -341,8 +344,8 @@ impl Page for ByHand {
             }
             key_hints.push(KeyHint::new(&[Command::Script], "commands"));
         }
-        if self.watched(cx).is_some() {
-            key_hints.push(KeyHint::new(&[Command::Again], "check again"));
+        if self.watch_state(cx).is_some() {
+            key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
@@ -353,14 +356,14 @@ impl Page for ByHand {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         match command {
             Command::Focus => self.in_shell = !self.in_shell,
-            Command::Fill => return self.fill(cx),
-            Command::Enter if !self.company(cx).is_empty() => {
-                let nodes = self.company(cx);
-                return vec![Effect::Order(Order::RunUntil { nodes, step: Step::Start })];
+            Command::TypeCommand => return self.type_command(cx),
+            Command::Enter if !self.unstarted_peers(cx).is_empty() => {
+                let nodes = self.unstarted_peers(cx);
+                return vec![Effect::Send(RunCommand::RunUntil { nodes, step: Step::Start })];
             }
             Command::Enter | Command::Back => return self.leave(cx),
             Command::Hint => return self.hint(cx),
-            Command::Again => return vec![Effect::Order(Order::LookAgain { soon: false })],
+            Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
             Command::Undo => {
                 if let Some(step) = self.step.filter(|_| self.can_undo(cx)) {
                     let undo = Dialog::undo(cx.node, step);
@@ -387,13 +390,15 @@ impl Page for ByHand {
             let by_user =
                 self.node(cx).zip(self.step).is_some_and(|(n, step)| n.by_hand.contains(&step));
             let by_user = if by_user { " by you" } else { "" };
-            return format!("Done on {name}{by_user}. {}", self.way_on());
+            return format!("Done on {name}{by_user}. {}", self.continue_hint());
         }
-        let Some(watch) = self.watched(cx) else {
+        let Some(watch) = self.watch_state(cx) else {
             let title = self.step.map_or("", Step::title);
             return match self.step {
-                _ if !self.opened => format!("Opening a shell on {name}."),
-                _ if !cx.listens() => format!("Your own shell on {name}. The run has ended."),
+                _ if !self.has_output => format!("Opening a shell on {name}."),
+                _ if !cx.accepts_commands() => {
+                    format!("Your own shell on {name}. The run has ended.")
+                }
                 Some(step) if !step.has_hands() => {
                     format!("Your own shell on {name}. {title} only checks; it changes nothing.")
                 }
@@ -422,7 +427,7 @@ impl Page for ByHand {
         mut skip: usize,
     ) {
         if cx.lesson.is_none() {
-            view::beside(self, cx, theme, writer, &mut skip);
+            view::draw_sidebar(self, cx, theme, writer, &mut skip);
         }
         sidebar::lesson(cx, self.lesson(cx), theme, writer, false, skip);
     }
@@ -437,9 +442,9 @@ impl Page for ByHand {
 }
 
 /// Reports a known mistake in the shell's output: to the run, or here once that has ended.
-pub(crate) fn overheard(cx: &mut Context, finding: Finding) -> Vec<Effect> {
+pub(crate) fn on_shell_finding(cx: &mut Context, finding: Finding) -> Vec<Effect> {
     if cx.running() {
-        return vec![Effect::Order(Order::Overheard(finding))];
+        return vec![Effect::Send(RunCommand::RecordShellFinding(finding))];
     }
     let ms = cx.run.ms;
     cx.run.apply(ms, &RunEvent::Overheard { finding });

@@ -8,8 +8,11 @@ use ratatui::buffer::Buffer;
 use crate::{
     event::words::number,
     screen::{
-        BottomPane, Context, Effect, Exit, KeyHint, Open, Page,
-        answers::certificates::{At, CHECKS, Choice, Folder, at, count, looked, places, read},
+        BottomPane, Context, Destination, Effect, Exit, KeyHint, Page,
+        answers::certificates::{
+            CHECKS, Choice, Focus, Folder, count_problems, current_focus, focus_order,
+            folder_contents, read,
+        },
         input::{
             form::{Form, LetterKeys},
             keymap::Command,
@@ -31,26 +34,26 @@ impl Page for Certificates {
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let label = match at(cx) {
-            At::Folder => "edit",
-            At::Row(_) => "ask for new ones",
-            At::Choice(Choice::Request) => "write request",
-            At::Choice(Choice::Again) => "read again",
-            At::Choice(Choice::Other) => "name it",
-            At::Choice(Choice::Make) => "create them",
-            At::Button => "continue",
+        let label = match current_focus(cx) {
+            Focus::Folder => "edit",
+            Focus::Row(_) => "ask for new ones",
+            Focus::Choice(Choice::Request) => "write request",
+            Focus::Choice(Choice::Reload) => "read again",
+            Focus::Choice(Choice::OtherFolder) => "name it",
+            Focus::Choice(Choice::Generate) => "create them",
+            Focus::Button => "continue",
         };
         let cells: &[Command] = &[Command::Up, Command::Down, Command::Left, Command::Right];
         let mut key_hints = vec![KeyHint::new(&[Command::Enter], label)];
-        match at(cx) {
-            At::Row(_) => key_hints.push(KeyHint::new(cells, "cell")),
+        match current_focus(cx) {
+            Focus::Row(_) => key_hints.push(KeyHint::new(cells, "cell")),
             _ => key_hints.extend([
                 KeyHint::new(&[Command::Up, Command::Down], "choose"),
                 KeyHint::new(&[Command::Left, Command::Right], ""),
             ]),
         }
-        if cx.certificates.folder != Folder::Unnamed {
-            key_hints.push(KeyHint::new(&[Command::Again], "again"));
+        if cx.certificates.folder != Folder::Unset {
+            key_hints.push(KeyHint::new(&[Command::Retry], "again"));
         }
         key_hints.extend([
             KeyHint::new(&[Command::Next, Command::Previous], ""),
@@ -66,11 +69,11 @@ impl Page for Certificates {
             return "The folder with the files from your CA. Tab completes the name.".to_owned();
         }
         match &cx.certificates.folder {
-            Folder::Unnamed => match at(cx) {
-                At::Folder => {
+            Folder::Unset => match current_focus(cx) {
+                Focus::Folder => {
                     "Press Enter to name the folder with the files from your CA.".to_owned()
                 }
-                At::Choice(_) => {
+                Focus::Choice(_) => {
                     "A key and a signing request for each member, and an email to the CA team."
                         .to_owned()
                 }
@@ -79,13 +82,13 @@ impl Page for Certificates {
                 }
             },
             Folder::Reading(_) => "Reading every file. Nothing is changed.".to_owned(),
-            Folder::Unread(..) if at(cx) == At::Folder => {
+            Folder::Failed(..) if current_focus(cx) == Focus::Folder => {
                 "Press Enter to correct the name. Tab completes it.".to_owned()
             }
-            Folder::Unread(_, message) => message.clone(),
+            Folder::Failed(_, message) => message.clone(),
             Folder::Read(_, contents) => {
                 let cells = contents.columns.len() * CHECKS.len();
-                let message = match count(contents) {
+                let message = match count_problems(contents) {
                     (0, 0) => format!("All {cells} checks passed."),
                     (0, warnings) => {
                         format!("All {cells} checks passed, {warnings} with a warning.")
@@ -95,7 +98,7 @@ impl Page for Certificates {
                         format!("{failures} of {cells} checks failed, {warnings} gave a warning.")
                     }
                 };
-                let more = match contents.troubles.len() {
+                let more = match contents.problems.len() {
                     0 => String::new(),
                     1 => " w lists one other problem.".to_owned(),
                     more => format!(" w lists {} other problems.", number(more)),
@@ -106,31 +109,31 @@ impl Page for Certificates {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let items = places(cx);
-        let columns = looked(cx).map_or(0, |contents| contents.columns.len());
-        let focused = at(cx);
+        let items = focus_order(cx);
+        let columns = folder_contents(cx).map_or(0, |contents| contents.columns.len());
+        let focused = current_focus(cx);
         let state = &mut cx.certificates;
         match command {
-            Command::Back => return vec![Effect::Open(Open::Previous)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
-            Command::Again => return read(cx),
-            Command::Left if matches!(focused, At::Row(_)) => {
+            Command::Back => return vec![Effect::Open(Destination::Previous)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            Command::Retry => return read(cx),
+            Command::Left if matches!(focused, Focus::Row(_)) => {
                 state.column = state.column.saturating_sub(1);
             }
-            Command::Right if matches!(focused, At::Row(_)) => {
+            Command::Right if matches!(focused, Focus::Row(_)) => {
                 state.column = (state.column + 1).min(columns.saturating_sub(1));
             }
             Command::Up | Command::Left | Command::Previous => {
-                state.place = state.place.saturating_sub(1);
+                state.focus_index = state.focus_index.saturating_sub(1);
             }
             Command::Down | Command::Right | Command::Next => {
-                state.place = (state.place + 1).min(items.len().saturating_sub(1));
+                state.focus_index = (state.focus_index + 1).min(items.len().saturating_sub(1));
             }
             Command::Enter => return actions::enter(cx, focused),
             _ => {}
         }
         // Letter keys type text only in the folder field.
-        cx.certificates.form.at = usize::from(at(cx) != At::Folder);
+        cx.certificates.form.focus = usize::from(current_focus(cx) != Focus::Folder);
         Vec::new()
     }
 
@@ -143,7 +146,7 @@ impl Page for Certificates {
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::more(cx), skip);
+        sidebar::paragraphs(writer, &view::sidebar_lines(cx), skip);
     }
 
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
@@ -158,11 +161,11 @@ impl Page for Certificates {
         cx.certificates.form.letter_keys()
     }
 
-    fn edited(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
+    fn on_edit(&mut self, cx: &mut Context, _: usize, _: &str) -> Vec<Effect> {
         read(cx)
     }
 
-    fn pasted(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         Some(actions::paste(cx, text))
     }
 }

@@ -4,7 +4,7 @@ use ratatui::{buffer::Buffer, text::Span};
 
 use crate::{
     screen::{
-        Context, Effect, Exit, Open, Page, PageId,
+        Context, Destination, Effect, Exit, Page, PageId,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{buttons::choice, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -21,7 +21,7 @@ pub struct Changes {
 }
 
 fn title(cx: &Context, operation: &Operation) -> String {
-    let node = cx.selected().filter(|_| operation.on_one_node);
+    let node = cx.selected().filter(|_| operation.per_node);
     node.map_or_else(
         || operation.title.to_owned(),
         |node| format!("{} {}", operation.title, node.plan.name),
@@ -54,8 +54,8 @@ impl Page for Changes {
                 let operation = OPERATIONS.get(self.choice).copied().unwrap_or(&APPLY);
                 return vec![Effect::Exit(Exit::Operate { operation, node: cx.node })];
             }
-            Command::Back => return vec![Effect::Open(Open::Page(PageId::Cluster))],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
+            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
         }
         Vec::new()
@@ -67,7 +67,7 @@ impl Page for Changes {
         writer.line(Span::styled("   Make changes", theme.strong));
         writer.blank();
         for (index, operation) in OPERATIONS.iter().enumerate() {
-            let entry = (title(cx, operation), operation.words.into());
+            let entry = (title(cx, operation), operation.description.into());
             choice(&mut writer, theme, index == self.choice, entry, DESCRIPTION_COLUMN);
         }
     }
@@ -81,7 +81,7 @@ impl Page for Changes {
             "The file says what the cluster should be: its members, their addresses, etcd's version and \
              settings. Edit it, then apply it here, or run"
                 .to_owned(),
-            format!("  quorate up {}", cx.called()),
+            format!("  quorate up {}", cx.cluster_arg()),
             String::new(),
             "quorate changes one member at a time, and only while the others have a quorum.".to_owned(),
         ];

@@ -8,20 +8,20 @@ use std::path::PathBuf;
 
 use ratatui::buffer::Buffer;
 
-use self::failure::Trouble;
+use self::failure::FailurePanel;
 use crate::{
     event::{Intent, RunState, Step, words::number},
     screen::{
-        About, BottomPane, Choice, Context, Dialog, Effect, Exit, Keep, Open, Overlay, Page,
-        PageId, Watch,
+        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit,
+        Overlay, Page, PageId, ReplaySource,
         input::{key_hints::KeyHint, keymap::Command},
         live::{self, Health, Status},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
 
-pub use self::choices::{Next, choices, needs_repair};
-use self::choices::{can_drill, certificates_end_soon, in_a_row};
+pub use self::choices::{ClusterAction, choices, needs_repair};
+use self::choices::{can_drill, choices_per_row, should_offer_renewal};
 
 /// State of the result page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,19 +31,19 @@ pub struct Cluster {
     /// Where the files for Kubernetes go, or why there are none.
     pub kubernetes: String,
     /// The selection while the page is about a failed run.
-    pub trouble: Trouble,
+    pub failure: FailurePanel,
 }
 
 /// Whether the page is about what stopped the run. That ends once all members are up again.
 /// If a check has failed because members are down, the page is about them.
-fn in_trouble(cx: &Context) -> bool {
+fn shows_failure(cx: &Context) -> bool {
     let checked = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
-    !(cx.ended_well() || live::recovered(cx) || checked && live::ill(cx).is_some())
+    !(cx.succeeded() || live::recovered(cx) || checked && live::if_unhealthy(cx).is_some())
 }
 
 /// The state of the cluster in a word, if the page is about that.
 #[must_use]
-pub fn standing(cx: &Context) -> Option<&'static str> {
+pub fn health_label(cx: &Context) -> Option<&'static str> {
     if let Some(status) = live::status(cx) {
         return Some(match status.health() {
             Health::Healthy => "HEALTHY",
@@ -52,59 +52,61 @@ pub fn standing(cx: &Context) -> Option<&'static str> {
             Health::NoWrites | Health::Unknown => "NO QUORUM",
         });
     }
-    let healthy = if proof(&cx.run) == Proof::Nothing { "NEEDS ATTENTION" } else { "HEALTHY" };
-    cx.ended_well().then_some(healthy)
+    let healthy = if proof(&cx.run) == Proof::Unverified { "NEEDS ATTENTION" } else { "HEALTHY" };
+    cx.succeeded().then_some(healthy)
 }
 
 /// When the cluster's health was last checked, as `17:04:10`.
 #[must_use]
 pub fn checked_at(cx: &Context) -> Option<String> {
-    if in_trouble(cx) {
+    if shows_failure(cx) {
         return None;
     }
-    live::status(cx).and_then(|_| live::at(cx)).or_else(|| cx.judged_at())
+    live::status(cx).and_then(|_| live::last_poll_time(cx)).or_else(|| cx.verdict_time())
 }
 
 impl Cluster {
     /// Updates the page with the members' answers. If something is wrong, selects Repair.
-    pub(crate) fn refreshed(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
-        let (before, was_unhealthy) = (choices(cx), in_trouble(cx) || live::ill(cx).is_some());
+    pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
+        let (before, was_unhealthy) =
+            (choices(cx), shows_failure(cx) || live::if_unhealthy(cx).is_some());
         let selected = before.get(self.choice).copied();
-        live::answered(cx, status);
+        live::on_status(cx, status);
         let after = choices(cx);
-        let offers_repair = [Next::Repair, Next::Renew]
+        let offers_repair = [ClusterAction::Repair, ClusterAction::Renew]
             .iter()
             .any(|action| after.contains(action) && !before.contains(action));
-        let recovered = was_unhealthy && !in_trouble(cx) && live::ill(cx).is_none();
-        let target = match (offers_repair, recovered && !cx.ended_well()) {
+        let recovered = was_unhealthy && !shows_failure(cx) && live::if_unhealthy(cx).is_none();
+        let target = match (offers_repair, recovered && !cx.succeeded()) {
             (true, _) => after.first().copied(),
-            (_, true) => Some(Next::Again),
+            (_, true) => Some(ClusterAction::CheckAgain),
             _ => selected,
         };
         self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
         let name = |index: usize| cx.run.nodes.get(index).map(|node| node.plan.name.as_str());
-        let down: Vec<_> = live::down(cx).iter().map(|member| member.name.as_str()).collect();
+        let down: Vec<_> =
+            live::down_members(cx).iter().map(|member| member.name.as_str()).collect();
         let selected_is_down = name(cx.node).is_some_and(|name| down.contains(&name));
         let first = (0..cx.run.nodes.len()).find(|index| name(*index) == down.first().copied());
         cx.node = first.filter(|_| !selected_is_down).unwrap_or(cx.node);
         if offers_repair {
-            cx.said = None;
-            live::fault_shows(cx);
+            cx.notice = None;
+            live::mark_fault_visible(cx);
         }
-        live::repaired(cx)
+        live::check_repaired(cx)
     }
 
     /// Selects the default choice: on real machines, a harmless one.
     pub(crate) fn select_default(&mut self, cx: &mut Context) {
-        if certificates_end_soon(cx) {
-            let index = choices(cx).iter().position(|action| *action == Next::Renew);
+        if should_offer_renewal(cx) {
+            let index = choices(cx).iter().position(|action| *action == ClusterAction::Renew);
             self.choice = index.unwrap_or_default();
         } else if !cx.practice() && can_drill(cx) {
             let choices = choices(cx);
             let harmless = match choices.first() {
-                Some(Next::Kubernetes) => Next::Kubernetes,
-                _ if cx.can.archive => Next::Report,
-                _ => Next::Leave,
+                Some(ClusterAction::Kubernetes) => ClusterAction::Kubernetes,
+                _ if cx.capabilities.archive => ClusterAction::Report,
+                _ => ClusterAction::Leave,
             };
             let index = choices.iter().position(|action| *action == harmless);
             self.choice = index.unwrap_or_default();
@@ -112,58 +114,58 @@ impl Cluster {
     }
 
     /// Shows where the files for Kubernetes are, or the full error.
-    pub(crate) fn connected(&mut self, cx: &mut Context, result: Result<String, String>) {
+    pub(crate) fn on_kubernetes_saved(&mut self, cx: &mut Context, result: Result<String, String>) {
         self.kubernetes = result.unwrap_or_else(|error| format!("Not connected: {error}."));
-        (cx.overlay, cx.scrolled) = (Some(Overlay::Kubernetes), 0);
+        (cx.overlay, cx.scroll_offset) = (Some(Overlay::Kubernetes), 0);
     }
 }
 
 impl Page for Cluster {
     fn status_line(&self, cx: &Context) -> String {
-        if in_trouble(cx) {
-            return Trouble::status_line(cx);
+        if shows_failure(cx) {
+            return FailurePanel::status_line(cx);
         }
-        if live::ill(cx).is_some() {
+        if live::if_unhealthy(cx).is_some() {
             let fallback = match choices(cx).first() {
-                Some(Next::Renew) => "Nothing changes on the members until you say go.",
+                Some(ClusterAction::Renew) => "Nothing changes on the members until you say go.",
                 _ => "Repair shows what it would change, and asks first.",
             };
             return live::hint(cx).unwrap_or_else(|| fallback.to_owned());
         }
-        if !cx.ended_well() {
+        if !cx.succeeded() {
             return "The members are up again. r checks everything else, too.".to_owned();
         }
-        let time = cx.judged_at().map(|time| format!(" {time}")).unwrap_or_default();
+        let time = cx.verdict_time().map(|time| format!(" {time}")).unwrap_or_default();
         match proof(&cx.run) {
             Proof::Healthy => {
                 format!("Last test write{time}: through one member, read through another.")
             }
-            Proof::Agrees => "All members agree. No test write was made.".to_owned(),
-            Proof::Nothing => {
+            Proof::Consistent => "All members agree. No test write was made.".to_owned(),
+            Proof::Unverified => {
                 "Not everything could be checked. l shows each node's output.".to_owned()
             }
         }
     }
 
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        if in_trouble(cx) {
-            return self.trouble.key_hints(cx);
+        if shows_failure(cx) {
+            return self.failure.key_hints(cx);
         }
-        let label = choices(cx).get(self.choice).map_or("leave", |action| action.word());
+        let label = choices(cx).get(self.choice).map_or("leave", |action| action.enter_label());
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
             KeyHint::new(&[Command::Table], "table"),
         ];
-        if cx.can.again {
-            key_hints.push(KeyHint::new(&[Command::Again], "check again"));
+        if cx.capabilities.rerun {
+            key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
         }
         key_hints.push(KeyHint::new(&[Command::Log], ""));
-        if live::ill(cx).is_some() && cx.can.by_hand {
+        if live::if_unhealthy(cx).is_some() && cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        if cx.can.back.is_some() {
+        if cx.capabilities.back.is_some() {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
         key_hints.push(KeyHint::new(&[Command::Quit], "leave"));
@@ -171,42 +173,54 @@ impl Page for Cluster {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        if in_trouble(cx) {
-            return self.trouble.handle_command(cx, command);
+        if shows_failure(cx) {
+            return self.failure.handle_command(cx, command);
         }
         let choices = choices(cx);
         let index = self.choice;
         match command {
             Command::Left => self.choice = index.saturating_sub(1),
             Command::Right => self.choice = (index + 1).min(choices.len().saturating_sub(1)),
-            Command::Up => self.choice = index.checked_sub(in_a_row(cx)).unwrap_or(index),
+            Command::Up => self.choice = index.checked_sub(choices_per_row(cx)).unwrap_or(index),
             Command::Down => {
-                let (row, last) = (in_a_row(cx), choices.len().saturating_sub(1));
+                let (row, last) = (choices_per_row(cx), choices.len().saturating_sub(1));
                 if index / row < last / row {
                     self.choice = (index + row).min(last);
                 }
             }
             Command::Back => return vec![Effect::Exit(Exit::Back)],
-            Command::Shell => return vec![Effect::Open(Open::Shell)],
-            Command::Again => return vec![Effect::Exit(Exit::Ask)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Retry => return vec![Effect::Exit(Exit::Check)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match choices.get(index) {
-                Some(Next::Renew) => return vec![Effect::Keep(Keep::Certificates)],
-                Some(Next::Repair) => return vec![Effect::Exit(Exit::Repair)],
-                Some(Next::Shell) => return vec![Effect::Open(Open::Shell)],
-                Some(Next::Log) => cx.overlay = Some(Overlay::Log),
-                Some(Next::Drill) => return vec![Effect::Open(Open::Drill { breaks: false })],
-                Some(Next::Break) if cx.can.damage => {
+                Some(ClusterAction::Renew) => {
+                    return vec![Effect::SaveArtifact(Artifact::Certificates)];
+                }
+                Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
+                Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
+                Some(ClusterAction::Log) => cx.overlay = Some(Overlay::Log),
+                Some(ClusterAction::Drill) => {
+                    return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
+                }
+                Some(ClusterAction::InjectFault) if cx.capabilities.inject_faults => {
                     cx.dialogs.push_front(Dialog::faults(can_drill(cx)));
                 }
-                Some(Next::Break) => return vec![Effect::Open(Open::Drill { breaks: true })],
-                Some(Next::Report) => return vec![Effect::Report],
-                Some(Next::Watch) => return vec![Effect::Watch(Watch::This)],
-                Some(Next::Table) => cx.overlay = Some(Overlay::Table),
-                Some(Next::Kubernetes) => return vec![Effect::Keep(Keep::Kubernetes)],
-                Some(Next::Change) => return vec![Effect::Open(Open::Page(PageId::Changes))],
-                Some(Next::Again) => return vec![Effect::Exit(Exit::Ask)],
-                Some(Next::Leave) | None => return vec![Effect::Exit(Exit::Left)],
+                Some(ClusterAction::InjectFault) => {
+                    return vec![Effect::Open(Destination::Drill { breaks_quorum: true })];
+                }
+                Some(ClusterAction::Report) => return vec![Effect::Report],
+                Some(ClusterAction::Replay) => {
+                    return vec![Effect::OpenReplay(ReplaySource::CurrentRun)];
+                }
+                Some(ClusterAction::Table) => cx.overlay = Some(Overlay::Table),
+                Some(ClusterAction::Kubernetes) => {
+                    return vec![Effect::SaveArtifact(Artifact::Kubernetes)];
+                }
+                Some(ClusterAction::Change) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Changes))];
+                }
+                Some(ClusterAction::CheckAgain) => return vec![Effect::Exit(Exit::Check)],
+                Some(ClusterAction::Leave) | None => return vec![Effect::Exit(Exit::Quit)],
             },
             _ => {}
         }
@@ -214,44 +228,47 @@ impl Page for Cluster {
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-        if in_trouble(cx) {
-            return failure::view::draw(&self.trouble, cx, theme, RowWriter::new(parts.body, buf));
+        if shows_failure(cx) {
+            return failure::view::draw(&self.failure, cx, theme, RowWriter::new(parts.body, buf));
         }
         view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        if in_trouble(cx) { "Text for a support ticket" } else { "What to do next" }.to_owned()
+        if shows_failure(cx) { "Text for a support ticket" } else { "What to do next" }.to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        let lines =
-            if in_trouble(cx) { failure::view::ticket(&self.trouble, cx) } else { view::next(cx) };
+        let lines = if shows_failure(cx) {
+            failure::view::ticket(&self.failure, cx)
+        } else {
+            view::next_steps(cx)
+        };
         sidebar::paragraphs(writer, &lines, skip);
     }
 
-    fn opened(&mut self, cx: &mut Context) -> Vec<Effect> {
-        self.trouble = Trouble::default();
-        if in_trouble(cx) {
-            self.trouble.select_node(cx);
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
+        self.failure = FailurePanel::default();
+        if shows_failure(cx) {
+            self.failure.select_node(cx);
         }
         self.select_default(cx);
         Vec::new()
     }
 
-    fn answered(&mut self, cx: &mut Context, kind: About, choice: Choice) -> Vec<Effect> {
-        if let (About::Remedy { .. }, Choice::Write) = (&kind, choice) {
-            return self.trouble.answered(kind);
+    fn on_answer(&mut self, cx: &mut Context, kind: DialogKind, choice: Choice) -> Vec<Effect> {
+        if let (DialogKind::Remedy { .. }, Choice::Write) = (&kind, choice) {
+            return self.failure.on_answer(kind);
         }
         match choice {
-            Choice::OneByOne => vec![Effect::Open(Open::Drill { breaks: true })],
-            Choice::Break(fault) => live::damage(cx, fault),
+            Choice::StopOneByOne => vec![Effect::Open(Destination::Drill { breaks_quorum: true })],
+            Choice::InjectFault(fault) => live::inject_fault(cx, fault),
             _ => Vec::new(),
         }
     }
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
-        Some(if in_trouble(cx) { log::draw } else { member_table::draw })
+        Some(if shows_failure(cx) { log::draw } else { member_table::draw })
     }
 }
 
@@ -261,9 +278,9 @@ pub enum Proof {
     /// All members agree, and a value written through one was read back through another.
     Healthy,
     /// All members agree; nothing was written.
-    Agrees,
+    Consistent,
     /// A member did not answer as expected, or there is no leader.
-    Nothing,
+    Unverified,
 }
 
 #[must_use]
@@ -277,25 +294,25 @@ pub fn proof(run: &RunState) -> Proof {
     let read_back = run.read_by.as_ref().is_some_and(|(_, same)| *same);
     match same && !run.nodes.is_empty() && run.leader().is_some() {
         true if read_back && run.written_by.is_some() => Proof::Healthy,
-        true => Proof::Agrees,
-        false => Proof::Nothing,
+        true => Proof::Consistent,
+        false => Proof::Unverified,
     }
 }
 
 /// Starts a run that copies the new certificates, or shows why there are none.
-pub(crate) fn renewed(cx: &mut Context, result: Result<String, String>) -> Vec<Effect> {
+pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Vec<Effect> {
     match result {
         Ok(_) => vec![Effect::Exit(Exit::Repair)],
         Err(error) => {
-            cx.said = Some(format!("Not renewed: {error}."));
+            cx.notice = Some(format!("Not renewed: {error}."));
             Vec::new()
         }
     }
 }
 
 /// Says where the report is, or why it was not saved.
-pub(crate) fn reported(cx: &mut Context, result: Result<PathBuf, String>) {
-    cx.said = Some(match result {
+pub(crate) fn on_report_written(cx: &mut Context, result: Result<PathBuf, String>) {
+    cx.notice = Some(match result {
         Ok(path) => format!("Report saved: {}", path.display()),
         Err(message) => message,
     });
@@ -303,7 +320,7 @@ pub(crate) fn reported(cx: &mut Context, result: Result<PathBuf, String>) {
 
 /// What the user did by hand: `3 of 5 steps on icc-etcd-1, with three hints`.
 #[must_use]
-pub fn done_by_you(run: &RunState) -> Option<String> {
+pub fn manual_work_summary(run: &RunState) -> Option<String> {
     let steps = run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
     let total = steps.iter().filter(|step| **step != Step::Preflight).count();
     let manual_nodes = run.nodes.iter().filter(|n| !n.by_hand.is_empty());

@@ -9,12 +9,12 @@ use crate::{
     cluster::MemberName,
     event::{Step, drill::DrillState, words::number},
     screen::{
-        Context, Dialog, DrillStep, Effect, Open, Order, Page, StepStatus,
+        Context, Destination, Dialog, DrillStep, Effect, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
     steps::training::{
-        drill::{May, may_stop},
+        drill::{StopPermission, may_stop},
         lesson::lesson,
     },
 };
@@ -27,37 +27,37 @@ pub struct Drill {
     /// Leave the page once all members are up again.
     pub leaving: bool,
     /// Opened to break the cluster, by stopping more members than the quorum allows.
-    pub breaks: bool,
+    pub breaks_quorum: bool,
 }
 
 /// What you can do in the drill.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum DrillAction {
     /// Stop this member while all others are up.
     Stop(MemberName),
     /// Stop this member too, with this many already down. There is still a quorum.
-    Another(MemberName, usize),
+    StopAnother(MemberName, usize),
     /// Stop this member and lose the quorum; confirmed by typing the member's name.
-    Beyond(MemberName, usize),
+    LoseQuorum(MemberName, usize),
     /// Restart these members.
-    Back(Vec<MemberName>),
+    Restart(Vec<MemberName>),
     /// Restart all members, check every write, and end the drill.
     End,
     /// Go back to the result page.
     Leave,
 }
 
-impl Next {
+impl DrillAction {
     /// The label on the page.
     #[must_use]
     pub fn title(&self) -> String {
         match self {
             Self::Stop(node) => format!("Stop {node}"),
-            Self::Another(_, down) | Self::Beyond(_, down) => {
+            Self::StopAnother(_, down) | Self::LoseQuorum(_, down) => {
                 let nth = ["first", "second", "third", "fourth"].get(*down).unwrap_or(&"further");
                 format!("Stop a {nth} member")
             }
-            Self::Back(nodes) => match nodes.as_slice() {
+            Self::Restart(nodes) => match nodes.as_slice() {
                 [node] => format!("Restart {node}"),
                 [_, _] => "Restart both".to_owned(),
                 all => format!("Restart all {}", number(all.len())),
@@ -67,11 +67,11 @@ impl Next {
         }
     }
 
-    fn word(&self) -> &'static str {
+    fn enter_label(&self) -> &'static str {
         match self {
             Self::Stop(_) => "stop it",
-            Self::Another(..) | Self::Beyond(..) => "stop another",
-            Self::Back(_) => "restart",
+            Self::StopAnother(..) | Self::LoseQuorum(..) => "stop another",
+            Self::Restart(_) => "restart",
             Self::End => "end the drill",
             Self::Leave => "back",
         }
@@ -79,14 +79,14 @@ impl Next {
 }
 
 /// The drill, while it is running.
-fn going_on(cx: &Context) -> Option<&DrillState> {
+fn active_drill(cx: &Context) -> Option<&DrillState> {
     cx.run.drill.as_ref().filter(|drill| !drill.ended)
 }
 
 /// The current leader, as far as known.
 #[must_use]
 pub fn leader(cx: &Context) -> Option<MemberName> {
-    let drill = going_on(cx);
+    let drill = active_drill(cx);
     if let Some((node, ..)) = drill.and_then(|d| d.leads.as_ref()) {
         let down = drill.and_then(|d| d.member(node)).is_some_and(|m| m.stopped.is_some());
         if !down {
@@ -98,10 +98,10 @@ pub fn leader(cx: &Context) -> Option<MemberName> {
 
 /// In the order shown. On real machines, the harmless one is first until a member is stopped.
 #[must_use]
-pub fn choices(cx: &Context) -> Vec<Next> {
-    let Some(drill) = going_on(cx) else {
-        let stop = leader(cx).map(Next::Stop);
-        let mut choices: Vec<_> = stop.into_iter().chain([Next::Leave]).collect();
+pub fn choices(cx: &Context) -> Vec<DrillAction> {
+    let Some(drill) = active_drill(cx) else {
+        let stop = leader(cx).map(DrillAction::Stop);
+        let mut choices: Vec<_> = stop.into_iter().chain([DrillAction::Leave]).collect();
         if !cx.practice() || cx.run.drill.is_some() {
             choices.reverse();
         }
@@ -112,19 +112,20 @@ pub fn choices(cx: &Context) -> Vec<Next> {
     let practice = cx.practice();
     let permission = may_stop(cx.run.nodes.len(), down, practice);
     // Wait for a new leader: stopping another member during the election would teach nothing.
-    let next = leader(cx).filter(|node| !stopped.contains(node) && permission != May::Never);
+    let next = leader(cx)
+        .filter(|node| !stopped.contains(node) && permission != StopPermission::Forbidden);
     let mut choices = Vec::new();
     if stopped.is_empty() {
-        choices.extend(next.map(Next::Stop));
+        choices.extend(next.map(DrillAction::Stop));
         choices.reverse();
-        choices.insert(0, Next::End);
+        choices.insert(0, DrillAction::End);
     } else {
-        choices.push(Next::Back(stopped));
+        choices.push(DrillAction::Restart(stopped));
         choices.extend(next.map(|node| match permission {
-            May::Safe => Next::Another(node, down),
-            _ => Next::Beyond(node, down),
+            StopPermission::Safe => DrillAction::StopAnother(node, down),
+            _ => DrillAction::LoseQuorum(node, down),
         }));
-        choices.push(Next::End);
+        choices.push(DrillAction::End);
     }
     choices
 }
@@ -132,15 +133,15 @@ pub fn choices(cx: &Context) -> Vec<Next> {
 impl Drill {
     /// Leaves the page. A running drill is ended first, and the page waits for that.
     fn end(&mut self, cx: &mut Context) -> Vec<Effect> {
-        if going_on(cx).is_none() {
-            return vec![Effect::Open(Open::Page(PageId::Cluster))];
+        if active_drill(cx).is_none() {
+            return vec![Effect::Open(Destination::Page(PageId::Cluster))];
         }
         self.leaving = true;
-        vec![Effect::Order(Order::Drill(DrillStep::End))]
+        vec![Effect::Send(RunCommand::Drill(DrillStep::End))]
     }
 
     /// The drill has ended. If the user wanted to leave, the result page opens.
-    pub(crate) fn ended(&mut self, cx: &mut Context) {
+    pub(crate) fn on_ended(&mut self, cx: &mut Context) {
         self.choice = 0;
         if cx.page == PageId::Drill && self.leaving {
             (cx.page, self.leaving) = (PageId::Cluster, false);
@@ -150,8 +151,9 @@ impl Drill {
 
 impl Page for Drill {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = choices(cx).get(self.choice).map_or("back", Next::word);
-        let (back, quit) = if going_on(cx).is_some() { ("end", "end") } else { ("back", "back") };
+        let label = choices(cx).get(self.choice).map_or("back", DrillAction::enter_label);
+        let (back, quit) =
+            if active_drill(cx).is_some() { ("end", "end") } else { ("back", "back") };
         vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
@@ -176,16 +178,18 @@ impl Page for Drill {
                 let Some(next) = choices.into_iter().nth(index) else { return Vec::new() };
                 self.choice = 0;
                 let step = match next {
-                    Next::Stop(node) | Next::Another(node, _) => return stop(node, None),
-                    Next::Beyond(node, _) => {
-                        cx.dialogs.push_back(Dialog::beyond_quorum(node));
+                    DrillAction::Stop(node) | DrillAction::StopAnother(node, _) => {
+                        return stop(node, None);
+                    }
+                    DrillAction::LoseQuorum(node, _) => {
+                        cx.dialogs.push_back(Dialog::lose_quorum(node));
                         return Vec::new();
                     }
-                    Next::Back(_) => DrillStep::Back,
-                    Next::End => DrillStep::End,
-                    Next::Leave => return self.end(cx),
+                    DrillAction::Restart(_) => DrillStep::RestartAll,
+                    DrillAction::End => DrillStep::End,
+                    DrillAction::Leave => return self.end(cx),
                 };
-                return vec![Effect::Order(Order::Drill(step))];
+                return vec![Effect::Send(RunCommand::Drill(step))];
             }
             _ => {}
         }
@@ -193,7 +197,7 @@ impl Page for Drill {
     }
 
     fn status_line(&self, cx: &Context) -> String {
-        let Some(drill) = going_on(cx) else {
+        let Some(drill) = active_drill(cx) else {
             return match &cx.run.drill {
                 Some(_) => "The drill is over. All members are up again.".to_owned(),
                 None => {
@@ -234,28 +238,28 @@ impl Page for Drill {
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, mut skip: usize) {
-        prose::write(writer, &lesson(Step::Drill).more, 1, &mut skip);
+        prose::write(writer, &lesson(Step::Drill).background, 1, &mut skip);
     }
 
-    fn opened(&mut self, _: &mut Context) -> Vec<Effect> {
-        *self = Self { breaks: self.breaks, ..Self::default() };
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        *self = Self { breaks_quorum: self.breaks_quorum, ..Self::default() };
         Vec::new()
     }
 
-    fn stations(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
         stages(cx)
     }
 }
 
 /// Stops a member. `typed` is the name typed to confirm the loss of the quorum.
 pub(crate) fn stop(node: MemberName, typed: Option<String>) -> Vec<Effect> {
-    vec![Effect::Order(Order::Drill(DrillStep::Stop { node, typed }))]
+    vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed }))]
 }
 
 /// Whether so many members are stopped that there is no quorum.
 #[must_use]
 pub fn no_quorum(cx: &Context) -> bool {
-    let stopped = going_on(cx).map_or(0, |drill| drill.stopped().count());
+    let stopped = active_drill(cx).map_or(0, |drill| drill.stopped().count());
     stopped > 0 && cx.run.nodes.len() - stopped < cx.run.quorum()
 }
 
@@ -279,6 +283,6 @@ fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     names
         .into_iter()
         .enumerate()
-        .map(|(index, name)| (StepStatus::at(index, current), name))
+        .map(|(index, name)| (StepStatus::for_index(index, current), name))
         .collect()
 }

@@ -8,9 +8,11 @@ use tui_input::InputRequest;
 use crate::{
     cluster::Identity,
     screen::{
-        About, Choice, Context, Effect, Exit, KeyHint, Open, Page,
+        Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
-            etcd::{FOLDER, PURPOSE, Purpose, cluster, edited, made_aside, purpose},
+            etcd::{
+                FOLDER, PURPOSE, Purpose, cluster, on_field_edited, purpose, save_moving_aside,
+            },
             nodes,
         },
         input::{
@@ -31,25 +33,25 @@ impl Page for Etcd {
         if form.editing() {
             return vec![
                 KeyHint::new(&[Command::Enter], "keep"),
-                KeyHint::new(&[Command::Next], form.next_word()),
+                KeyHint::new(&[Command::Next], form.tab_label()),
                 KeyHint::new(&[Command::Back], "undo"),
             ];
         }
-        let label = match purpose::chosen(&cx.etcd) {
+        let label = match purpose::current(&cx.etcd) {
             _ if form.on_button() => "continue",
-            Ok(Purpose::Kubernetes | Purpose::Lab) if purpose::chooses(cx) => "keep",
+            Ok(Purpose::Kubernetes | Purpose::Lab) if purpose::is_choosing(cx) => "keep",
             _ => "edit",
         };
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Next], "field"),
             KeyHint::new(&[Command::Up, Command::Down, Command::Previous], ""),
-            KeyHint::new(&[Command::Again], "check again"),
+            KeyHint::new(&[Command::Retry], "check again"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(&[Command::Quit], "quit"),
         ];
-        if purpose::chooses(cx) {
+        if purpose::is_choosing(cx) {
             key_hints.insert(1, KeyHint::new(&[Command::Left, Command::Right], "choose"));
         }
         key_hints
@@ -57,7 +59,7 @@ impl Page for Etcd {
 
     fn status_line(&self, cx: &Context) -> String {
         let form = &cx.etcd.form;
-        if form.editing() && form.at == PURPOSE {
+        if form.editing() && form.focus == PURPOSE {
             return "Type a version, such as 3.6.17.".to_owned();
         }
         let answers = cluster(cx).and_then(|cluster| Ok((cluster, purpose::etcd(&cx.etcd)?)));
@@ -66,7 +68,7 @@ impl Page for Etcd {
                 let folder = form.text(FOLDER).trim_end_matches('/');
                 format!("Enter saves {folder}/cluster.toml, then checks the machines.")
             }
-            Ok((_, etcd)) if form.at >= PURPOSE => purpose::says(&cx.etcd, &etcd),
+            Ok((_, etcd)) if form.focus >= PURPOSE => purpose::describe(&cx.etcd, &etcd),
             Ok((cluster, _)) => {
                 let id = Identity::predict(&cluster).cluster;
                 format!("The cluster ID will be {id}. Change the token, and it changes.")
@@ -76,20 +78,20 @@ impl Page for Etcd {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let choosing = purpose::chooses(cx);
+        let choosing = purpose::is_choosing(cx);
         if choosing && purpose::choose(&mut cx.etcd, command) {
             return Vec::new();
         }
         let form = &mut cx.etcd.form;
-        if form.go(command) {
+        if form.move_focus(command) {
             return Vec::new();
         }
         match command {
-            Command::Back => return vec![Effect::Open(Open::Previous)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
-            Command::Again => return nodes::try_again(cx),
-            Command::Enter if form.on_button() => return vec![Effect::Open(Open::Next)],
-            Command::Enter if choosing => drop(form.go(Command::Down)),
+            Command::Back => return vec![Effect::Open(Destination::Previous)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            Command::Retry => return nodes::retry_logins(cx),
+            Command::Enter if form.on_button() => return vec![Effect::Open(Destination::Next)],
+            Command::Enter if choosing => drop(form.move_focus(Command::Down)),
             Command::Enter => form.begin(),
             _ => {}
         }
@@ -101,11 +103,12 @@ impl Page for Etcd {
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        if view::about_releases(cx) { "Which etcd?" } else { "Token" }.to_owned()
+        if view::is_release_field(cx) { "Which etcd?" } else { "Token" }.to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        let lines = if view::about_releases(cx) { view::releases() } else { view::token(cx) };
+        let lines =
+            if view::is_release_field(cx) { view::release_help() } else { view::token_help(cx) };
         sidebar::paragraphs(writer, &lines, skip);
     }
 
@@ -118,21 +121,21 @@ impl Page for Etcd {
     }
 
     fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
-        if purpose::chooses(cx) {
-            return purpose::typing_begins(&mut cx.etcd, request);
+        if purpose::is_choosing(cx) {
+            return purpose::begin_typing(&mut cx.etcd, request);
         }
         cx.etcd.form.begin_with(request)
     }
 
-    fn edited(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
-        edited(cx, field, before)
+    fn on_edit(&mut self, cx: &mut Context, field: usize, before: &str) -> Vec<Effect> {
+        on_field_edited(cx, field, before)
     }
 
-    fn answered(&mut self, cx: &mut Context, _: About, choice: Choice) -> Vec<Effect> {
-        if choice == Choice::Aside {
-            return made_aside(cx);
+    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        if choice == Choice::MoveAside {
+            return save_moving_aside(cx);
         }
-        cx.etcd.form.at = FOLDER;
+        cx.etcd.form.focus = FOLDER;
         Vec::new()
     }
 }

@@ -13,7 +13,7 @@ use crate::{
         words::number,
     },
     screen::{
-        Context, Dialog, Effect, Open, Order, Overlay, Page,
+        Context, Destination, Dialog, Effect, Overlay, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
@@ -24,7 +24,7 @@ use crate::{
 pub struct Guided {
     /// The step shown; `None` for the current one.
     pub step: Option<Step>,
-    /// Index into [`Guided::ways`].
+    /// Index into [`Guided::choices`].
     pub choice: usize,
 }
 
@@ -32,15 +32,15 @@ pub struct Guided {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GuidedChoice {
     /// Run the step on these nodes.
-    Do(Vec<MemberName>),
+    Run(Vec<MemberName>),
     /// Do the step by hand on this node.
     ByHand(MemberName),
     /// Show the lesson of the next step.
     Next(Step),
     /// Run all remaining steps without waiting.
-    Rest,
+    RunRemaining,
     /// Run nothing yet: show the commands, and what they would change on this node.
-    Look(MemberName),
+    Preview(MemberName),
 }
 
 impl Guided {
@@ -53,7 +53,7 @@ impl Guided {
 
     /// The choices, the most likely one first.
     #[must_use]
-    pub fn ways(&self, cx: &Context) -> Vec<GuidedChoice> {
+    pub fn choices(&self, cx: &Context) -> Vec<GuidedChoice> {
         let step = self.step(cx);
         let pending: Vec<_> = cx.run.nodes.iter().filter(|n| !n.is_past(step)).collect();
         let names =
@@ -63,43 +63,46 @@ impl Guided {
                 .next()
                 .map(GuidedChoice::Next)
                 .into_iter()
-                .chain([GuidedChoice::Rest])
+                .chain([GuidedChoice::RunRemaining])
                 .collect();
         };
-        if self.under_way(cx) {
+        if self.is_running(cx) {
             return Vec::new();
         }
         // A member that waits for the others has already been started.
         let is_waiting = |n: &&&NodeState| {
-            begun(n, Step::Start).is_some_and(|w| w.wrong.iter().any(|f| f.id == "start-waits"))
+            manual_watch(n, Step::Start)
+                .is_some_and(|w| w.wrong.iter().any(|f| f.id == "start-waits"))
                 && step == Step::Start
         };
         let idle: Vec<_> = pending.iter().filter(|n| !is_waiting(n)).copied().collect();
         let mut choices =
-            vec![GuidedChoice::Do(names(if idle.is_empty() { &pending } else { &idle }))];
+            vec![GuidedChoice::Run(names(if idle.is_empty() { &pending } else { &idle }))];
         // One member alone never becomes ready, so the last two steps run on all nodes.
         if pending.len() > 1 && !matches!(step, Step::Start | Step::Verify) {
-            choices.push(GuidedChoice::Do(names(&[first])));
+            choices.push(GuidedChoice::Run(names(&[first])));
         }
         // Continue on the node where the step was begun by hand.
-        let manual_node = pending.iter().find(|n| begun(n, step).is_some()).unwrap_or(first);
-        if cx.can.by_hand && step != Step::Preflight {
+        let manual_node = pending.iter().find(|n| manual_watch(n, step).is_some()).unwrap_or(first);
+        if cx.capabilities.shell && step != Step::Preflight {
             choices.push(GuidedChoice::ByHand(manual_node.plan.name.clone()));
         }
-        choices.push(GuidedChoice::Rest);
+        choices.push(GuidedChoice::RunRemaining);
         if step.has_tasks() {
-            choices.push(GuidedChoice::Look(first.plan.name.clone()));
+            choices.push(GuidedChoice::Preview(first.plan.name.clone()));
         }
         choices
     }
 
     /// Whether quorate is running the step shown, or undoing one. Work by hand does not count.
     #[must_use]
-    pub fn under_way(&self, cx: &Context) -> bool {
+    pub fn is_running(&self, cx: &Context) -> bool {
         let step = self.step(cx);
         let busy = |n: &NodeState| {
             n.undoing.is_some()
-                || n.step == Some(step) && begun(n, step).is_none() && n.outcome(step).is_none()
+                || n.step == Some(step)
+                    && manual_watch(n, step).is_none()
+                    && n.outcome(step).is_none()
         };
         cx.run.nodes.iter().any(busy)
     }
@@ -107,45 +110,45 @@ impl Guided {
     /// The node that `u` undoes: the selected one, or else the first that has done the step.
     fn undo_node(&self, cx: &Context) -> Option<usize> {
         let step = self.step(cx);
-        let undoable = step.has_tasks() && step != Step::Reset && !cx.serves;
+        let undoable = step.has_tasks() && step != Step::Reset && !cx.was_running;
         let selected = cx.selected().is_some_and(|n| n.is_past(step)).then_some(cx.node);
         let first = || cx.run.nodes.iter().position(|n| n.is_past(step));
-        selected.or_else(first).filter(|_| undoable && cx.running() && !self.under_way(cx))
+        selected.or_else(first).filter(|_| undoable && cx.running() && !self.is_running(cx))
     }
 
     /// Opens a shell on the node offered for work by hand, or else on the selected one.
     fn shell(&self, cx: &Context) -> Option<Effect> {
-        let manual_node = self.ways(cx).into_iter().find_map(|choice| match choice {
+        let manual_node = self.choices(cx).into_iter().find_map(|choice| match choice {
             GuidedChoice::ByHand(node) => Some(node),
             _ => None,
         });
         let node = manual_node.or_else(|| cx.selected().map(|n| n.plan.name.clone()))?;
-        Some(Effect::Open(Open::ByHand { node, step: self.step(cx) }))
+        Some(Effect::Open(Destination::ByHand { node, step: self.step(cx) }))
     }
 
-    fn take(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
+    fn run_choice(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
         let step = self.step(cx);
         match choice {
-            GuidedChoice::Do(nodes) => {
+            GuidedChoice::Run(nodes) => {
                 self.step = Some(step);
                 let first = nodes.first().cloned();
                 let index = cx.run.nodes.iter().position(|n| Some(&n.plan.name) == first.as_ref());
                 cx.node = index.unwrap_or(cx.node);
-                vec![Effect::Order(Order::RunUntil { nodes, step })]
+                vec![Effect::Send(RunCommand::RunUntil { nodes, step })]
             }
-            GuidedChoice::ByHand(node) => vec![Effect::Open(Open::ByHand { node, step })],
-            GuidedChoice::Look(node) => {
+            GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
+            GuidedChoice::Preview(node) => {
                 cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(0);
-                (cx.overlay, cx.scrolled) = (Some(Overlay::Script), 0);
-                vec![Effect::Order(Order::Watch { nodes: vec![node], step })]
+                (cx.overlay, cx.scroll_offset) = (Some(Overlay::Script), 0);
+                vec![Effect::Send(RunCommand::Watch { nodes: vec![node], step })]
             }
             GuidedChoice::Next(next) => {
                 self.step = Some(next);
                 Vec::new()
             }
-            GuidedChoice::Rest => {
+            GuidedChoice::RunRemaining => {
                 cx.run_until = None;
-                vec![Effect::Open(Open::Page(PageId::Run)), Effect::Order(Order::Go)]
+                vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
             }
         }
     }
@@ -154,14 +157,14 @@ impl Guided {
 impl Page for Guided {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let mut key_hints = Vec::new();
-        let choices = self.ways(cx);
+        let choices = self.choices(cx);
         if let Some(choice) = choices.get(self.choice) {
             let label = match choice {
-                GuidedChoice::Do(_) => "run",
+                GuidedChoice::Run(_) => "run",
                 GuidedChoice::ByHand(_) => "open a shell",
                 GuidedChoice::Next(_) => "next step",
-                GuidedChoice::Rest => "run all",
-                GuidedChoice::Look(_) => "show them",
+                GuidedChoice::RunRemaining => "run all",
+                GuidedChoice::Preview(_) => "show them",
             };
             key_hints.push(KeyHint::new(&[Command::Enter], label));
             key_hints.push(KeyHint::arrows_up_down("choose"));
@@ -178,7 +181,7 @@ impl Page for Guided {
             key_hints.push(KeyHint::new(&[Command::Diffs], "file"));
         }
         key_hints.push(KeyHint::new(&[Command::Script], "commands"));
-        if cx.can.by_hand {
+        if cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
         if !choices.is_empty() {
@@ -189,7 +192,7 @@ impl Page for Guided {
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
-        let choices = self.ways(cx);
+        let choices = self.choices(cx);
         let last = choices.len().saturating_sub(1);
         match command {
             Command::Left => cx.select_previous_node(),
@@ -202,7 +205,7 @@ impl Page for Guided {
             Command::Enter => {
                 let choice = choices.into_iter().nth(self.choice);
                 self.choice = 0;
-                return choice.map(|choice| self.take(cx, choice)).unwrap_or_default();
+                return choice.map(|choice| self.run_choice(cx, choice)).unwrap_or_default();
             }
             Command::Shell => return self.shell(cx).into_iter().collect(),
             Command::Undo => {
@@ -233,7 +236,7 @@ impl Page for Guided {
             done if done == total => {
                 format!("Step {position} of {steps}. Done and checked on all {nodes} nodes.")
             }
-            _ if self.under_way(cx) => {
+            _ if self.is_running(cx) => {
                 format!("Step {position} of {steps}, running. {done} of {total} done.")
             }
             0 => format!("Step {position} of {steps}. Nothing happens until you press Enter."),
@@ -255,7 +258,7 @@ impl Page for Guided {
         sidebar::lesson(cx, self.lesson(cx), theme, writer, false, skip);
     }
 
-    fn opened(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn on_open(&mut self, cx: &mut Context) -> Vec<Effect> {
         // Preflight has already run, but its lesson has not been shown yet.
         let step = if cx.run.went { cx.step() } else { Some(Step::Preflight) };
         *self = Self { step, choice: 0 };
@@ -272,7 +275,7 @@ impl Page for Guided {
 
 /// The checks of this step on the node, if the user is doing it by hand.
 #[must_use]
-pub fn begun(node: &NodeState, step: Step) -> Option<&WatchState> {
+pub fn manual_watch(node: &NodeState, step: Step) -> Option<&WatchState> {
     node.watch.as_ref().filter(|watch| watch.step == step)
 }
 

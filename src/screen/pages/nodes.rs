@@ -6,12 +6,12 @@ use ratatui::buffer::Buffer;
 use tui_input::InputRequest;
 
 use crate::screen::{
-    Context, Effect, Exit, KeyHint, Open, Page,
+    Context, Destination, Effect, Exit, KeyHint, Page,
     answers::{
         access,
         nodes::{
-            COLUMNS, Pasted, Tried, Wrong, count, member, members, read_pasted, row, rows,
-            try_again, try_rows, with_user,
+            COLUMNS, LoginResult, PastedMembers, RowError, describe_tolerance, member, members,
+            parse_paste, retry_logins, row, rows, split_user, start_logins,
         },
     },
     input::{
@@ -37,7 +37,7 @@ impl Page for Nodes {
         }
         let label = match member(form, form.row()) {
             _ if form.on_button() => "continue",
-            Err(Wrong::Typo(..)) => "correct",
+            Err(RowError::Typo(..)) => "correct",
             _ => "edit",
         };
         let next = next_missing(form);
@@ -54,9 +54,9 @@ impl Page for Nodes {
             ),
             KeyHint::new(&[Command::Previous, Command::Left, Command::Right], ""),
             KeyHint::new(&[Command::Add], "add"),
-            KeyHint::new(&[Command::Drop], "remove"),
+            KeyHint::new(&[Command::Remove], "remove"),
             KeyHint::new(&[Command::Why], "why"),
-            KeyHint::new(&[Command::Again], "try again"),
+            KeyHint::new(&[Command::Retry], "try again"),
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(&[Command::Quit], "quit"),
         ]
@@ -70,17 +70,17 @@ impl Page for Nodes {
         match member(form, form.row()) {
             _ if form.on_button() => members(form).map_or_else(
                 |message| message,
-                |all| format!("{} members: {}.", all.len(), count(all.len())),
+                |all| format!("{} members: {}.", all.len(), describe_tolerance(all.len())),
             ),
-            Err(Wrong::Typo(corrected, _)) => {
+            Err(RowError::Typo(corrected, _)) => {
                 format!("Press Enter to change row {} to {corrected}.", form.row() + 1)
             }
-            Err(Wrong::Says(message)) => format!("Row {}: {message}.", form.row() + 1),
-            Err(Wrong::Empty) => {
+            Err(RowError::Invalid(message)) => format!("Row {}: {message}.", form.row() + 1),
+            Err(RowError::Empty) => {
                 "Type an address, or paste a list. Each row is checked as you go.".to_owned()
             }
-            Ok((name, address)) => match cx.nodes.tried.get(&address) {
-                Some(Tried::Out { reason, .. }) => format!("{name}: {reason}"),
+            Ok((name, address)) => match cx.nodes.logins.get(&address) {
+                Some(LoginResult::Failed { reason, .. }) => format!("{name}: {reason}"),
                 _ => format!(
                     "The other members reach {name} at {address}. Checking changes nothing."
                 ),
@@ -91,45 +91,45 @@ impl Page for Nodes {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let form = &mut cx.nodes.form;
         if command == Command::Next {
-            form.at = next_missing(form);
+            form.focus = next_missing(form);
             return Vec::new();
         }
-        if form.go(command) {
+        if form.move_focus(command) {
             return Vec::new();
         }
         match command {
-            Command::Back => return vec![Effect::Open(Open::Previous)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
+            Command::Back => return vec![Effect::Open(Destination::Previous)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Add => {
                 form.fields.extend(row("", ""));
-                form.at = form.fields.len().saturating_sub(COLUMNS);
+                form.focus = form.fields.len().saturating_sub(COLUMNS);
                 form.begin();
             }
-            Command::Drop if !form.on_button() => {
+            Command::Remove if !form.on_button() => {
                 let from = form.row() * COLUMNS;
                 form.fields.drain(from..(from + COLUMNS).min(form.fields.len()));
-                form.at = form.at.min(form.fields.len());
+                form.focus = form.focus.min(form.fields.len());
             }
-            Command::Again => return try_again(cx),
+            Command::Retry => return retry_logins(cx),
             Command::Enter if form.on_button() => match members(form) {
-                Ok(_) => return vec![Effect::Open(Open::Next)],
+                Ok(_) => return vec![Effect::Open(Destination::Next)],
                 Err(message) => {
                     // Go to the first row with a mistake.
                     let invalid = (0..rows(form)).find(|row| member(form, *row).is_err());
-                    form.at = invalid.map_or(form.at, |row| row * COLUMNS + 1);
-                    cx.said = Some(message);
+                    form.focus = invalid.map_or(form.focus, |row| row * COLUMNS + 1);
+                    cx.notice = Some(message);
                 }
             },
             Command::Enter => {
                 let row = form.row();
-                let Err(Wrong::Typo(corrected, _)) = member(form, row) else {
+                let Err(RowError::Typo(corrected, _)) = member(form, row) else {
                     form.begin();
                     return Vec::new();
                 };
                 if let Some(field) = form.fields.get_mut(row * COLUMNS + 1) {
                     *field = Field::new("address", &corrected.to_string());
                 }
-                return try_rows(cx);
+                return start_logins(cx);
             }
             _ => {}
         }
@@ -145,7 +145,7 @@ impl Page for Nodes {
     }
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &view::this_row(cx), skip);
+        sidebar::paragraphs(writer, &view::sidebar_lines(cx), skip);
     }
 
     fn form<'a>(&self, cx: &'a mut Context) -> Option<&'a mut Form> {
@@ -157,15 +157,15 @@ impl Page for Nodes {
     }
 
     fn begin_typing(&mut self, cx: &mut Context, request: InputRequest) -> bool {
-        typing_begins(cx, request);
+        skip_to_address(cx, request);
         cx.nodes.form.begin_with(request)
     }
 
-    fn edited(&mut self, cx: &mut Context, field: usize, _: &str) -> Vec<Effect> {
-        edited(cx, field)
+    fn on_edit(&mut self, cx: &mut Context, field: usize, _: &str) -> Vec<Effect> {
+        on_row_edited(cx, field)
     }
 
-    fn pasted(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
+    fn on_paste(&mut self, cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         Some(paste(cx, text))
     }
 }
@@ -173,53 +173,53 @@ impl Page for Nodes {
 /// Where Tab goes: to the next incomplete row, or to Continue if there is none.
 fn next_missing(form: &Form) -> usize {
     let missing = |row: &usize| member(form, *row).is_err();
-    let current = form.at.is_multiple_of(COLUMNS).then(|| form.row());
+    let current = form.focus.is_multiple_of(COLUMNS).then(|| form.row());
     let from = current.unwrap_or(form.row() + 1);
     let row = (from..rows(form)).find(missing);
     row.map_or(form.fields.len(), |row| row * COLUMNS + 1)
 }
 
 /// A digit typed on a name starts the missing address, instead of changing the name.
-fn typing_begins(cx: &mut Context, request: InputRequest) {
+fn skip_to_address(cx: &mut Context, request: InputRequest) {
     let form = &mut cx.nodes.form;
     let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
-    let has_name = form.at.is_multiple_of(COLUMNS) && !form.text(form.at).is_empty();
-    if digit && has_name && form.text(form.at + 1).is_empty() {
-        form.at += 1;
+    let has_name = form.focus.is_multiple_of(COLUMNS) && !form.text(form.focus).is_empty();
+    if digit && has_name && form.text(form.focus + 1).is_empty() {
+        form.focus += 1;
     }
 }
 
 /// Tries an edited row again. In `user@host`, `user` is the SSH user.
-fn edited(cx: &mut Context, index: usize) -> Vec<Effect> {
-    if let Some((user, host)) = with_user(cx.nodes.form.text(index)) {
+fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
+    if let Some((user, host)) = split_user(cx.nodes.form.text(index)) {
         let (user, host) = (user.to_owned(), host.to_owned());
         cx.nodes.form.set(index, &host);
-        if let Some(effects) = access::named(cx, &[user].into()) {
+        if let Some(effects) = access::adopt_user(cx, &[user].into()) {
             return effects;
         }
     }
     if let Ok((_, address)) = member(&cx.nodes.form, index / COLUMNS) {
-        cx.nodes.tried.remove(&address);
+        cx.nodes.logins.remove(&address);
     }
-    try_rows(cx)
+    start_logins(cx)
 }
 
 /// Fills the rows from pasted text: a list, SSH hosts, or the lab's `ETCD_INITIAL_CLUSTER`.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
-    let Pasted { rows, aliases, users, says: message } = read_pasted(text);
+    let PastedMembers { rows, aliases, users, summary: message } = parse_paste(text);
     if rows.is_empty() {
-        cx.said = Some(message);
+        cx.notice = Some(message);
         return Vec::new();
     }
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));
     cx.nodes.form = Form::new(COLUMNS, fields.collect());
-    cx.nodes.pasted = Some(message);
+    cx.nodes.paste_summary = Some(message);
     cx.nodes.aliases = aliases.into_iter().collect();
-    cx.nodes.ways.clear();
+    cx.nodes.routes.clear();
     // Select the first row with a mistake, so that Enter can correct it.
     let form = &cx.nodes.form;
-    let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(Wrong::Empty));
+    let invalid = |row: &usize| !matches!(member(form, *row), Ok(_) | Err(RowError::Empty));
     let typo = (0..self::rows(form)).find(invalid);
-    cx.nodes.form.at = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
-    access::named(cx, &users).unwrap_or_else(|| try_rows(cx))
+    cx.nodes.form.focus = typo.map_or(form.fields.len(), |row| row * COLUMNS + 1);
+    access::adopt_user(cx, &users).unwrap_or_else(|| start_logins(cx))
 }

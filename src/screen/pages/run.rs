@@ -8,7 +8,7 @@ use super::PageId;
 use crate::{
     event::{Step, state::Link},
     screen::{
-        Context, Dialog, Effect, Open, Order, Page,
+        Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{
             key_hints::{KeyHint, bookmark},
             keymap::Command,
@@ -45,7 +45,7 @@ impl Page for Run {
             Step::Certificates => "Copying the certificates and the key.",
             Step::Install => "Installing etcd.",
             Step::Configure => "Writing the settings.",
-            Step::Start if cx.serves => "Starting etcd where needed, one member at a time.",
+            Step::Start if cx.was_running => "Starting etcd where needed, one member at a time.",
             Step::Start => "Starting all members together.",
             Step::Verify => "Checking every member.",
             Step::Drill => "Stopping a member on purpose.",
@@ -68,7 +68,7 @@ impl Page for Run {
             let label = if cx.run_until.is_some() { "continue" } else { "pause" };
             key_hints.push(KeyHint::new(&[Command::Pause], label));
         }
-        if cx.can.by_hand {
+        if cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
@@ -83,8 +83,8 @@ impl Page for Run {
             Command::Up => cx.select_previous_node(),
             Command::Down => cx.select_next_node(),
             Command::Pause => return pause(cx),
-            Command::Shell => return vec![Effect::Open(Open::Shell)],
-            Command::Guided => return vec![Effect::Open(Open::Page(PageId::Guided))],
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
             Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
             _ => {}
         }
@@ -110,7 +110,7 @@ impl Page for Run {
 
 fn pause(cx: &mut Context) -> Vec<Effect> {
     if cx.run_until.take().is_some() {
-        return vec![Effect::Order(Order::Go)];
+        return vec![Effect::Send(RunCommand::Go)];
     }
     cx.pause_after_step()
 }

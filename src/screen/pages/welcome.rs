@@ -11,7 +11,7 @@ use crate::{
     pki::Verdict,
     practice::{self, Check},
     screen::{
-        About, Choice, Context, Dialog, Effect, Exit, Open, Page, StepStatus,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
         answers::draft::Draft,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -26,29 +26,29 @@ pub struct Welcome {
     /// The answers of an unfinished wizard.
     pub unfinished: Option<Draft>,
     /// Clusters of earlier runs, the worst problems first.
-    pub known: Vec<Known>,
+    pub known: Vec<ClusterSummary>,
     /// Checks of this computer; empty until they are done.
     pub checks: Vec<Check>,
     /// Start practice as soon as the checks are done.
-    pub waits: bool,
+    pub practice_pending: bool,
     /// The user has selected something, so the selection stays.
     pub touched: bool,
 }
 
 /// A cluster of an earlier run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Known {
+pub struct ClusterSummary {
     pub name: ClusterName,
     /// Runs on practice machines.
     pub practice: bool,
     /// How serious its problems are.
     pub verdict: Verdict,
     /// Its state, in a few words.
-    pub says: String,
+    pub summary: String,
     /// The time of that state, in words.
-    pub when: String,
+    pub time_label: String,
     /// The same time in RFC 3339, to sort by.
-    pub at: String,
+    pub timestamp: String,
     /// Path of the cluster file.
     pub file: String,
     /// The setup is not finished; opening the cluster continues it.
@@ -57,43 +57,43 @@ pub struct Known {
 
 /// What you can choose on this page.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Chosen {
+pub enum MenuItem {
     /// Build practice machines, and a cluster on them.
-    Practise,
+    Practice,
     /// Set up a cluster on your own machines, with the wizard.
-    Own,
+    OwnServers,
     /// Watch the recorded run.
     Watch,
     /// Continue an unfinished wizard.
-    GoOn,
+    ResumeDraft,
     /// Open a known cluster, and whether to continue its setup.
-    Known(ClusterName, bool),
+    KnownCluster(ClusterName, bool),
     /// The cluster from the wizard, by the path of its file.
-    Made(std::path::PathBuf),
+    NewCluster(std::path::PathBuf),
 }
 
 impl Welcome {
     /// The choices, in the order shown.
     #[must_use]
-    pub fn choices(&self, cx: &Context) -> Vec<Chosen> {
+    pub fn choices(&self, cx: &Context) -> Vec<MenuItem> {
         let Self { unfinished, known, .. } = self;
-        let known = known.iter().map(|k| Chosen::Known(k.name.clone(), k.unfinished));
-        [Chosen::Practise, Chosen::Own]
+        let known = known.iter().map(|k| MenuItem::KnownCluster(k.name.clone(), k.unfinished));
+        [MenuItem::Practice, MenuItem::OwnServers]
             .into_iter()
-            .chain(cx.can.watch.then_some(Chosen::Watch))
-            .chain(unfinished.as_ref().map(|_| Chosen::GoOn))
+            .chain(cx.capabilities.watch.then_some(MenuItem::Watch))
+            .chain(unfinished.as_ref().map(|_| MenuItem::ResumeDraft))
             .chain(known)
             .collect()
     }
 
     /// The selected choice.
     #[must_use]
-    pub fn selected(&self, cx: &Context) -> Option<Chosen> {
+    pub fn selected(&self, cx: &Context) -> Option<MenuItem> {
         self.choices(cx).into_iter().nth(self.choice)
     }
 
     /// Selects a choice, if it is offered.
-    pub fn select(&mut self, cx: &Context, item: &Chosen) {
+    pub fn select(&mut self, cx: &Context, item: &MenuItem) {
         if let Some(index) = self.choices(cx).iter().position(|choice| choice == item) {
             self.choice = index;
         }
@@ -102,64 +102,71 @@ impl Welcome {
     /// Selects what most needs attention, unless the user has made a selection: a cluster with
     /// problems, an unfinished wizard, or any other cluster. Practice comes first only if there is
     /// none of these.
-    pub fn select_most_needed(&mut self, cx: &Context) {
+    pub fn select_most_urgent(&mut self, cx: &Context) {
         let Self { unfinished, known, touched, .. } = self;
         if *touched {
             return;
         }
-        let cluster = |known: &Known| Chosen::Known(known.name.clone(), known.unfinished);
+        let cluster =
+            |known: &ClusterSummary| MenuItem::KnownCluster(known.name.clone(), known.unfinished);
         let worst = known.first();
         let item = worst
             .filter(|known| known.verdict != Verdict::Ok)
             .map(cluster)
-            .or(unfinished.as_ref().map(|_| Chosen::GoOn))
+            .or(unfinished.as_ref().map(|_| MenuItem::ResumeDraft))
             .or(worst.map(cluster))
-            .unwrap_or(Chosen::Practise);
+            .unwrap_or(MenuItem::Practice);
         self.select(cx, &item);
     }
 
     /// The first check that keeps practice from starting.
     #[must_use]
-    pub fn in_the_way(&self) -> Option<&Check> {
+    pub fn blocking_check(&self) -> Option<&Check> {
         self.checks.iter().find(|check| check.verdict == Verdict::Wrong)
     }
 
     /// Adds or updates a cluster: the worst first, then the newest. Keeps the user's selection.
-    pub fn known(&mut self, cx: &Context, cluster: Known) {
+    pub fn known(&mut self, cx: &Context, cluster: ClusterSummary) {
         let before = self.selected(cx);
         let list = &mut self.known;
         list.retain(|known| known.name != cluster.name);
         list.push(cluster);
-        list.sort_by_key(|known| Reverse((known.verdict, known.unfinished, known.at.clone())));
+        list.sort_by_key(|known| {
+            Reverse((known.verdict, known.unfinished, known.timestamp.clone()))
+        });
         match before {
             Some(before) if self.touched => self.select(cx, &before),
-            _ => self.select_most_needed(cx),
+            _ => self.select_most_urgent(cx),
         }
     }
 
     /// Stores the checks of this computer, and starts practice if the user is waiting for it.
-    pub(crate) fn checked(&mut self, cx: &mut Context, checks: Vec<Check>) -> Vec<Effect> {
+    pub(crate) fn on_host_checked(&mut self, cx: &mut Context, checks: Vec<Check>) -> Vec<Effect> {
         self.checks = checks;
-        if std::mem::take(&mut self.waits) { self.practise(cx) } else { Vec::new() }
+        if std::mem::take(&mut self.practice_pending) {
+            self.request_practice(cx)
+        } else {
+            Vec::new()
+        }
     }
 
     /// Starts practice. If something is missing, says what to do, or asks whether to install it.
-    fn practise(&mut self, cx: &mut Context) -> Vec<Effect> {
+    fn request_practice(&mut self, cx: &mut Context) -> Vec<Effect> {
         if self.checks.is_empty() {
-            self.waits = true;
+            self.practice_pending = true;
             return Vec::new();
         }
-        if let Some(check) = self.in_the_way() {
-            cx.said = Some(format!("Not yet: {}. The remedy is shown above.", check.says));
+        if let Some(check) = self.blocking_check() {
+            cx.notice = Some(format!("Not yet: {}. The remedy is shown above.", check.message));
             return Vec::new();
         }
         let checks = &self.checks;
-        let missing = |check: &&Check| check.what == "packages" && check.verdict == Verdict::Look;
+        let missing = |check: &&Check| check.label == "packages" && check.verdict == Verdict::Look;
         let missing = checks.iter().find(missing).map(|packages| {
-            packages.says.split_once(": ").map_or(packages.says.as_str(), |(_, names)| names)
+            packages.message.split_once(": ").map_or(packages.message.as_str(), |(_, names)| names)
         });
-        if missing.is_none() && checks.iter().any(|check| check.what == practice::THERE) {
-            return agreed(cx);
+        if missing.is_none() && checks.iter().any(|check| check.label == practice::MACHINES_LABEL) {
+            return start_practice(cx);
         }
         let install = Dialog::install(missing.unwrap_or_default().to_owned());
         cx.dialogs.push_back(install);
@@ -170,11 +177,11 @@ impl Welcome {
 impl Page for Welcome {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = match self.selected(cx) {
-            Some(Chosen::Practise) => "practice",
-            Some(Chosen::Own | Chosen::Made(_)) => "start",
-            Some(Chosen::Watch) => "watch",
-            Some(Chosen::GoOn | Chosen::Known(_, true)) => "continue",
-            Some(Chosen::Known(_, false)) => "open",
+            Some(MenuItem::Practice) => "practice",
+            Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => "start",
+            Some(MenuItem::Watch) => "watch",
+            Some(MenuItem::ResumeDraft | MenuItem::KnownCluster(_, true)) => "continue",
+            Some(MenuItem::KnownCluster(_, false)) => "open",
             None => "choose",
         };
         vec![
@@ -188,22 +195,22 @@ impl Page for Welcome {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let last = self.choices(cx).len().saturating_sub(1);
         let index = self.choice;
-        self.waits = false;
+        self.practice_pending = false;
         self.touched |= matches!(command, Command::Up | Command::Down | Command::Enter);
         match command {
             Command::Up => self.choice = index.saturating_sub(1),
             Command::Down => self.choice = (index + 1).min(last),
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match self.selected(cx) {
-                Some(Chosen::Own) => return vec![Effect::Open(Open::Next)],
-                Some(Chosen::Practise) => return self.practise(cx),
-                Some(Chosen::GoOn) => {
+                Some(MenuItem::OwnServers) => return vec![Effect::Open(Destination::Next)],
+                Some(MenuItem::Practice) => return self.request_practice(cx),
+                Some(MenuItem::ResumeDraft) => {
                     let draft = self.unfinished.take();
-                    return draft.map(|draft| draft.take_up(cx)).unwrap_or_default();
+                    return draft.map(|draft| draft.restore(cx)).unwrap_or_default();
                 }
                 item => {
-                    cx.chosen = item;
-                    return vec![Effect::Exit(Exit::Chosen)];
+                    cx.menu_choice = item;
+                    return vec![Effect::Exit(Exit::MenuChoice)];
                 }
             },
             _ => {}
@@ -213,17 +220,19 @@ impl Page for Welcome {
 
     fn status_line(&self, cx: &Context) -> String {
         match self.selected(cx) {
-            Some(Chosen::Practise) if self.waits => {
+            Some(MenuItem::Practice) if self.practice_pending => {
                 "Checking this computer first. Practice starts right after.".to_owned()
             }
-            Some(Chosen::Practise) if self.in_the_way().is_some() => {
+            Some(MenuItem::Practice) if self.blocking_check().is_some() => {
                 "Practice cannot start here yet: ✗ shows why, and what to do.".to_owned()
             }
-            Some(Chosen::GoOn) => "Continues with all your answers.".to_owned(),
-            Some(Chosen::Known(_, true)) => {
+            Some(MenuItem::ResumeDraft) => "Continues with all your answers.".to_owned(),
+            Some(MenuItem::KnownCluster(_, true)) => {
                 "Checks every machine, then asks you. Finished steps are not repeated.".to_owned()
             }
-            Some(Chosen::Known(..)) => "Checks every node and member. Changes nothing.".to_owned(),
+            Some(MenuItem::KnownCluster(..)) => {
+                "Checks every node and member. Changes nothing.".to_owned()
+            }
             _ => "Looking around changes nothing. quorate asks before it installs anything."
                 .to_owned(),
         }
@@ -241,17 +250,17 @@ impl Page for Welcome {
         sidebar::paragraphs(writer, &sidebar::why_five(), skip);
     }
 
-    fn answered(&mut self, cx: &mut Context, _: About, choice: Choice) -> Vec<Effect> {
-        if choice == Choice::Install { agreed(cx) } else { Vec::new() }
+    fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {
+        if choice == Choice::Install { start_practice(cx) } else { Vec::new() }
     }
 
-    fn stations(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
-        vec![(StepStatus::Here, "Welcome")]
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        vec![(StepStatus::Current, "Welcome")]
     }
 }
 
 /// Everything has been asked: builds the practice machines.
-pub(crate) fn agreed(cx: &mut Context) -> Vec<Effect> {
-    cx.chosen = Some(Chosen::Practise);
-    vec![Effect::Exit(Exit::Chosen)]
+pub(crate) fn start_practice(cx: &mut Context) -> Vec<Effect> {
+    cx.menu_choice = Some(MenuItem::Practice);
+    vec![Effect::Exit(Exit::MenuChoice)]
 }

@@ -10,7 +10,7 @@ use crate::{
 
 /// A run that is ready to be replayed.
 #[derive(Clone, Debug)]
-pub struct Opened {
+pub struct LoadedReplay {
     /// The replay's initial position and settings.
     pub state: State,
     /// The state of the run at that position.
@@ -18,37 +18,41 @@ pub struct Opened {
 }
 
 /// Covers the screen with the replay.
-pub(crate) fn open(model: &mut Model, opened: Opened) {
-    let Opened { state, run } = opened;
-    if model.behind.is_some() || !model.dialogs.is_empty() {
+pub(crate) fn open(model: &mut Model, opened: LoadedReplay) {
+    let LoadedReplay { state, run } = opened;
+    if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }
     let parent = std::mem::take(model);
     let nested = Model::from(Context {
         now: parent.now,
         offset: parent.offset,
-        look: parent.look,
+        appearance: parent.appearance,
         window: parent.window,
         ..Context::default()
     });
-    *model = super::open(nested, State { inside: true, ..state }, run, true);
-    model.behind = Some(Box::new(parent));
+    *model = super::open(nested, State { nested: true, ..state }, run, true);
+    model.parent = Some(Box::new(parent));
 }
 
 /// Closes the replay: the screen below has kept up with its run.
 pub(crate) fn leave(model: &mut Model) {
-    let Some(parent) = model.behind.take() else { return };
+    let Some(parent) = model.parent.take() else { return };
     let (now, window) = (model.now, model.window);
     *model = *parent;
     (model.now, model.window) = (now, window);
 }
 
 /// Passes events of the covered run to its own screen. A question to the user closes the replay.
-pub(crate) fn meanwhile(model: &mut Model, msg: Msg) -> ControlFlow<Vec<Effect>, Msg> {
+pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<Effect>, Msg> {
     match msg {
-        Msg::Run(_) | Msg::RunGone | Msg::Shell(_) | Msg::ShellEnded(_) | Msg::Overheard(_) => {
+        Msg::Run(_)
+        | Msg::EngineExited
+        | Msg::Shell(_)
+        | Msg::ShellEnded(_)
+        | Msg::ShellFinding(_) => {
             let now = model.now;
-            match &mut model.behind {
+            match &mut model.parent {
                 Some(parent) => {
                     parent.now = now;
                     ControlFlow::Break(update(parent, msg))
@@ -56,7 +60,7 @@ pub(crate) fn meanwhile(model: &mut Model, msg: Msg) -> ControlFlow<Vec<Effect>,
                 None => ControlFlow::Continue(msg),
             }
         }
-        Msg::Asked { .. } | Msg::Terminate => {
+        Msg::Prompt { .. } | Msg::Terminate => {
             leave(model);
             ControlFlow::Continue(msg)
         }

@@ -27,7 +27,7 @@ fn ctrl_c(model: &mut Model) -> Vec<Effect> {
 
 /// A run of two nodes, checked and ready to start.
 fn ready(mode: RunMode) -> Model {
-    let mut model = Model::from(Context { setting: mode, ..Context::default() });
+    let mut model = Model::from(Context { mode, ..Context::default() });
     let members = ["n1", "n2"].map(|name| MemberPlan {
         name: name.parse().unwrap(),
         address: format!("192.0.2.{}", &name[1..]).parse().unwrap(),
@@ -76,7 +76,7 @@ fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
     let mut model = ready(RunMode::Live);
     assert_eq!(model.page, PageId::Review);
     let leaves = press(&mut model, KeyCode::Enter);
-    assert!(leaves.iter().any(|e| matches!(e, Effect::Exit(Exit::Left))));
+    assert!(leaves.iter().any(|e| matches!(e, Effect::Exit(Exit::Quit))));
 
     let mut model = ready(RunMode::Live);
     press(&mut model, KeyCode::Right);
@@ -87,7 +87,7 @@ fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);
-    assert!(matches!(effects.as_slice(), [Effect::Order(Order::Go), ..]));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Go), ..]));
     assert_eq!(model.page, PageId::Run);
 }
 
@@ -99,10 +99,10 @@ fn practice_preselects_guided_and_enter_runs_the_next_step() {
     assert!(
         press(&mut model, KeyCode::Enter)
             .iter()
-            .all(|e| !matches!(e, Effect::Order(Order::RunUntil { .. })))
+            .all(|e| !matches!(e, Effect::Send(RunCommand::RunUntil { .. })))
     );
     let effects = press(&mut model, KeyCode::Enter);
-    let [Effect::Order(Order::RunUntil { nodes, step })] = effects.as_slice() else {
+    let [Effect::Send(RunCommand::RunUntil { nodes, step })] = effects.as_slice() else {
         panic!("expected RunUntil");
     };
     assert_eq!((nodes.len(), *step), (2, Step::Certificates));
@@ -114,10 +114,10 @@ fn the_first_ctrl_c_only_asks_and_the_third_stops_at_once() {
     assert!(ctrl_c(&mut model).is_empty());
     assert!(model.dialogs.front().is_some_and(Dialog::is_stop));
     let stop = ctrl_c(&mut model);
-    assert!(matches!(stop.as_slice(), [Effect::Order(Order::Stop { at_once: false })]));
+    assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
     event(&mut model, 4, RunEvent::StopAsked { at_once: false });
     let stop = ctrl_c(&mut model);
-    assert!(matches!(stop.as_slice(), [Effect::Order(Order::Stop { at_once: true })]));
+    assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: true })]));
 }
 
 #[test]
@@ -140,12 +140,12 @@ fn p_pauses_all_nodes_and_a_second_p_continues() {
         RunEvent::StepStarted { node: "n1".parse().unwrap(), step: Step::Install },
     );
     let effects = press(&mut model, KeyCode::Char('p'));
-    let [Effect::Order(Order::RunUntil { nodes, step })] = effects.as_slice() else {
+    let [Effect::Send(RunCommand::RunUntil { nodes, step })] = effects.as_slice() else {
         panic!("expected RunUntil")
     };
     assert_eq!((nodes.len(), *step), (2, Step::Install));
     let effects = press(&mut model, KeyCode::Char('p'));
-    assert!(matches!(effects.as_slice(), [Effect::Order(Order::Go)]));
+    assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::Go)]));
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_hangup_stops_the_run_and_leaves_at_once() {
     let effects = update(&mut model, Msg::Terminate);
     assert!(matches!(
         effects.as_slice(),
-        [Effect::Order(Order::Stop { at_once: false }), Effect::Exit(Exit::Terminated)]
+        [Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Terminated)]
     ));
 }
 
@@ -168,10 +168,10 @@ fn every_end_of_a_run_opens_the_cluster_page() {
         event(&mut model, 9, RunEvent::RunEnded { ended });
         assert_eq!(model.page, PageId::Cluster, "{ended:?}");
         assert!(model.dialogs.is_empty(), "there is nothing to stop any more");
-        assert!(model.still_for().is_none(), "nothing moves any more");
+        assert!(model.redraw_after().is_none(), "nothing moves any more");
     }
     let mut model = running();
-    update(&mut model, Msg::RunGone);
+    update(&mut model, Msg::EngineExited);
     assert_eq!(model.page, PageId::Cluster);
 }
 
@@ -181,10 +181,10 @@ fn a_password_is_hidden_and_sent_once() {
     let prompt = Prompt::Password {
         user: "ops".to_owned(),
         host: "n1".to_owned(),
-        hop: false,
-        again: false,
+        is_jump_host: false,
+        is_retry: false,
     };
-    update(&mut model, Msg::Asked { id: 7, ask: prompt });
+    update(&mut model, Msg::Prompt { id: 7, prompt });
     for ch in "q?s3cret".chars() {
         assert!(press(&mut model, KeyCode::Char(ch)).is_empty());
     }
@@ -208,10 +208,10 @@ fn enter_alone_does_not_accept_an_unknown_host_key() {
         fingerprint: "SHA256:x".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 1, ask: prompt.clone() });
+    update(&mut model, Msg::Prompt { id: 1, prompt: prompt.clone() });
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 1, reply: Reply::No }]));
-    update(&mut model, Msg::Asked { id: 2, ask: prompt });
+    update(&mut model, Msg::Prompt { id: 2, prompt });
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 2, reply: Reply::Yes }]));
@@ -236,14 +236,14 @@ fn a_pasted_fingerprint_is_compared_as_a_whole() {
         fingerprint: "SHA256:abc".to_owned(),
         replaces: None,
     };
-    update(&mut model, Msg::Asked { id: 1, ask: prompt });
+    update(&mut model, Msg::Prompt { id: 1, prompt });
     for (text, index) in [
         ("256 SHA256:abc root@n1 (ED25519)\n", 1),
         ("256 SHA256:abcd root@n1 (ED25519)\n", 0),
         ("256 SHA256:ab root@n1 (ED25519)\n", 0),
     ] {
         update(&mut model, Msg::Paste(text.to_owned()));
-        assert_eq!(model.dialogs.front().map(Dialog::at), Some(index), "{text}");
+        assert_eq!(model.dialogs.front().map(Dialog::selected), Some(index), "{text}");
     }
 }
 
@@ -251,19 +251,19 @@ fn a_pasted_fingerprint_is_compared_as_a_whole() {
 fn closing_a_shell_returns_to_where_it_was_opened() {
     let mut model = running();
     assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "no shell without the capability");
-    model.can.by_hand = true;
+    model.capabilities.shell = true;
     event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
     let effects = press(&mut model, KeyCode::Char('s'));
-    assert!(matches!(effects.as_slice(), [Effect::TakeOver { .. }]));
+    assert!(matches!(effects.as_slice(), [Effect::OpenShell { .. }]));
     let typed = ctrl_c(&mut model);
-    assert!(matches!(typed.as_slice(), [Effect::Type(bytes)] if bytes == b"\x03"));
+    assert!(matches!(typed.as_slice(), [Effect::ShellInput(bytes)] if bytes == b"\x03"));
     press(&mut model, KeyCode::F(2));
     let effects = press(&mut model, KeyCode::Esc);
-    assert!(matches!(effects.as_slice(), [Effect::LetGo]));
+    assert!(matches!(effects.as_slice(), [Effect::CloseShell]));
     assert_eq!(model.page, PageId::Cluster);
 
     let mut model = running();
-    model.can.by_hand = true;
+    model.capabilities.shell = true;
     press(&mut model, KeyCode::Char('s'));
     event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Well });
     assert_eq!(model.page, PageId::ByHand, "the shell stays while it is typed into");
@@ -277,7 +277,7 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
 #[test]
 fn a_shell_for_a_failed_step_has_a_checklist() {
     let mut model = running();
-    model.can.by_hand = true;
+    model.capabilities.shell = true;
     let (node, step): (MemberName, _) = ("n1".parse().unwrap(), Step::Install);
     let task = TaskPlan {
         id: TaskId::new(step, "packages"),
@@ -297,7 +297,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     }
     assert_eq!(model.page, PageId::Cluster);
     let effects = press(&mut model, KeyCode::Char('s'));
-    let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { nodes, step: Step::Install })] =
+    let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { nodes, step: Step::Install })] =
         effects.as_slice()
     else {
         panic!("expected OpenShell and Watch");
@@ -308,11 +308,11 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     press(&mut model, KeyCode::F(2));
     for _ in 0..2 {
         let effects = press(&mut model, KeyCode::Char('h'));
-        assert!(matches!(effects.as_slice(), [Effect::Order(Order::Hinted { .. })]));
+        assert!(matches!(effects.as_slice(), [Effect::Send(RunCommand::RecordHint { .. })]));
     }
     assert!(press(&mut model, KeyCode::Char('h')).is_empty(), "it is tried again, not done twice");
     let effects = press(&mut model, KeyCode::Enter);
-    assert!(matches!(effects.as_slice(), [Effect::LetGo, Effect::Order(Order::Unwatch)]));
+    assert!(matches!(effects.as_slice(), [Effect::CloseShell, Effect::Send(RunCommand::Unwatch)]));
     assert_eq!(model.page, PageId::Cluster);
 }
 
@@ -320,14 +320,14 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
 #[test]
 fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     let mut model = running();
-    model.can.by_hand = true;
+    model.capabilities.shell = true;
     press(&mut model, KeyCode::Char('g'));
     assert_eq!((model.page, model.run_until), (PageId::Guided, None));
-    assert!(!model.has(Command::Pause));
+    assert!(!model.accepts(Command::Pause));
     assert!(press(&mut model, KeyCode::Char('p')).is_empty());
     assert!(status_line::status_line(&model).contains("pauses after each step anyway"));
     let effects = press(&mut model, KeyCode::Char('s'));
-    let [Effect::TakeOver { .. }, Effect::Order(Order::Watch { step, .. }), ..] =
+    let [Effect::OpenShell { .. }, Effect::Send(RunCommand::Watch { step, .. }), ..] =
         effects.as_slice()
     else {
         panic!("expected OpenShell and Watch");
@@ -353,7 +353,8 @@ fn u_undoes_a_step_after_confirmation() {
     press(&mut model, KeyCode::Char('u'));
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);
-    let [Effect::Order(Order::Undo { node, step: Step::Certificates })] = effects.as_slice() else {
+    let [Effect::Send(RunCommand::Undo { node, step: Step::Certificates })] = effects.as_slice()
+    else {
         panic!("an undo");
     };
     assert_eq!(node.as_str(), "n2");
@@ -389,8 +390,10 @@ fn every_hint_has_a_key_on_every_page() {
 fn a_check_with_findings_offers_the_repair() {
     let log = include_str!("../../../tests/logs/v1-check.ndjson");
     let checked = |outcome| {
-        let mut model =
-            Model::from(Context { can: Capabilities::of(Intent::Check), ..Context::default() });
+        let mut model = Model::from(Context {
+            capabilities: Capabilities::for_intent(Intent::Check),
+            ..Context::default()
+        });
         for line in log.lines() {
             let stamped: Stamped = serde_json::from_str(line).unwrap();
             event(&mut model, stamped.ms, stamped.event);

@@ -2,17 +2,17 @@
 
 use ratatui::buffer::Buffer;
 
-pub(crate) fn make(buf: &mut Buffer) {
+pub(crate) fn convert(buf: &mut Buffer) {
     for cell in &mut buf.content {
         if !cell.symbol().is_ascii() {
-            let symbol = stand_in(cell.symbol());
+            let symbol = fallback(cell.symbol());
             cell.set_symbol(symbol);
         }
     }
 }
 
 #[expect(clippy::match_same_arms, reason = "a lookup table with one symbol per row")]
-fn stand_in(symbol: &str) -> &'static str {
+fn fallback(symbol: &str) -> &'static str {
     match symbol {
         "✓" => "+",
         "✗" => "x",

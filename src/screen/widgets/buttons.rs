@@ -7,7 +7,7 @@ use super::{row_writer::RowWriter, text, theme::Theme};
 /// Back and Continue, at the same place on each page.
 pub(crate) fn buttons(writer: &mut RowWriter<'_>, theme: &Theme, selected: bool, label: String) {
     let (pointer, style) = theme.pointer(selected);
-    writer.down_to(1);
+    writer.skip_to_last(1);
     writer.put(46, "Back");
     writer.put(52, Line::from(vec![pointer, Span::styled(label, style)]));
 }

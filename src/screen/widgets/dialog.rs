@@ -11,8 +11,8 @@ use super::{field, header::cells, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     cluster::MemberName,
     event::Remedy,
-    screen::{About, Dialog, Model},
-    ssh::prompt::{PresentedHostKey, Prompt, Standing},
+    screen::{Dialog, DialogKind, Model},
+    ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt},
 };
 
 /// The largest size, in columns and rows.
@@ -32,7 +32,7 @@ pub(crate) fn draw(
     let width = MAX_SIZE.0.min(body.width);
     let available = usize::from(width.saturating_sub(4));
     let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
-    let answers = if dialog.typing() { 1 } else { dialog.choices().len() };
+    let answers = if dialog.takes_text() { 1 } else { dialog.choices().len() };
     let height = cells(lines.len() + answers + 3).min(MAX_SIZE.1).min(body.height);
     let area = Rect {
         x: body.x + (body.width - width) / 2,
@@ -48,26 +48,31 @@ pub(crate) fn draw(
     for line in lines {
         writer.line(format!(" {line}"));
     }
-    writer.down_to(cells(answers));
-    if let Dialog::Ask(pending) = dialog
-        && dialog.typing()
+    writer.skip_to_last(cells(answers));
+    if let Dialog::Prompt(pending) = dialog
+        && dialog.takes_text()
     {
-        return Some(typed(&field::seen(pending), pending.typed.0.cursor(), inner, &mut writer));
+        return Some(draw_input(
+            &field::masked_input(pending),
+            pending.input.0.cursor(),
+            inner,
+            &mut writer,
+        ));
     }
-    if let Dialog::Type { typed: line, .. } = dialog {
-        return Some(typed(line.0.value(), line.0.cursor(), inner, &mut writer));
+    if let Dialog::Input { input: line, .. } = dialog {
+        return Some(draw_input(line.0.value(), line.0.cursor(), inner, &mut writer));
     }
     for (index, choice) in dialog.choices().iter().enumerate() {
-        let (pointer, style) = theme.pointer(index == dialog.at());
+        let (pointer, style) = theme.pointer(index == dialog.selected());
         writer.line(Line::from(vec![pointer, Span::styled(choice.title(), style)]));
     }
     None
 }
 
 /// Writes the line being typed; returns the cursor's position.
-fn typed(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
+fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> Position {
     let available = usize::from(inner.width).saturating_sub(4);
-    let [before, under, after] = field::around(line, cursor, available);
+    let [before, under, after] = field::split_at_cursor(line, cursor, available);
     let column = cells(3 + text::width(&before));
     writer.line(format!(" > {before}{under}{after}"));
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))
@@ -75,7 +80,7 @@ fn typed(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>) -> 
 
 fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
     match dialog {
-        Dialog::Choose { about: About::Go, .. } => (
+        Dialog::Choose { kind: DialogKind::StartRun, .. } => (
             "Change these machines now?",
             vec![
                 "These are your own machines. Nothing is deleted. Anything in the way is renamed, with \
@@ -89,7 +94,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 .to_owned(),
             ],
         ),
-        Dialog::Choose { about: About::Undo { node, step }, .. } => (
+        Dialog::Choose { kind: DialogKind::Undo { node, step }, .. } => (
             "Undo this step?",
             vec![
                 format!(
@@ -100,7 +105,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 "Files are renamed, never deleted. The other nodes are not touched.".to_owned(),
             ],
         ),
-        Dialog::Choose { about: About::Stop, .. } => (
+        Dialog::Choose { kind: DialogKind::Stop, .. } => (
             "Stop?",
             vec![
                 "\"Stop after this change\" is always safe: nothing is left half done, and \
@@ -111,7 +116,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                     .to_owned(),
             ],
         ),
-        Dialog::Choose { about: About::Install { packages }, .. } => (
+        Dialog::Choose { kind: DialogKind::Install { packages }, .. } => (
             "Build practice machines?",
             ["The machines run on this computer, in a network of their own. \
                  `quorate practice delete` removes everything."
@@ -123,24 +128,24 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             }))
             .collect(),
         ),
-        Dialog::Choose { about: About::Compare(presented), .. } => compare(model, presented),
-        Dialog::Choose { about: About::Aside { file }, .. } => (
+        Dialog::Choose { kind: DialogKind::HostKey(presented), .. } => host_key_text(model, presented),
+        Dialog::Choose { kind: DialogKind::MoveAside { file }, .. } => (
             "There is already a cluster file",
             vec![
                 format!("{file} differs from your answers."),
                 "It is never overwritten. You can keep it, or rename it with the date added.".to_owned(),
             ],
         ),
-        Dialog::Choose { about: About::Break { .. }, .. } => (
+        Dialog::Choose { kind: DialogKind::InjectFault { .. }, .. } => (
             "Break something",
             vec!["Then find out what is wrong, and repair it.".to_owned()],
         ),
-        Dialog::Choose { about: About::Remedy { node, remedy }, .. } => file(node, remedy),
-        Dialog::Choose { about: About::Mark, .. } | Dialog::Type { about: About::Mark, .. } => (
+        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => file(node, remedy),
+        Dialog::Choose { kind: DialogKind::Bookmark, .. } | Dialog::Input { kind: DialogKind::Bookmark, .. } => (
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
         ),
-        Dialog::Type { about: About::TakeBack, name, .. } => (
+        Dialog::Input { kind: DialogKind::UndoAll, name, .. } => (
             "Undo everything?",
             vec![
                 "This stops etcd on all machines, and renames its data, settings and certificates. \
@@ -149,9 +154,9 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { about: About::BeyondQuorum { .. } | About::TakeBack, .. }
-        | Dialog::Type { .. } => beyond(dialog),
-        Dialog::Ask(question) => asked(model, &question.ask),
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll, .. }
+        | Dialog::Input { .. } => lose_quorum_text(dialog),
+        Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }
 }
 
@@ -178,13 +183,13 @@ fn file(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
 }
 
 /// A new key to compare, or both keys if it has changed.
-fn compare(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<String>) {
+fn host_key_text(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<String>) {
     let (host, fingerprint) = (&presented.host, &presented.fingerprint);
-    match &presented.standing {
-        Standing::Changed { at: location, known } => (
+    match &presented.status {
+        HostKeyStatus::Changed { location, known } => (
             "The host key has changed",
             vec![
-                format!("{host} had the key {known} ({}). Now it shows", model.place(location)),
+                format!("{host} had the key {known} ({}). Now it shows", model.describe_location(location)),
                 fingerprint.clone(),
                 "The machine was reinstalled, or someone is intercepting the connection. If you know \
                  why, remove the old key:"
@@ -192,11 +197,11 @@ fn compare(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<St
                 format!("ssh-keygen -R '{host}' -f {}", model.path(&location.file)),
             ],
         ),
-        Standing::Revoked(location) => (
+        HostKeyStatus::Revoked(location) => (
             "This key was revoked",
-            vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.place(location))],
+            vec![format!("{host} shows {fingerprint}, which is revoked in {}.", model.describe_location(location))],
         ),
-        Standing::New | Standing::Known(_) => {
+        HostKeyStatus::New | HostKeyStatus::Known(_) => {
             let key = model.access.keys.get(host);
             let prompt = Prompt::HostKey {
                 host: host.clone(),
@@ -205,14 +210,14 @@ fn compare(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<St
                 fingerprint: fingerprint.clone(),
                 replaces: key.and_then(|key| key.replaces.clone()),
             };
-            asked(model, &prompt)
+            prompt_text(model, &prompt)
         }
     }
 }
 
-fn beyond(dialog: &Dialog) -> (&'static str, Vec<String>) {
+fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
     let name = match dialog {
-        Dialog::Type { name, .. } => name.as_str(),
+        Dialog::Input { name, .. } => name.as_str(),
         _ => "",
     };
     (
@@ -226,7 +231,7 @@ fn beyond(dialog: &Dialog) -> (&'static str, Vec<String>) {
     )
 }
 
-fn asked(model: &Model, ask: &Prompt) -> (&'static str, Vec<String>) {
+fn prompt_text(model: &Model, ask: &Prompt) -> (&'static str, Vec<String>) {
     let again = |again: &bool| if *again { "That did not work. " } else { "" };
     match ask {
         Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
@@ -250,16 +255,16 @@ fn asked(model: &Model, ask: &Prompt) -> (&'static str, Vec<String>) {
             });
             ("Is this the machine you mean?", paragraphs)
         }
-        Prompt::Passphrase { file, again: retry } => {
+        Prompt::Passphrase { file, is_retry: retry } => {
             ("Passphrase", vec![format!("{}Passphrase for {}:", again(retry), model.path(file))])
         }
-        Prompt::Password { user, host, again: retry, .. } => {
+        Prompt::Password { user, host, is_retry: retry, .. } => {
             ("Password", vec![format!("{}Password for {user} on {host}:", again(retry))])
         }
-        Prompt::Interactive { host, prompt, again: retry, .. } => {
+        Prompt::Interactive { host, prompt, is_retry: retry, .. } => {
             ("The server asks", vec![format!("{}{host}: {prompt}", again(retry))])
         }
-        Prompt::SudoPassword { user, host, again: retry } => (
+        Prompt::SudoPassword { user, host, is_retry: retry } => (
             "sudo password",
             vec![format!(
                 "{}sudo on {host} needs the password for {user}. It is tried on this machine first.",

@@ -13,14 +13,14 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let name = &node.plan.name;
     writer.rule(&format!("{name} · changes to files"), theme.strong);
-    let mut skip = cx.scrolled;
+    let mut skip = cx.scroll_offset;
     let available = writer.width().saturating_sub(4);
     for file in cx.run.files.iter().filter(|file| &file.node == name) {
-        let title = Span::styled(format!(" {}  {}", file.path, counted(file)), theme.strong);
+        let title = Span::styled(format!(" {}  {}", file.path, summarize(file)), theme.strong);
         prose::line(&mut writer, Line::from(title), &mut skip);
         for line in &file.diff {
-            let style = sign(line, theme);
-            for line in text::broken(line, available) {
+            let style = line_style(line, theme);
+            for line in text::wrap_code(line, available) {
                 let line = Line::from(vec!["   ".into(), Span::styled(line, style)]);
                 prose::line(&mut writer, line, &mut skip);
             }
@@ -39,23 +39,23 @@ pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'
     let Some(file) = settings(cx) else { return };
     let name = &file.node;
     writer.rule(
-        &format!("Change to {} on {name}: {} (↑↓ node)", file.path, counted(file)),
+        &format!("Change to {} on {name}: {} (↑↓ node)", file.path, summarize(file)),
         theme.strong,
     );
     let half = writer.width() / 2;
     let rows = file.diff.len().div_ceil(2);
     for row in 0..rows {
         let cell = |index: usize| file.diff.get(index).map(String::as_str).unwrap_or_default();
-        let mut line = signed(cell(row), half.saturating_sub(3), theme);
+        let mut line = styled_line(cell(row), half.saturating_sub(3), theme);
         let pad = half.saturating_sub(line.width());
         line.push_span(" ".repeat(pad));
-        line.extend(signed(cell(row + rows), half.saturating_sub(3), theme).spans);
+        line.extend(styled_line(cell(row + rows), half.saturating_sub(3), theme).spans);
         writer.line(line);
     }
 }
 
 /// `17 lines added, none removed`.
-pub(crate) fn counted(file: &FileChange) -> String {
+pub(crate) fn summarize(file: &FileChange) -> String {
     let count_or_none =
         |count: usize| if count == 0 { "none".to_owned() } else { count.to_string() };
     match file.counts() {
@@ -68,11 +68,11 @@ pub(crate) fn counted(file: &FileChange) -> String {
     }
 }
 
-fn signed(line: &str, available: usize, theme: &Theme) -> Line<'static> {
-    Line::from(vec![" ".into(), Span::styled(text::fit(line, available), sign(line, theme))])
+fn styled_line(line: &str, available: usize, theme: &Theme) -> Line<'static> {
+    Line::from(vec![" ".into(), Span::styled(text::fit(line, available), line_style(line, theme))])
 }
 
-fn sign(line: &str, theme: &Theme) -> Style {
+fn line_style(line: &str, theme: &Theme) -> Style {
     match line.chars().next() {
         Some('+') => theme.good,
         Some('-') => theme.bad,

@@ -23,11 +23,11 @@ pub fn lines(model: &Model) -> Vec<String> {
             format!("  To run it     quorate up {name} --plan {plan}"),
         ];
     }
-    if !model.ended_well() {
-        return stopped(model, name, started.intent);
+    if !model.succeeded() {
+        return failure_summary(model, name, started.intent);
     }
     let total = model.run.nodes.len();
-    let time = model.judged_at().map(|time| format!(" at {time}")).unwrap_or_default();
+    let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
     let duration = text::duration(model.run.ms);
     let mut lines = member_table::lines(&model.run);
     // Below the table, because its lines wrap at 80 columns and fill the window.
@@ -35,20 +35,22 @@ pub fn lines(model: &Model) -> Vec<String> {
         Proof::Healthy => {
             format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
         }
-        Proof::Agrees => {
+        Proof::Consistent => {
             format!("{name} is up: {total} of {total} members agree{time}. Done in {duration}.")
         }
-        Proof::Nothing => {
+        Proof::Unverified => {
             format!("{name} needs attention: not every member could be checked{time}.")
         }
     });
-    lines.extend(live::ill(model).map(|status| format!("Since then: {}", status.says())));
+    lines.extend(
+        live::if_unhealthy(model).map(|status| format!("Since then: {}", status.headline())),
+    );
     let first = model.run.nodes.first().map(|n| n.plan.name.to_string()).unwrap_or_default();
-    let cluster_arg = model.called();
+    let cluster_arg = model.cluster_arg();
     lines.push(format!("  Open a shell  quorate shell {first} {cluster_arg}"));
     lines.push(format!("  Check again   quorate check {cluster_arg}"));
-    if model.setting == RunMode::Practice {
-        let dir = model.elsewhere.as_ref().map(|dir| format!(" --dir {}", dir.display()));
+    if model.mode == RunMode::Practice {
+        let dir = model.practice_dir.as_ref().map(|dir| format!(" --dir {}", dir.display()));
         let dir = dir.unwrap_or_default();
         lines.push(format!("The {} practice machines are still running.", number(total)));
         lines.push(format!("  Shut down     quorate practice stop{dir}"));
@@ -57,19 +59,19 @@ pub fn lines(model: &Model) -> Vec<String> {
     lines
 }
 
-fn stopped(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
+fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
     let duration = text::duration(model.run.ms);
     let run_kind = match intent {
         Intent::Reset => "Reset",
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };
-    let message = model.pages.cluster.trouble.fault(model).map(|fault| fault.says);
+    let message = model.pages.cluster.failure.fault(model).map(|fault| fault.message);
     let message = message.unwrap_or_else(|| faults::headline(model).to_owned());
     let subcommand = if intent == Intent::Reset { "reset" } else { "up" };
     vec![
         format!("{run_kind} of {name} ended after {duration}. {message}"),
-        format!("  Changed       {}", faults::changed(model)),
-        format!("  To continue   quorate {subcommand} {}", model.called()),
+        format!("  Changed       {}", faults::describe_changes(model)),
+        format!("  To continue   quorate {subcommand} {}", model.cluster_arg()),
     ]
 }

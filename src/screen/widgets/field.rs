@@ -4,7 +4,7 @@ use ratatui::{style::Style, text::Span};
 
 use super::{text, theme::Theme};
 use crate::{
-    screen::{Asked, input::form::Form},
+    screen::{PendingPrompt, input::form::Form},
     ssh::prompt::Prompt,
 };
 
@@ -13,9 +13,9 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
     let Some(field) = form.fields.get(index) else { return vec![" ".repeat(cells).into()] };
     let available = cells.saturating_sub(1);
     let value = field.input.value();
-    let selected = form.at == index;
+    let selected = form.focus == index;
     if !selected || !form.editing() {
-        let style = if selected { theme.marked } else { Style::new() };
+        let style = if selected { theme.selected } else { Style::new() };
         // Paths differ at their ends.
         let shown =
             if field.path { text::fit_end(value, available) } else { text::fit(value, available) };
@@ -24,18 +24,18 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
         let pad = " ".repeat(cells.saturating_sub(text::width(&shown)));
         return vec![Span::styled(shown, style), pad.into()];
     }
-    edited(value, field.input.cursor(), cells, [Style::new(), theme.marked])
+    editing_spans(value, field.input.cursor(), cells, [Style::new(), theme.selected])
 }
 
 /// Text being typed, in exactly that many cells, with at least one of them blank. The second style
 /// is the cursor's.
-pub(crate) fn edited(
+pub(crate) fn editing_spans(
     text: &str,
     cursor: usize,
     cells: usize,
     [plain, under_cursor]: [Style; 2],
 ) -> Vec<Span<'static>> {
-    let [before, under, after] = around(text, cursor, cells.saturating_sub(1));
+    let [before, under, after] = split_at_cursor(text, cursor, cells.saturating_sub(1));
     let used: usize = [&before, &under, &after].into_iter().map(|part| text::width(part)).sum();
     vec![
         Span::styled(before, plain),
@@ -46,7 +46,7 @@ pub(crate) fn edited(
 }
 
 /// What fits into that many cells of the text before, under and after the cursor.
-pub(crate) fn around(text: &str, cursor: usize, cells: usize) -> [String; 3] {
+pub(crate) fn split_at_cursor(text: &str, cursor: usize, cells: usize) -> [String; 3] {
     let mut chars = text.chars();
     let before: String = chars.by_ref().take(cursor).collect();
     let under = chars.next().map_or_else(|| " ".to_owned(), String::from);
@@ -57,9 +57,9 @@ pub(crate) fn around(text: &str, cursor: usize, cells: usize) -> [String; 3] {
 }
 
 /// An answer as it is shown: dots, unless the server allows an echo.
-pub(crate) fn seen(pending: &Asked) -> String {
-    let typed = pending.typed.0.value();
-    match pending.ask {
+pub(crate) fn masked_input(pending: &PendingPrompt) -> String {
+    let typed = pending.input.0.value();
+    match pending.prompt {
         Prompt::Interactive { echo: true, .. } => typed.to_owned(),
         _ => "•".repeat(typed.chars().count()),
     }
@@ -80,9 +80,9 @@ mod tests {
             (3, 1, ["", "d", ""]),
             (99, 0, ["", " ", ""]),
         ] {
-            assert_eq!(around("abcdefgh", cursor, cells), parts, "{cursor} {cells}");
+            assert_eq!(split_at_cursor("abcdefgh", cursor, cells), parts, "{cursor} {cells}");
         }
         // Wide characters take two cells each.
-        assert_eq!(around("界界界", 3, 4), ["…界", " ", ""]);
+        assert_eq!(split_at_cursor("界界界", 3, 4), ["…界", " ", ""]);
     }
 }

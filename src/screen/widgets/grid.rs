@@ -10,7 +10,7 @@ use crate::{
         observation::NodeSeen,
         state::{Link, NodeState},
     },
-    screen::{Context, pages::guided::begun},
+    screen::{Context, pages::guided::manual_watch},
 };
 
 /// The width of the names at 80 columns, in cells.
@@ -30,7 +30,7 @@ pub(crate) fn rows(cx: &Context) -> usize {
 /// then the titles, then the nodes furthest from the selected one.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_rows: usize) {
     let nodes = &cx.run.nodes;
-    let columns = Columns::of(cx, writer.width());
+    let columns = Columns::new(cx, writer.width());
     if max_rows > nodes.len() {
         for (step, column, _) in columns.steps() {
             writer.put(cells(column), title(step));
@@ -68,11 +68,11 @@ struct Columns {
     /// The width of the names.
     name: usize,
     steps: Vec<Step>,
-    each: usize,
+    step_width: usize,
 }
 
 impl Columns {
-    fn of(cx: &Context, width: usize) -> Self {
+    fn new(cx: &Context, width: usize) -> Self {
         let names = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str()));
         let widest = NAME_WIDTH + width.saturating_sub(80);
         let name = (names.max().unwrap_or_default() + 2).clamp(NAME_WIDTH, widest);
@@ -87,14 +87,18 @@ impl Columns {
         let steps: Vec<_> = members.chain(steps).collect();
         let available = width.saturating_sub(3 + name + MIN_LAST_WIDTH);
         let step_width = (available / steps.len().saturating_sub(1).max(1)).min(MAX_STEP_WIDTH);
-        Self { name, steps, each: step_width }
+        Self { name, steps, step_width }
     }
 
     /// Each step with its column and width; the last one takes the rest.
     fn steps(&self) -> impl Iterator<Item = (Step, usize, Option<usize>)> {
         let last = self.steps.len().saturating_sub(1);
         self.steps.iter().enumerate().map(move |(index, step)| {
-            (*step, 3 + self.name + index * self.each, (index < last).then_some(self.each))
+            (
+                *step,
+                3 + self.name + index * self.step_width,
+                (index < last).then_some(self.step_width),
+            )
         })
     }
 }
@@ -110,7 +114,7 @@ fn row(
     let shown = text::fit(node.plan.name.as_str(), columns.name - 1);
     writer.put(0, Line::from(vec![pointer, Span::styled(shown, style)]));
     if !node.is_past(Step::Preflight) {
-        writer.put(cells(3 + columns.name), found(node, theme));
+        writer.put(cells(3 + columns.name), preflight_status(node, theme));
         writer.blank();
         return;
     }
@@ -133,14 +137,14 @@ fn row(
 }
 
 /// How far preflight is, before anything is changed on the node.
-fn found(node: &NodeState, theme: &Theme) -> Line<'static> {
+fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
     let running = |text: String| Line::from(vec![theme.running(), Span::raw(format!(" {text}"))]);
     match (&node.link, node.outcome(Step::Preflight)) {
         (_, Some(StepOutcome::Failed | StepOutcome::Differs)) => {
-            Line::from(vec![theme.wrong(), " needs attention; nothing was changed".into()])
+            Line::from(vec![theme.error(), " needs attention; nothing was changed".into()])
         }
         (Link::Lost(reason), _) => {
-            Line::from(vec![theme.wrong(), Span::raw(format!(" cannot be reached: {reason}"))])
+            Line::from(vec![theme.error(), Span::raw(format!(" cannot be reached: {reason}"))])
         }
         (Link::Idle, _) => Line::raw("·"),
         (Link::Connecting, _) => running(format!("connecting to {}", node.plan.address)),
@@ -170,7 +174,7 @@ fn cell(
             let text = detail(node, step, *took_ms);
             Line::from(vec![theme.ok(), Span::raw(text::fit(&text, available.saturating_sub(1)))])
         }
-        StepOutcome::Failed => Line::from(vec![theme.wrong(), " failed".into()]),
+        StepOutcome::Failed => Line::from(vec![theme.error(), " failed".into()]),
         StepOutcome::Differs => Line::from(vec![theme.warning(), " differs".into()]),
         StepOutcome::Stopped => Line::from(vec![theme.warning(), " stopped".into()]),
     }
@@ -218,9 +222,9 @@ fn running(
     }
     if let Link::Lost(reason) = &node.link {
         let text = text::fit(&format!(" connection lost: {reason}"), available.saturating_sub(1));
-        return Line::from(vec![theme.wrong(), Span::raw(text)]);
+        return Line::from(vec![theme.error(), Span::raw(text)]);
     }
-    if begun(node, step).is_some() {
+    if manual_watch(node, step).is_some() {
         return Line::raw("· in progress");
     }
     if let Some((percent, _)) = node.progress.as_ref().filter(|_| has_bar(node)) {

@@ -19,31 +19,31 @@ use crate::{
 };
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let right = standing(model, theme);
+    let right = run_summary(model, theme);
     let right_width = right.width();
     // The last column stays blank, as in the last two rows.
-    let column = usize::from(parts.head.width).saturating_sub(right_width + 1);
-    let mut writer = RowWriter::new(parts.head, buf);
+    let column = usize::from(parts.header.width).saturating_sub(right_width + 1);
+    let mut writer = RowWriter::new(parts.header, buf);
     writer.put(0, text::fit(&name(model), column.saturating_sub(1)));
     writer.put(cells(column), right);
 
     let width = usize::from(parts.body.width);
-    let mut writer = RowWriter::new(parts.way, buf);
-    writer.put(0, "─".repeat(usize::from(parts.way.width)));
+    let mut writer = RowWriter::new(parts.breadcrumbs, buf);
+    writer.put(0, "─".repeat(usize::from(parts.breadcrumbs.width)));
     match checked_at(model) {
         Some(time) => {
             let checked = format!(" checked {time} ");
             writer.put(cells(width.saturating_sub(checked.len() + 2)), checked);
         }
-        None => writer.put(0, stations(model, theme, width)),
+        None => writer.put(0, breadcrumbs(model, theme, width)),
     }
     RowWriter::new(parts.rule, buf).put(0, "─".repeat(usize::from(parts.rule.width)));
-    if let Some(area) = parts.side {
+    if let Some(area) = parts.sidebar {
         let column = area.x - 1;
         let reaches_bottom = parts.bottom_pane.is_none();
         let title = text::fit(&title(model), usize::from(area.width).saturating_sub(4));
         let title = Line::from(vec!["┬─ ".into(), Span::styled(title, theme.strong), " ".into()]);
-        RowWriter::new(parts.way, buf).put(column, title);
+        RowWriter::new(parts.breadcrumbs, buf).put(column, title);
         for y in area.top()..area.bottom() {
             buf.set_string(column, y, "│", Style::new());
         }
@@ -51,7 +51,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
             RowWriter::new(parts.rule, buf).put(column, "┴");
         }
     }
-    if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.follows) {
+    if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.following) {
         replay::bar(replay, theme, parts.rule, buf);
     }
 }
@@ -75,12 +75,12 @@ fn name(model: &Model) -> String {
 }
 
 /// Whose machines these are, the state, and the elapsed time.
-fn standing(model: &Model, theme: &Theme) -> Line<'static> {
+fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
     let started = model.run.started.is_some() || model.page == PageId::Run;
     if !started && matches!(model.page, PageId::Welcome | PageId::Building) {
         return Line::raw("no changes yet");
     }
-    let mut mode = match &model.setting {
+    let mut mode = match &model.mode {
         RunMode::Live => Span::styled("LIVE", theme.strong.add_modifier(Modifier::REVERSED)),
         RunMode::Practice => Span::styled("PRACTICE", theme.strong),
         RunMode::Replay(day) => Span::raw(format!("REPLAY of {day}")),
@@ -88,10 +88,10 @@ fn standing(model: &Model, theme: &Theme) -> Line<'static> {
     if !started {
         return Line::from(vec![mode, " · no changes yet".into()]);
     }
-    let health = is_about_cluster(model).then(|| cluster::standing(model)).flatten();
+    let health = is_about_cluster(model).then(|| cluster::health_label(model)).flatten();
     if let Some(replay) = &model.replay {
-        if !replay.follows {
-            let position = format!(" · {}", replay::where_it_is(replay));
+        if !replay.following {
+            let position = format!(" · {}", replay::position_label(replay));
             return Line::from(vec![mode, position.into()]);
         }
         mode = Span::styled("READ-ONLY", theme.strong);
@@ -99,7 +99,7 @@ fn standing(model: &Model, theme: &Theme) -> Line<'static> {
     if let Some(state) = health {
         return Line::from(vec![mode, format!(" · {state}").into()]);
     }
-    let elapsed = text::right(&text::elapsed(model.run_ms()), 5);
+    let elapsed = text::align_right(&text::elapsed(model.run_ms()), 5);
     Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state(model)))])
 }
 
@@ -111,8 +111,9 @@ fn state(model: &Model) -> String {
         Some(0) => return "drill".to_owned(),
         Some(count) => return format!("{count} stopped by you"),
     }
-    if model.ended_well() {
-        return if proof(run) == Proof::Nothing { "needs attention" } else { "healthy" }.to_owned();
+    if model.succeeded() {
+        return if proof(run) == Proof::Unverified { "needs attention" } else { "healthy" }
+            .to_owned();
     }
     // After a check of an existing cluster, its health is what matters.
     let is_check = run.started.as_ref().is_some_and(|s| s.intent == Intent::Check);
@@ -141,13 +142,13 @@ fn is_about_cluster(model: &Model) -> bool {
 }
 
 /// The steps with all their names if they fit, otherwise only with the current one's.
-fn stations(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
-    let steps = model.stations();
+fn breadcrumbs(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
+    let steps = model.breadcrumbs();
     let full = line(&steps, theme, |_| true);
     if full.width() < width {
         return full;
     }
-    line(&steps, theme, |status| matches!(status, StepStatus::Here | StepStatus::Wrong))
+    line(&steps, theme, |status| matches!(status, StepStatus::Current | StepStatus::Failed))
 }
 
 fn line(
@@ -163,7 +164,7 @@ fn line(
         if shows_name(*status) {
             line.push_span(Span::styled(
                 *name,
-                if *status == StepStatus::Here { theme.strong } else { Style::new() },
+                if *status == StepStatus::Current { theme.strong } else { Style::new() },
             ));
             line.push_span(" ");
         }

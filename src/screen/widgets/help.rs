@@ -17,10 +17,10 @@ const DESCRIPTION_COLUMN: usize = 13;
 /// Lists the keys of the page below, which work once the help is closed.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let keys = keys(model, theme);
-    let lines = keys.into_iter().chain(words(theme, writer.width())).skip(model.scrolled);
+    let lines = keys.into_iter().chain(glossary(theme, writer.width())).skip(model.scroll_offset);
     let lines: Vec<_> = lines.collect();
     // Leave room for the symbols and a blank line.
-    let rows = writer.left().saturating_sub(3);
+    let rows = writer.rows_left().saturating_sub(3);
     let truncated = lines.len() > rows;
     for line in lines.into_iter().take(rows.saturating_sub(usize::from(truncated))) {
         writer.line(line);
@@ -28,27 +28,28 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     if truncated {
         writer.line(" … PgDn: more keys and a glossary");
     }
-    writer.down_to(2);
+    writer.skip_to_last(2);
     writer.line(Line::from(vec![
         " ".into(),
         theme.ok(),
         " done  ".into(),
-        theme.wrong(),
+        theme.error(),
         " failed  ".into(),
         theme.warning(),
         " warning  ".into(),
         theme.running(),
         " running  · to do  ".into(),
-        Span::styled("▸", theme.marked),
+        Span::styled("▸", theme.selected),
         " selected  ● up  ○ down".into(),
     ]));
 }
 
 fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
-    let key_hints = key_hints::below(model);
+    let key_hints = key_hints::below_overlay(model);
     let keys = KEYS.iter().filter_map(|key| {
         let offer = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
-        let word = if offer.word.is_empty() { key.means.into() } else { offer.word.clone() };
+        let word =
+            if offer.label.is_empty() { key.description.into() } else { offer.label.clone() };
         let name = Span::styled(text::fill(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
         Some(Line::from(vec!["   ".into(), name, word.into_owned().into()]))
     });
@@ -56,9 +57,9 @@ fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     std::iter::once(title).chain(keys).collect()
 }
 
-fn words(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
+fn glossary(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let title = Line::from(Span::styled(" Glossary", theme.strong));
-    let entries = lesson::words().iter().flat_map(|(word, definition)| {
+    let entries = lesson::glossary().iter().flat_map(|(word, definition)| {
         let lines = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN + 1), "", "");
         let names = std::iter::once(*word).chain(std::iter::repeat(""));
         names.zip(lines).map(|(name, line)| {

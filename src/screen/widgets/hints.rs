@@ -9,10 +9,11 @@ use super::{header::cells, layout::Parts, row_writer::RowWriter, text, theme::Th
 use crate::screen::{KeyHint, Model, input::keymap::Command, key_hints, status_line};
 
 pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
-    let width = usize::from(parts.says.width);
-    RowWriter::new(parts.says, buf).put(1, text::fit(&status_line(model), width.saturating_sub(2)));
+    let width = usize::from(parts.status_line.width);
+    RowWriter::new(parts.status_line, buf)
+        .put(1, text::fit(&status_line(model), width.saturating_sub(2)));
     let key_hints: Vec<_> =
-        key_hints(model).into_iter().filter(|entry| !entry.word.is_empty()).collect();
+        key_hints(model).into_iter().filter(|entry| !entry.label.is_empty()).collect();
     let trailing = [Command::Back, Command::Help, Command::Quit];
     // Always in this order, and at the right end.
     let hint_for =
@@ -43,7 +44,7 @@ fn hints<'o>(key_hints: impl Iterator<Item = &'o KeyHint>, theme: &Theme) -> Lin
             line.push_span("   ");
         }
         line.push_span(Span::styled(hint.keys(), theme.strong));
-        line.push_span(format!(" {}", hint.word));
+        line.push_span(format!(" {}", hint.label));
     }
     line
 }

@@ -20,24 +20,24 @@ const BODY_ROWS: u16 = 19;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Parts {
     /// Row 1: the cluster, whose machines these are, and the state.
-    pub(crate) head: Rect,
+    pub(crate) header: Rect,
     /// Row 2: the steps, and the sidebar's title.
-    pub(crate) way: Rect,
+    pub(crate) breadcrumbs: Rect,
     pub(crate) body: Rect,
 
-    pub(crate) side: Option<Rect>,
+    pub(crate) sidebar: Option<Rect>,
     /// The bottom pane: a log, diff or table.
     pub(crate) bottom_pane: Option<Rect>,
     /// The line above the last two rows.
     pub(crate) rule: Rect,
 
-    pub(crate) says: Rect,
+    pub(crate) status_line: Rect,
     /// What the keys do.
     pub(crate) hints: Rect,
 }
 
 impl Parts {
-    pub(crate) fn of(area: Rect, has_bottom_pane: bool) -> Self {
+    pub(crate) fn new(area: Rect, has_bottom_pane: bool) -> Self {
         let side_width = match area.width {
             MIN_WIDTH_FOR_SIDEBAR.. => (area.width - MIN_PAGE_WIDTH - 1).min(MAX_SIDEBAR_WIDTH),
             _ => 0,
@@ -50,10 +50,10 @@ impl Parts {
         let body_height = inner - bottom_height;
         let last = area.height.saturating_sub(3);
         Self {
-            head: row(0, main),
-            way: row(1, area.width),
+            header: row(0, main),
+            breadcrumbs: row(1, area.width),
             body: Rect { x: area.x, y: area.y + 2, width: main, height: body_height },
-            side: (side_width > 0).then(|| Rect {
+            sidebar: (side_width > 0).then(|| Rect {
                 x: area.x + main + 1,
                 y: area.y + 2,
                 width: side_width,
@@ -66,7 +66,7 @@ impl Parts {
                 height: bottom_height,
             }),
             rule: row(last, area.width),
-            says: row(last + 1, main),
+            status_line: row(last + 1, main),
             hints: row(last + 2, main),
         }
     }
@@ -76,7 +76,7 @@ pub(crate) fn too_small(area: Rect) -> bool {
     area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1
 }
 
-pub(crate) fn too_small_words(area: Rect) -> String {
+pub(crate) fn too_small_message(area: Rect) -> String {
     let (width, height) = MIN_SIZE;
     format!("quorate needs {width}×{height}; this window is {}×{}.", area.width, area.height)
 }
@@ -87,22 +87,22 @@ mod tests {
 
     #[test]
     fn nothing_moves_when_the_window_grows() {
-        let small = Parts::of(Rect::new(0, 0, 80, 24), true);
-        let large = Parts::of(Rect::new(0, 0, 120, 40), true);
+        let small = Parts::new(Rect::new(0, 0, 80, 24), true);
+        let large = Parts::new(Rect::new(0, 0, 120, 40), true);
         assert_eq!(small.body, large.body);
-        assert_eq!(small.head, large.head);
-        assert_eq!(large.side, Some(Rect::new(81, 2, 39, 19)));
+        assert_eq!(small.header, large.header);
+        assert_eq!(large.sidebar, Some(Rect::new(81, 2, 39, 19)));
         assert_eq!(large.bottom_pane, Some(Rect::new(0, 21, 120, 16)));
-        assert_eq!((large.rule.y, large.says.y, large.hints.y), (37, 38, 39));
-        assert_eq!((small.rule.y, small.says.y, small.hints.y), (21, 22, 23));
+        assert_eq!((large.rule.y, large.status_line.y, large.hints.y), (37, 38, 39));
+        assert_eq!((small.rule.y, small.status_line.y, small.hints.y), (21, 22, 23));
     }
 
     #[test]
     fn the_sidebar_grows_to_its_maximum_and_then_the_page_grows() {
-        let parts = |width| Parts::of(Rect::new(0, 0, width, 24), true);
-        assert_eq!((parts(107).body.width, parts(107).side), (107, None));
-        assert_eq!(parts(108).side.map(|s| s.width), Some(27));
-        assert_eq!(parts(200).side.map(|s| s.width), Some(60));
+        let parts = |width| Parts::new(Rect::new(0, 0, width, 24), true);
+        assert_eq!((parts(107).body.width, parts(107).sidebar), (107, None));
+        assert_eq!(parts(108).sidebar.map(|s| s.width), Some(27));
+        assert_eq!(parts(200).sidebar.map(|s| s.width), Some(60));
         assert_eq!(parts(200).body.width, 139);
     }
 }

@@ -5,7 +5,7 @@ use crate::screen::{Context, Overlay, live};
 
 /// Below the grid: the selected node's output, or each node's last line if that output is in the
 /// bottom pane.
-pub(crate) fn beside_the_grid(
+pub(crate) fn draw_below_grid(
     cx: &Context,
     theme: &Theme,
     mut writer: RowWriter<'_>,
@@ -42,11 +42,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if log.is_empty() {
         writer.line("   No output yet.");
     }
-    let (available, cells) = (writer.left(), writer.width().saturating_sub(4));
+    let (available, cells) = (writer.rows_left(), writer.width().saturating_sub(4));
     // Long lines are cut below a page, but broken over it.
     let is_overlay = cx.overlay == Some(Overlay::Log);
     let (lines, scrolled): (Vec<_>, _) = if is_overlay {
-        (log.iter().flat_map(|line| text::broken(line, cells)).collect(), cx.scrolled)
+        (log.iter().flat_map(|line| text::wrap_code(line, cells)).collect(), cx.scroll_offset)
     } else {
         let last = log.len().saturating_sub(available);
         (log.iter().skip(last).map(|line| text::fit(line, cells + 1)).collect(), 0)

@@ -42,7 +42,7 @@ pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
         members.sort_by_key(|member| member.id);
         narrow(&members, learners.then_some(LEARNER), writer.width())
     };
-    for line in lines.into_iter().skip(cx.scrolled) {
+    for line in lines.into_iter().skip(cx.scroll_offset) {
         writer.line(line);
     }
 }
@@ -51,13 +51,17 @@ pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
 const ID_WIDTH: usize = 3 + 18;
 
 /// The last column: its title, and the cell of a member. All are equally wide, or set to the right.
-pub(crate) type Last<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
+pub(crate) type LastColumn<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
 
-const LEARNER: Last<'_> = ("LEARNER", &|member| member.learner.to_string());
+const LEARNER: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
 
 /// The whole table in that many cells. Both URLs of a member usually share one address, which is
 /// shown once. If they do not, or it is too long, every member takes more rows.
-pub(crate) fn narrow(members: &[KnownMember], last: Option<Last<'_>>, width: usize) -> Vec<String> {
+pub(crate) fn narrow(
+    members: &[KnownMember],
+    last: Option<LastColumn<'_>>,
+    width: usize,
+) -> Vec<String> {
     let status =
         |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
     let state = members.iter().map(|m| status(m).len()).max().unwrap_or_default() + 2;
@@ -93,7 +97,7 @@ pub(crate) fn narrow(members: &[KnownMember], last: Option<Last<'_>>, width: usi
             ];
             for (label, text) in more.into_iter().skip(usize::from(!truncated)) {
                 let text = format!("     {label} {text}");
-                lines.extend(text::broken(&text, width.saturating_sub(1)));
+                lines.extend(text::wrap_code(&text, width.saturating_sub(1)));
             }
         }
     }

@@ -40,7 +40,7 @@ pub(crate) fn line(writer: &mut RowWriter<'_>, line: Line<'_>, skip: &mut usize)
 pub(crate) fn lines(block: &Block<'_>, cells: usize) -> Vec<Line<'static>> {
     match block {
         Block::Code(code) => {
-            let lines = code.lines().flat_map(|line| text::broken(&format!("  {line}"), cells));
+            let lines = code.lines().flat_map(|line| text::wrap_code(&format!("  {line}"), cells));
             lines.map(Line::raw).collect()
         }
         Block::Text(text) => wrapped(text, cells),
@@ -106,7 +106,7 @@ mod tests {
     #[test]
     fn every_lesson_can_be_shown_at_any_width() {
         for step in Step::BOOTSTRAP {
-            for block in lesson(step).more {
+            for block in lesson(step).background {
                 for cells in 0..60 {
                     assert!(!lines(&block, cells).is_empty());
                 }

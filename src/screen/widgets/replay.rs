@@ -11,8 +11,8 @@ use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
 use crate::screen::{StepStatus, replay::State};
 
 /// `2:31 of 4:02`.
-pub(crate) fn where_it_is(replay: &State) -> String {
-    format!("{} of {}", text::elapsed(replay.at), text::elapsed(replay.length()))
+pub(crate) fn position_label(replay: &State) -> String {
+    format!("{} of {}", text::elapsed(replay.position_ms), text::elapsed(replay.length()))
 }
 
 /// Draws the progress bar over the line above the last two rows, so that the page stays the same.
@@ -21,15 +21,15 @@ pub(crate) fn bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
         (whole, 0) => format!("{whole}×"),
         (whole, rest) => format!("{whole}.{}×", format!("{rest:02}").trim_end_matches('0')),
     };
-    let state = if replay.plays.is_some() { "playing" } else { "paused" };
-    let text = format!(" {} {state} ", text::right(&speed, 5));
+    let state = if replay.playing_since.is_some() { "playing" } else { "paused" };
+    let text = format!(" {} {state} ", text::align_right(&speed, 5));
     let available = usize::from(area.width).saturating_sub(text::width(&text) + 4);
     let length = replay.length().max(1);
     let cell = |ms: u64| {
         let last = available.saturating_sub(1) as u64;
         usize::try_from(ms.min(length).saturating_mul(last) / length).unwrap_or_default()
     };
-    let current = cell(replay.at);
+    let current = cell(replay.position_ms);
     let chapters: Vec<_> = replay.chapters.iter().map(|(chapter, _)| cell(chapter.ms)).collect();
     let symbol = |index: usize| match (index == current, index < current, chapters.contains(&index))
     {
@@ -50,13 +50,14 @@ pub(crate) fn chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>)
     let current = replay.chapter();
     writer.blank();
     // If they do not all fit, show those around the current one.
-    let available = writer.left().saturating_sub(7).max(1);
+    let available = writer.rows_left().saturating_sub(7).max(1);
     let skip = current.unwrap_or_default().saturating_sub(available / 2);
     let skip = skip.min(replay.chapters.len().saturating_sub(available));
     for (index, (chapter, _)) in replay.chapters.iter().enumerate().skip(skip).take(available) {
-        let status = current.map_or(StepStatus::Ahead, |current| StepStatus::at(index, current));
-        let style = if status == StepStatus::Here { theme.strong } else { Style::new() };
-        let time = text::right(&text::elapsed(chapter.ms), 5);
+        let status =
+            current.map_or(StepStatus::Pending, |current| StepStatus::for_index(index, current));
+        let style = if status == StepStatus::Current { theme.strong } else { Style::new() };
+        let time = text::align_right(&text::elapsed(chapter.ms), 5);
         let title = text::fit(&chapter.title, writer.width().saturating_sub(11));
         let title = Span::styled(title, style);
         writer.line(Line::from(vec![
@@ -67,8 +68,8 @@ pub(crate) fn chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>)
         ]));
     }
     writer.blank();
-    if replay.follows {
-        writer.words(" Read-only: the run is in another terminal.");
+    if replay.following {
+        writer.paragraph(" Read-only: the run is in another terminal.");
         return;
     }
     let tip = "Look around: every node, log, command and lesson (w) of this run is here.";

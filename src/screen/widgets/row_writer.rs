@@ -16,12 +16,12 @@ pub(crate) struct RowWriter<'a> {
     buf: &'a mut Buffer,
     row: u16,
     /// Something did not fit.
-    cut: bool,
+    overflowed: bool,
 }
 
 impl<'a> RowWriter<'a> {
     pub(crate) fn new(area: Rect, buf: &'a mut Buffer) -> Self {
-        Self { area: area.intersection(buf.area), buf, row: 0, cut: false }
+        Self { area: area.intersection(buf.area), buf, row: 0, overflowed: false }
     }
 
     /// In columns.
@@ -30,13 +30,13 @@ impl<'a> RowWriter<'a> {
     }
 
     /// How many rows are left.
-    pub(crate) fn left(&self) -> usize {
+    pub(crate) fn rows_left(&self) -> usize {
         usize::from(self.area.height.saturating_sub(self.row))
     }
 
     /// The rows of a list to show, so that the selected one is visible and `below` rows stay free.
     pub(crate) fn visible(&self, rows: usize, selected: usize, below: usize) -> Range<usize> {
-        let available = self.left().saturating_sub(below).max(1);
+        let available = self.rows_left().saturating_sub(below).max(1);
         let first = selected.saturating_sub(available - 1).min(rows.saturating_sub(available));
         first..rows.min(first + available)
     }
@@ -47,14 +47,14 @@ impl<'a> RowWriter<'a> {
     }
 
     /// Moves to `rows` above the end, if that is further down.
-    pub(crate) fn down_to(&mut self, rows: u16) {
+    pub(crate) fn skip_to_last(&mut self, rows: u16) {
         self.row = self.row.max(self.area.height.saturating_sub(rows));
     }
 
     /// Writes a line, cut at the edge of the area.
     pub(crate) fn line<'l>(&mut self, line: impl Into<Line<'l>>) {
         let line = line.into();
-        self.cut |= self.left() == 0 && line.width() > 0;
+        self.overflowed |= self.rows_left() == 0 && line.width() > 0;
         self.put(0, line);
         self.blank();
     }
@@ -83,7 +83,7 @@ impl<'a> RowWriter<'a> {
     }
 
     /// Writes wrapped text.
-    pub(crate) fn words(&mut self, text: &str) {
+    pub(crate) fn paragraph(&mut self, text: &str) {
         self.wrapped("", "", text, Style::new());
     }
 
@@ -91,7 +91,7 @@ impl<'a> RowWriter<'a> {
     pub(crate) fn wrapped(&mut self, first: &str, rest: &str, text: &str, style: Style) {
         for (index, line) in text::wrap(text, self.width(), first, rest).into_iter().enumerate() {
             let lead = if index == 0 { first } else { rest };
-            self.cut |= self.left() == 0;
+            self.overflowed |= self.rows_left() == 0;
             let text = line.get(lead.len()..).unwrap_or_default().to_owned();
             // Skip blank cells: there may already be a symbol.
             if !lead.trim_end().is_empty() {
@@ -103,8 +103,8 @@ impl<'a> RowWriter<'a> {
     }
 
     /// If something did not fit, says in the last row where to find it.
-    pub(crate) fn where_the_rest_is(&mut self, text: &str) {
-        if self.cut {
+    pub(crate) fn overflow_hint(&mut self, text: &str) {
+        if self.overflowed {
             self.row = self.area.height.saturating_sub(1);
             self.line(text::fill(text, self.width()));
         }

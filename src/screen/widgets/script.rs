@@ -9,7 +9,7 @@ use crate::screen::{Model, PageId};
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = model.selected() else { return };
     writer.rule(&format!("{} · commands", node.plan.name), theme.strong);
-    let mut skip = model.scrolled;
+    let mut skip = model.scroll_offset;
     let available = writer.width().saturating_sub(6);
     // When working by hand, the user only wants to copy from the current step.
     let step = model.pages.by_hand.step.filter(|_| model.page == PageId::ByHand);
@@ -20,7 +20,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
             [("check", &task.plan.holds), ("if it fails, run", &task.plan.change)]
         {
             prose::line(&mut writer, Line::raw(format!("   {label}")), &mut skip);
-            for line in script.lines().flat_map(|line| text::broken(line, available)) {
+            for line in script.lines().flat_map(|line| text::wrap_code(line, available)) {
                 prose::line(&mut writer, Line::raw(format!("     {line}")), &mut skip);
             }
         }

@@ -17,7 +17,7 @@ use crate::{
 pub(crate) fn title(model: &Model) -> String {
     match model.lesson().filter(|_| model.overlay == Some(Overlay::Why)) {
         Some(step) => step.title().to_owned(),
-        None => model.front().sidebar_title(model),
+        None => model.current_page().sidebar_title(model),
     }
 }
 
@@ -28,9 +28,9 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>, titl
         writer.line(Span::styled(format!(" {}", title(model)), theme.strong));
         writer.blank();
     }
-    let skip = if is_overlay { model.scrolled } else { 0 };
-    model.front().draw_sidebar(model, theme, &mut writer, skip);
-    writer.where_the_rest_is(if is_overlay { " … PgDn: more" } else { " … w: more" });
+    let skip = if is_overlay { model.scroll_offset } else { 0 };
+    model.current_page().draw_sidebar(model, theme, &mut writer, skip);
+    writer.overflow_hint(if is_overlay { " … PgDn: more" } else { " … w: more" });
 }
 
 /// Writes paragraphs, skipping the first `skip`.
@@ -43,7 +43,7 @@ fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
     if line.is_empty() {
         writer.blank();
     } else if line.starts_with("  ") {
-        for line in text::broken(line, writer.width().saturating_sub(1)) {
+        for line in text::wrap_code(line, writer.width().saturating_sub(1)) {
             writer.line(Line::raw(format!(" {line}")));
         }
     } else {
@@ -64,11 +64,11 @@ pub(crate) fn lesson(
     let lesson = lesson_of(cx.lesson.or(step).unwrap_or(Step::Verify));
     let head = |text: &'static str| Line::from(Span::styled(format!(" {text}"), theme.strong));
     let parts = [
-        ("Why", &lesson.why, all),
+        ("Why", &lesson.purpose, all),
         ("The lab", &lesson.lab, all),
         ("quorate", &lesson.commands, all),
-        ("Because", &lesson.because, all),
-        ("", &lesson.more, true),
+        ("Because", &lesson.rationale, all),
+        ("", &lesson.background, true),
         ("Try it", &lesson.try_it, true),
         ("Question for your report", &lesson.question, true),
     ];

@@ -5,7 +5,7 @@
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
-pub(crate) use crate::event::words::capital;
+pub(crate) use crate::event::words::capitalize;
 
 pub(crate) fn width(text: &str) -> usize {
     text.width()
@@ -58,7 +58,7 @@ pub(crate) fn fill(text: &str, cells: usize) -> String {
 }
 
 /// The text, right-aligned in that many cells.
-pub(crate) fn right(text: &str, cells: usize) -> String {
+pub(crate) fn align_right(text: &str, cells: usize) -> String {
     let text = fit(text, cells);
     " ".repeat(cells.saturating_sub(width(&text))) + &text
 }
@@ -76,14 +76,14 @@ pub(crate) fn wrap(text: &str, cells: usize, first: &str, rest: &str) -> Vec<Str
 
 /// Breaks a line of code or of a log into lines of at most that many cells. The lines that follow
 /// are indented a little further, to show that they belong together.
-pub(crate) fn broken(line: &str, cells: usize) -> Vec<String> {
+pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
     let indent = line.len() - line.trim_start_matches(' ').len();
     let inset = " ".repeat((indent + 2).min(cells / 2));
     let mut lines = Vec::new();
     let mut remaining = line.to_owned();
     while width(&remaining) > cells {
         let min_offset = if lines.is_empty() { indent } else { inset.len() };
-        let Some(offset) = last_end(&remaining, cells, min_offset) else { break };
+        let Some(offset) = break_offset(&remaining, cells, min_offset) else { break };
         let rest = remaining.split_off(offset);
         lines.push(remaining.trim_end().to_owned());
         remaining = format!("{inset}{}", rest.trim_start_matches(' '));
@@ -94,7 +94,7 @@ pub(crate) fn broken(line: &str, cells: usize) -> Vec<String> {
 
 /// Where to break that line, in bytes: after a space or a comma, else after a `=`, else where it is
 /// full.
-fn last_end(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
+fn break_offset(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
     let (mut after_word, mut after_equals, mut any, mut used) = (None, None, None, 0);
     for (offset, grapheme) in line.grapheme_indices(true) {
         let end = offset + grapheme.len();
@@ -210,10 +210,10 @@ mod tests {
             ("a=1.1.1.1,2.2.2.2,3.3.3.3", 18, vec!["a=1.1.1.1,2.2.2.2,", "  3.3.3.3"]),
             ("日本語", 4, vec!["日本", "  語"]),
         ] {
-            assert_eq!(broken(line, cells), expected, "{line:?} in {cells}");
+            assert_eq!(wrap_code(line, cells), expected, "{line:?} in {cells}");
         }
         for cells in 0..20 {
-            let all = broken("  --etcd-servers=https://10.0.0.1:2379,日本語 x", cells).concat();
+            let all = wrap_code("  --etcd-servers=https://10.0.0.1:2379,日本語 x", cells).concat();
             assert_eq!(all.replace(' ', ""), "--etcd-servers=https://10.0.0.1:2379,日本語x");
         }
     }

@@ -12,12 +12,12 @@ pub(crate) struct Theme {
     /// Titles, and the current step.
     pub(crate) strong: Style,
     /// What Enter acts on.
-    pub(crate) marked: Style,
+    pub(crate) selected: Style,
     pub(crate) good: Style,
     /// Running.
     pub(crate) busy: Style,
     /// Warnings.
-    pub(crate) look: Style,
+    pub(crate) warn: Style,
     /// Errors.
     pub(crate) bad: Style,
 }
@@ -29,10 +29,10 @@ impl Theme {
         let fg = |c| if color { Style::new().fg(c) } else { Style::new() };
         Self {
             strong: Style::new().add_modifier(Modifier::BOLD),
-            marked: Style::new().add_modifier(Modifier::REVERSED),
+            selected: Style::new().add_modifier(Modifier::REVERSED),
             good: fg(Color::Green),
             busy: fg(Color::Cyan),
-            look: fg(Color::Yellow),
+            warn: fg(Color::Yellow),
             bad: fg(Color::Red).add_modifier(Modifier::BOLD),
         }
     }
@@ -41,12 +41,12 @@ impl Theme {
         Span::styled("✓", self.good)
     }
 
-    pub(crate) fn wrong(&self) -> Span<'static> {
+    pub(crate) fn error(&self) -> Span<'static> {
         Span::styled("✗", self.bad)
     }
 
     pub(crate) fn warning(&self) -> Span<'static> {
-        Span::styled("!", self.look)
+        Span::styled("!", self.warn)
     }
 
     pub(crate) fn running(&self) -> Span<'static> {
@@ -57,7 +57,7 @@ impl Theme {
         match verdict {
             Verdict::Ok => self.ok(),
             Verdict::Look => self.warning(),
-            Verdict::Wrong => self.wrong(),
+            Verdict::Wrong => self.error(),
         }
     }
 
@@ -65,14 +65,18 @@ impl Theme {
     pub(crate) fn status(&self, status: StepStatus) -> Span<'static> {
         match status {
             StepStatus::Done => self.ok(),
-            StepStatus::Here => Span::styled("▸", self.marked),
-            StepStatus::Ahead => Span::raw("·"),
-            StepStatus::Wrong => self.wrong(),
+            StepStatus::Current => Span::styled("▸", self.selected),
+            StepStatus::Pending => Span::raw("·"),
+            StepStatus::Failed => self.error(),
         }
     }
 
     /// The pointer in front of a row, and the style of the row's name.
     pub(crate) fn pointer(&self, selected: bool) -> (Span<'static>, Style) {
-        if selected { (Span::raw(" ▸ "), self.marked) } else { (Span::raw("   "), Style::new()) }
+        if selected {
+            (Span::raw(" ▸ "), self.selected)
+        } else {
+            (Span::raw("   "), Style::new())
+        }
     }
 }

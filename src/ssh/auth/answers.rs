@@ -15,14 +15,14 @@ use crate::{
 /// Relays the server's prompts to the user, reusing a known password once.
 pub(super) struct Responder<'a> {
     pub(super) settings: &'a Settings,
-    pub(super) hop: bool,
+    pub(super) is_jump_host: bool,
     pub(super) prompter: &'a dyn Prompter,
     /// The password, if the user has already entered one.
     pub(super) password: Option<Secret>,
     /// Whether the known password was sent. A second password prompt means that it was wrong.
     pub(super) password_reused: bool,
     pub(super) prompted: PromptKind,
-    pub(super) again: bool,
+    pub(super) is_retry: bool,
     pub(super) session: &'a SshSession,
     pub(super) aborted: Option<AbortReason>,
 }
@@ -64,15 +64,20 @@ impl Responder<'_> {
             return Some(String::from_utf8_lossy(known.reveal()).into_owned());
         }
         let question = if is_password {
-            Prompt::Password { user, host, hop: self.hop, again: self.again }
+            Prompt::Password {
+                user,
+                host,
+                is_jump_host: self.is_jump_host,
+                is_retry: self.is_retry,
+            }
         } else {
             let text = sanitize::line(prompt.text.trim().as_bytes());
             Prompt::Interactive {
                 host,
-                hop: self.hop,
+                is_jump_host: self.is_jump_host,
                 prompt: text,
                 echo: prompt.echo,
-                again: self.again,
+                is_retry: self.is_retry,
             }
         };
         match self.prompter.ask(&question) {

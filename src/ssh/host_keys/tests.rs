@@ -15,8 +15,8 @@ fn verdict(text: &str, host: &str) -> Verdict {
     known(text).verdict(host, &ED.parse().unwrap())
 }
 
-fn at_line(line: usize) -> Place {
-    Place { file: "kh".into(), line }
+fn at_line(line: usize) -> EntryLocation {
+    EntryLocation { file: "kh".into(), line }
 }
 
 fn other_fingerprint() -> String {
@@ -127,7 +127,7 @@ fn add_keeps_existing_entries_and_fixes_a_missing_newline() {
     add(&file, "[n1]:2201", &key, false).unwrap();
     assert_eq!(fs::read_to_string(&file).unwrap(), format!("# mine\nn0 {ED2}\n[n1]:2201 {ED}\n"));
     let known = KnownHosts::read(std::slice::from_ref(&file)).unwrap();
-    let location = Place { file: file.clone(), line: 3 };
+    let location = EntryLocation { file: file.clone(), line: 3 };
     assert_eq!(known.verdict("[n1]:2201", &key), Verdict::Known(location));
     add(&file, "[n1]:2201", &key, false).unwrap();
     assert_eq!(fs::read_to_string(&file).unwrap().lines().count(), 3, "it is there once");

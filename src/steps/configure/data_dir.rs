@@ -10,29 +10,29 @@ use crate::{
 
 /// Matches the entries allowed in a data directory: etcd's, the file system's, and data moved
 /// aside.
-pub(crate) const KNOWN: &str = r"member|lost\+found|aside\..*";
+pub(crate) const ALLOWED_ENTRIES: &str = r"member|lost\+found|aside\..*";
 
-pub(crate) fn dir(cluster: &Cluster) -> String {
+pub(crate) fn quoted_path(cluster: &Cluster) -> String {
     quote(&cluster.data_dir.to_string_lossy()).into_owned()
 }
 
 /// Returns a shell condition that is true once etcd has created its write-ahead log (WAL).
 #[must_use]
-pub fn has_log(cluster: &Cluster) -> String {
-    format!("[ -d {}/member/wal ]", dir(cluster))
+pub fn has_wal(cluster: &Cluster) -> String {
+    format!("[ -d {}/member/wal ]", quoted_path(cluster))
 }
 
 /// Moves `member` into a new, dated directory next to the data directory, or inside it if the data
 /// directory is a mount point.
-fn member_aside(cluster: &Cluster) -> String {
+fn move_member_dir(cluster: &Cluster) -> String {
     format!(
         "dir=$(readlink -f {dir})\n\
          aside=$dir.{date}\n\
          ! mountpoint -q \"$dir\" || aside=$dir/aside.{date}\n\
          install -d -o etcd -g etcd -m 0700 \"$aside\"\n\
          mv \"$dir/member\" \"$aside\"\n",
-        dir = dir(cluster),
-        date = crate::steps::task::move_aside::DATE,
+        dir = quoted_path(cluster),
+        date = crate::steps::task::move_aside::TIMESTAMP,
     )
 }
 
@@ -41,7 +41,7 @@ fn member_aside(cluster: &Cluster) -> String {
 /// Like the survey, the probe reads the IDs from the WAL, so a rerun never moves this cluster's
 /// data.
 #[must_use]
-pub fn no_other_data(
+pub fn probe_no_foreign_data(
     cluster: &Cluster,
     cluster_id: ClusterId,
     removed: Option<MemberId>,
@@ -49,11 +49,11 @@ pub fn no_other_data(
     let cluster_hex = wal::cluster_id_hex(cluster_id);
     let removed = removed.map_or_else(String::new, |id| {
         let member_hex = wal::ids_hex(id, cluster_id);
-        let dir = dir(cluster);
+        let dir = quoted_path(cluster);
         format!("\x20 *{member_hex}*) echo {dir} has the data of member {id}, which was removed; exit 1 ;;\n")
     });
-    let dir = dir(cluster);
-    let has_no_owner = wal::nobodys(&dir);
+    let dir = quoted_path(cluster);
+    let has_no_owner = wal::no_data_condition(&dir);
     format!(
         "[ -d {dir}/member ] || exit 0\n\
          {has_no_owner} && exit 0\n\
@@ -65,10 +65,10 @@ pub fn no_other_data(
     )
 }
 
-/// Moves aside the data that [`no_other_data`] finds.
+/// Moves aside the data that [`probe_no_foreign_data`] finds.
 #[must_use]
-pub fn aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<MemberId>) -> Task {
-    let change = format!("set -e\nsystemctl stop etcd\n{}", member_aside(cluster));
+pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<MemberId>) -> Task {
+    let change = format!("set -e\nsystemctl stop etcd\n{}", move_member_dir(cluster));
     Task::new(
         Step::Configure,
         "data-aside",
@@ -77,16 +77,16 @@ pub fn aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<MemberId>
         } else {
             "Move another cluster's data aside"
         },
-        Script::new(no_other_data(cluster, cluster_id, removed)),
-        Script::new(change).within(Duration::from_mins(2)),
+        Script::new(probe_no_foreign_data(cluster, cluster_id, removed)),
+        Script::new(change).with_timeout(Duration::from_mins(2)),
     )
-    .and_learns()
+    .with_resurvey()
 }
 
 /// Creates the data directory, accessible only to the `etcd` user.
 #[must_use]
-pub fn made(cluster: &Cluster) -> Task {
-    let dir = dir(cluster);
+pub fn create(cluster: &Cluster) -> Task {
+    let dir = quoted_path(cluster);
     let probe = format!(
         "[ -d {dir} ] || {{ echo {dir} does not exist; exit 1; }}\n\
          owner=$(stat -L -c '%U %a' {dir})\n\
@@ -98,7 +98,7 @@ pub fn made(cluster: &Cluster) -> Task {
     let change = format!(
         "set -e\n\
          if [ -d {dir} ] && [ \"$(stat -L -c %U {dir})\" != etcd ]; then\n\
-         \x20 others=$(ls -A {dir}/ | grep -vxE '{KNOWN}' | head -n 3 | paste -sd ' ')\n\
+         \x20 others=$(ls -A {dir}/ | grep -vxE '{ALLOWED_ENTRIES}' | head -n 3 | paste -sd ' ')\n\
          \x20 [ -z \"$others\" ] || {{ echo \"{dir} contains other files ($others). Use {dir}/etcd\"; exit 1; }}\n\
          fi\n\
          install -d -o etcd -g etcd -m 0700 {dir}/\n\
@@ -116,13 +116,15 @@ pub fn made(cluster: &Cluster) -> Task {
 /// Moves the data aside, for `reset`.
 #[must_use]
 pub fn reset(cluster: &Cluster) -> Task {
-    let probe =
-        format!("[ ! -e {0}/member ] || {{ echo {0}/member is there; exit 1; }}\n", dir(cluster));
+    let probe = format!(
+        "[ ! -e {0}/member ] || {{ echo {0}/member is there; exit 1; }}\n",
+        quoted_path(cluster)
+    );
     Task::new(
         Step::Reset,
         "data",
         "Move the data aside",
         Script::new(probe),
-        Script::new(format!("set -e\n{}", member_aside(cluster))),
+        Script::new(format!("set -e\n{}", move_member_dir(cluster))),
     )
 }

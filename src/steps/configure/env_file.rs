@@ -20,15 +20,15 @@ pub const PATH: &str = "/etc/default/etcd";
 
 /// Matches the settings that quorate manages: those it writes, and those it removes because etcd
 /// would ignore the file or drop the other members at its next start. The rest belong to the user.
-pub(crate) const OURS: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADVERTISE_CLIENT_URLS\
+pub(crate) const MANAGED_PATTERN: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADVERTISE_CLIENT_URLS\
                     |INITIAL_(ADVERTISE_PEER_URLS|CLUSTER|CLUSTER_STATE|CLUSTER_TOKEN)\
                     |(PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|TRUSTED_CA_FILE)\
                     |FORCE_NEW_CLUSTER|CONFIG_FILE|DISCOVERY|DISCOVERY_SRV)";
 
-/// Whether a variable matches [`OURS`] or is a bootstrap setting.
-pub(crate) fn is_ours(variable: &str) -> bool {
-    static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| expand(OURS));
-    NAMES.contains(variable) || first_start_only(variable)
+/// Whether a variable matches [`MANAGED_PATTERN`] or is a bootstrap setting.
+pub(crate) fn is_managed(variable: &str) -> bool {
+    static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| expand(MANAGED_PATTERN));
+    NAMES.contains(variable) || is_bootstrap_setting(variable)
 }
 
 /// Lists the strings that a regular expression matches. Supports only `(a|b)` and `(a)?`.
@@ -43,7 +43,7 @@ fn expand(pattern: &str) -> BTreeSet<String> {
 
 /// Starts the comment that lists the keys from `[etcd.settings]`. The list tells a key that was
 /// later removed from the cluster file apart from one that the user added on the node.
-pub const MARK: &str = "# Set by the cluster file:";
+pub const KEY_LIST_PREFIX: &str = "# Set by the cluster file:";
 
 const INITIAL_CLUSTER: &str = "ETCD_INITIAL_CLUSTER";
 const INITIAL_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
@@ -51,7 +51,7 @@ const INITIAL_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
 /// A command that prints the `ETCD_` settings of its file arguments as systemd parses them
 /// (systemd.exec(5), `EnvironmentFile=`): quotes are stripped, continued lines are joined, and the
 /// last value wins.
-pub const READ: &str = include_str!("env_file/read.sh").trim_ascii_end();
+pub const READ_COMMAND: &str = include_str!("env_file/read.sh").trim_ascii_end();
 
 /// Returns a member's base settings, in the order that the lessons use.
 #[must_use]
@@ -80,7 +80,7 @@ pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String
 
 /// The bootstrap settings of a member that has joined. etcd ignores them while it has data. Without
 /// data, they keep it from starting as a new member and voting twice in the same term.
-fn joined(member: &Member) -> [(&'static str, String); 2] {
+fn joined_settings(member: &Member) -> [(&'static str, String); 2] {
     [
         (INITIAL_CLUSTER, format!("{}={}", member.name, member.address.peer_url())),
         (INITIAL_CLUSTER_STATE, "existing".to_owned()),
@@ -88,7 +88,7 @@ fn joined(member: &Member) -> [(&'static str, String); 2] {
 }
 
 /// Whether etcd reads the setting only when it starts without data.
-pub(crate) fn first_start_only(key: &str) -> bool {
+pub(crate) fn is_bootstrap_setting(key: &str) -> bool {
     key.starts_with("ETCD_INITIAL_CLUSTER")
 }
 
@@ -99,26 +99,28 @@ type Setting = (Cow<'static, str>, String);
 fn content(node: &NodeContext<'_>) -> String {
     let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
     let names: String = node.facts.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
-    let mark = if names.is_empty() { names } else { format!("{MARK}{names}\n") };
+    let mark = if names.is_empty() { names } else { format!("{KEY_LIST_PREFIX}{names}\n") };
     let generated: String =
-        own_settings(node.cluster, node.member, node.facts).iter().map(line).collect();
-    generated + &mark + &from_file(node.facts).map(|setting| line(&setting)).collect::<String>()
+        generated_settings(node.cluster, node.member, node.facts).iter().map(line).collect();
+    generated
+        + &mark
+        + &cluster_file_settings(node.facts).map(|setting| line(&setting)).collect::<String>()
 }
 
-/// Parses the variable names from a [`MARK`] line.
-pub(crate) fn marked(line: &str) -> BTreeSet<String> {
+/// Parses the variable names from a [`KEY_LIST_PREFIX`] line.
+pub(crate) fn parse_key_list(line: &str) -> BTreeSet<String> {
     let is_name_char = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
     let names =
         line.split(' ').filter(|word| word.starts_with("ETCD_") && word.chars().all(is_name_char));
     names.map(str::to_owned).collect()
 }
 
-fn from_file(facts: &Facts) -> impl Iterator<Item = Setting> {
+fn cluster_file_settings(facts: &Facts) -> impl Iterator<Item = Setting> {
     facts.etcd.variables().map(|(key, value)| (key.into(), value.to_owned()))
 }
 
 /// Settings that quorate once took from the cluster file, and that are no longer in it.
-pub(crate) fn dropped(facts: &Facts) -> impl Iterator<Item = &String> {
+pub(crate) fn removed_keys(facts: &Facts) -> impl Iterator<Item = &String> {
     facts
         .set_by_file
         .iter()
@@ -126,13 +128,13 @@ pub(crate) fn dropped(facts: &Facts) -> impl Iterator<Item = &String> {
 }
 
 /// A regular expression for the settings managed on this node, including `[etcd.settings]`.
-fn ours(facts: &Facts) -> Cow<'static, str> {
+fn managed_pattern(facts: &Facts) -> Cow<'static, str> {
     let extra_keys: BTreeSet<_> =
-        facts.etcd.variables().map(|(key, _)| key).chain(dropped(facts).cloned()).collect();
+        facts.etcd.variables().map(|(key, _)| key).chain(removed_keys(facts).cloned()).collect();
     if extra_keys.is_empty() {
-        return OURS.into();
+        return MANAGED_PATTERN.into();
     }
-    format!("({OURS}|{})", extra_keys.into_iter().collect::<Vec<_>>().join("|")).into()
+    format!("({MANAGED_PATTERN}|{})", extra_keys.into_iter().collect::<Vec<_>>().join("|")).into()
 }
 
 /// Whether a node's file differs from `[etcd.settings]`.
@@ -140,14 +142,15 @@ fn ours(facts: &Facts) -> Cow<'static, str> {
 pub fn lacks_settings(facts: &Facts) -> bool {
     let has_prefix =
         |line: &str| facts.settings_lines.iter().any(|actual| actual.starts_with(line));
-    from_file(facts).any(|(key, value)| !facts.settings_lines.contains(&format!("{key}={value}")))
-        || dropped(facts).any(|key| has_prefix(&format!("{key}=")))
+    cluster_file_settings(facts)
+        .any(|(key, value)| !facts.settings_lines.contains(&format!("{key}={value}")))
+        || removed_keys(facts).any(|key| has_prefix(&format!("{key}=")))
 }
 
 /// Remembers removed settings until etcd has restarted, because a run may be interrupted before that.
 #[must_use]
-pub fn note_removed(facts: &Facts) -> String {
-    let names: Vec<_> = dropped(facts).map(String::as_str).collect();
+pub fn record_removed_keys(facts: &Facts) -> String {
+    let names: Vec<_> = removed_keys(facts).map(String::as_str).collect();
     if names.is_empty() {
         return String::new();
     }
@@ -159,7 +162,7 @@ const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
 
 /// Returns a probe that fails if `$MainPID` still runs with a removed setting.
 #[must_use]
-pub fn runs_with_removed() -> String {
+pub fn probe_removed_keys() -> String {
     format!(
         r#"for key in $(cat {REMOVED_KEYS_FILE} 2>/dev/null); do
   ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" {PATH} ||
@@ -170,13 +173,16 @@ done
 }
 
 /// All settings for a node's first start.
-fn first_start(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
-    own_settings(cluster, member, facts).into_iter().chain(from_file(facts)).collect()
+fn first_start_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
+    generated_settings(cluster, member, facts)
+        .into_iter()
+        .chain(cluster_file_settings(facts))
+        .collect()
 }
 
 /// The generated settings for a node's first start. A member that joins a running cluster must list
 /// exactly the current members' peer URLs. etcd ignores all names in that list except its own.
-fn own_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
+fn generated_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
     let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
     if facts.etcd.client_ca.is_some() {
@@ -193,18 +199,24 @@ fn own_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Settin
         known.peer_urls.iter().map(move |url| format!("{label}={url}"))
     });
     let members = peers.collect::<Vec<_>>().join(",");
-    with(entries, [(INITIAL_CLUSTER, members), (INITIAL_CLUSTER_STATE, "existing".to_owned())])
+    with_overrides(
+        entries,
+        [(INITIAL_CLUSTER, members), (INITIAL_CLUSTER_STATE, "existing".to_owned())],
+    )
 }
 
 /// Returns the settings that the node's file should contain.
 #[must_use]
-pub fn planned(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
+pub fn planned_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
     let has_data = facts.data.is_some() && facts.foreign_data(cluster).is_none();
-    let first = first_start(cluster, member, facts);
-    if has_data { with(first, joined(member)) } else { first }
+    let first = first_start_settings(cluster, member, facts);
+    if has_data { with_overrides(first, joined_settings(member)) } else { first }
 }
 
-fn with(mut entries: Vec<Setting>, overrides: [(&'static str, String); 2]) -> Vec<Setting> {
+fn with_overrides(
+    mut entries: Vec<Setting>,
+    overrides: [(&'static str, String); 2],
+) -> Vec<Setting> {
     for (key, value) in overrides {
         entries
             .iter_mut()
@@ -217,13 +229,13 @@ fn with(mut entries: Vec<Setting>, overrides: [(&'static str, String); 2]) -> Ve
 /// Whether a node's file already has managed settings that differ from the planned ones.
 #[must_use]
 pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts) -> bool {
-    let wanted = own_settings(cluster, member, facts);
+    let wanted = generated_settings(cluster, member, facts);
     let is_generated = |line: &String| {
         line.split_once('=').is_some_and(|(key, _)| wanted.iter().any(|(known, _)| *known == key))
     };
     // The settings for joining an existing cluster are rewritten each time.
     let first_start = facts.data.is_none() && facts.existing.is_none();
-    let is_compared = |key: &str| first_start || !first_start_only(key);
+    let is_compared = |key: &str| first_start || !is_bootstrap_setting(key);
     facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
             is_compared(key) && !facts.settings_lines.contains(&format!("{key}={value}"))
@@ -251,25 +263,25 @@ pub(crate) fn value<'a>(facts: &'a Facts, key: &str) -> Option<&'a str> {
 #[must_use]
 pub fn lost_its_data(node: &NodeContext<'_>) -> bool {
     let has_setting = |(key, value)| node.facts.settings_lines.contains(&format!("{key}={value}"));
-    node.facts.data.is_none() && joined(node.member).into_iter().all(has_setting)
+    node.facts.data.is_none() && joined_settings(node.member).into_iter().all(has_setting)
 }
 
 /// Returns a command that compares the settings on standard input with the planned ones. It prints
 /// each mismatch after `label` and exits with 1. Keys `overridden` by another file are skipped.
 #[must_use]
-pub fn compared(node: &NodeContext<'_>, label: &str, overridden: &[String]) -> String {
-    let wanted: String = first_start(node.cluster, node.member, node.facts)
+pub fn compare_command(node: &NodeContext<'_>, label: &str, overridden: &[String]) -> String {
+    let wanted: String = first_start_settings(node.cluster, node.member, node.facts)
         .into_iter()
         .filter(|(key, _)| !overridden.iter().any(|other| other == key))
         .map(|(key, value)| format!("{key}={value}\n"))
         .collect();
     let dropped: String =
-        dropped(node.facts).map(|key| format!("|{}=", key.replace("ETCD_", ""))).collect();
+        removed_keys(node.facts).map(|key| format!("|{}=", key.replace("ETCD_", ""))).collect();
     fill(
         include_str!("env_file/compare.sh"),
         &[
             ("LABEL", &label),
-            ("HAS_LOG", &data_dir::has_log(node.cluster)),
+            ("HAS_LOG", &data_dir::has_wal(node.cluster)),
             ("DROPPED", &dropped),
             ("WANTED", &here_doc(&wanted)),
         ],
@@ -278,13 +290,14 @@ pub fn compared(node: &NodeContext<'_>, label: &str, overridden: &[String]) -> S
 
 /// Returns a command that prints the file's comments and the user's own settings.
 #[must_use]
-pub fn rest(facts: &Facts) -> String {
-    let pattern = ours(facts);
-    let mark = if pattern == OURS { String::new() } else { format!("|^{MARK}") };
-    without(&pattern, &mark)
+pub fn print_unmanaged(facts: &Facts) -> String {
+    let pattern = managed_pattern(facts);
+    let mark =
+        if pattern == MANAGED_PATTERN { String::new() } else { format!("|^{KEY_LIST_PREFIX}") };
+    print_without(&pattern, &mark)
 }
 
-fn without(keys: &str, others: &str) -> String {
+fn print_without(keys: &str, others: &str) -> String {
     format!(
         "awk -v ours='^[ \\t]*{keys}[ \\t]*={others}' \\\n\
          \x20 '!more {{ drop = $0 ~ ours }} {{ more = /\\\\$/ }} !drop' {PATH}"
@@ -293,17 +306,17 @@ fn without(keys: &str, others: &str) -> String {
 
 /// Returns a script that writes the managed settings to `temp`, followed by the user's lines.
 #[must_use]
-pub fn written(node: &NodeContext<'_>, temp: &str) -> String {
+pub fn write_script(node: &NodeContext<'_>, temp: &str) -> String {
     format!(
         "{}# Comments and your own settings stay.\n[ ! -e {PATH} ] || {} >>{temp}\n",
-        ours_written(node, temp),
-        rest(node.facts),
+        write_managed(node, temp),
+        print_unmanaged(node.facts),
     )
 }
 
 /// Returns a script that writes only the managed settings to `temp`.
-pub(crate) fn ours_written(node: &NodeContext<'_>, temp: &str) -> String {
-    let [(members_key, members), (state_key, state)] = joined(node.member);
+pub(crate) fn write_managed(node: &NodeContext<'_>, temp: &str) -> String {
+    let [(members_key, members), (state_key, state)] = joined_settings(node.member);
     format!(
         "cat >{temp} {doc}\n\
          # A member that has data must never start as a new one again.\n\
@@ -311,17 +324,17 @@ pub(crate) fn ours_written(node: &NodeContext<'_>, temp: &str) -> String {
          \x20 sed -i -e 's|^{members_key}=.*|{members_key}=\"{members}\"|' \\\n\
          \x20   -e 's|^{state_key}=.*|{state_key}=\"{state}\"|' {temp}\n",
         doc = here_doc(&content(node)),
-        has_log = data_dir::has_log(node.cluster),
+        has_log = data_dir::has_wal(node.cluster),
     )
 }
 
 fn joined_lines(member: &Member) -> [String; 2] {
-    joined(member).map(|(key, value)| format!("{key}=\"{value}\""))
+    joined_settings(member).map(|(key, value)| format!("{key}=\"{value}\""))
 }
 
 /// Returns a probe that exits with [`OUTDATED`] if the member could still bootstrap a new cluster.
 #[must_use]
-pub fn says_joined(member: &Member) -> String {
+pub fn probe_joined(member: &Member) -> String {
     let [members, state] = joined_lines(member);
     format!(
         "[ \"$(grep -cxF -e '{members}' -e '{state}' {PATH})\" = 2 ] ||\n\
@@ -331,7 +344,7 @@ pub fn says_joined(member: &Member) -> String {
 
 /// Returns a script that records in the settings that the member has joined.
 #[must_use]
-pub fn say_joined(member: &Member) -> String {
+pub fn mark_joined(member: &Member) -> String {
     let temp = "/etc/default/.etcd.new.$$";
     format!(
         "# It has joined. If it ever loses its data, it must not start as a new member.\n\
@@ -341,29 +354,29 @@ pub fn say_joined(member: &Member) -> String {
          chmod 0644 {temp}\n\
          sync {temp}\n\
          mv -f {temp} {PATH}\n",
-        rest = without("ETCD_INITIAL_CLUSTER(_STATE)?", ""),
+        rest = print_without("ETCD_INITIAL_CLUSTER(_STATE)?", ""),
         doc = here_doc(&(joined_lines(member).join("\n") + "\n")),
     )
 }
 
 /// Returns a script that removes the managed settings and keeps a dated copy of the file.
 #[must_use]
-pub fn taken_back(facts: &Facts) -> String {
+pub fn remove_managed(facts: &Facts) -> String {
     let temp = "/etc/default/.etcd.new.$$";
     format!(
         "set -e\n\
          {rest} >{temp}\n\
          chmod 0644 {temp}\n\
          {keep}mv -f {temp} {PATH}\n",
-        rest = rest(facts),
-        keep = crate::steps::task::move_aside::keep(PATH)
+        rest = print_unmanaged(facts),
+        keep = crate::steps::task::move_aside::back_up(PATH)
     )
 }
 
 /// Returns a probe that fails if the file contains managed settings.
 #[must_use]
-pub fn has_none_of_ours(facts: &Facts) -> String {
-    let pattern = ours(facts);
+pub fn probe_unconfigured(facts: &Facts) -> String {
+    let pattern = managed_pattern(facts);
     format!(
         "[ ! -e {PATH} ] || ! grep -qE '^[[:space:]]*{pattern}[[:space:]]*=' {PATH} || {{ echo '{PATH} has settings'; exit 1; }}\n"
     )
@@ -377,14 +390,14 @@ mod tests {
     use crate::{
         cluster::{ClusterId, MemberId, file::tests::lab},
         event::observation::KnownMember,
-        steps::{Material, reconcile::Existing},
+        steps::{NodeFiles, reconcile::ExistingCluster},
     };
 
     /// A temporary settings file and data directory, for running scripts in a real shell.
     struct Node {
         dir: tempfile::TempDir,
         cluster: Cluster,
-        files: Material,
+        files: NodeFiles,
         facts: Facts,
     }
 
@@ -393,7 +406,7 @@ mod tests {
             let dir = tempfile::tempdir().unwrap();
             fs::write(dir.path().join("etcd"), file).unwrap();
             let cluster = Cluster { data_dir: dir.path().join("data"), ..lab() };
-            let files = Material::assumed(PathBuf::new(), Arc::default());
+            let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
             Self { dir, cluster, files, facts: Facts::default() }
         }
 
@@ -402,7 +415,7 @@ mod tests {
             NodeContext { cluster: &self.cluster, member, files: &self.files, facts: &self.facts }
         }
 
-        fn has_data(&self) {
+        fn create_data(&self) {
             fs::create_dir_all(self.cluster.data_dir.join("member/wal")).unwrap();
         }
 
@@ -410,7 +423,7 @@ mod tests {
             fs::read_to_string(self.dir.path().join("etcd")).unwrap()
         }
 
-        fn runs(&self, script: &str) -> (i32, String) {
+        fn run(&self, script: &str) -> (i32, String) {
             let path = |name: &str| self.dir.path().join(name).display().to_string();
             let script =
                 script.replace(PATH, &path("etcd")).replace("/etc/default/.etcd", &path(".etcd"));
@@ -420,13 +433,13 @@ mod tests {
         }
 
         fn differs(&self) -> (i32, String) {
-            let compared = compared(&self.context(), "is: ", &[]);
-            self.runs(&format!("{READ} {PATH} | {compared}"))
+            let compared = compare_command(&self.context(), "is: ", &[]);
+            self.run(&format!("{READ_COMMAND} {PATH} | {compared}"))
         }
 
         fn write(&self) {
-            let script = written(&self.context(), "/etc/default/.etcd.new");
-            assert_eq!(self.runs(&format!("{script}mv /etc/default/.etcd.new {PATH}\n")).0, 0);
+            let script = write_script(&self.context(), "/etc/default/.etcd.new");
+            assert_eq!(self.run(&format!("{script}mv /etc/default/.etcd.new {PATH}\n")).0, 0);
         }
     }
 
@@ -436,7 +449,10 @@ mod tests {
         let keys = settings(&cluster, &cluster.members[0]).into_iter().map(|(key, _)| key);
         let dangerous =
             ["ETCD_FORCE_NEW_CLUSTER", "ETCD_CONFIG_FILE", "ETCD_DISCOVERY", "ETCD_DISCOVERY_SRV"];
-        assert_eq!(expand(OURS), keys.chain(dangerous).map(str::to_owned).collect::<BTreeSet<_>>());
+        assert_eq!(
+            expand(MANAGED_PATTERN),
+            keys.chain(dangerous).map(str::to_owned).collect::<BTreeSet<_>>()
+        );
     }
 
     /// The expected values are those of systemd 252.
@@ -454,10 +470,13 @@ mod tests {
             ("ETCD_NAME=\n", ""),
             ("ETCD_NAME=it's\n", "it's"),
         ] {
-            let read = Node::new(file).runs(&format!("{READ} {PATH}\n")).1;
+            let read = Node::new(file).run(&format!("{READ_COMMAND} {PATH}\n")).1;
             assert_eq!(read, format!("ETCD_NAME={expected}\n"), "{file:?}");
         }
-        assert_eq!(Node::new("# ETCD_NAME=a\nPATH=/bin\n").runs(&format!("{READ} {PATH}\n")).1, "");
+        assert_eq!(
+            Node::new("# ETCD_NAME=a\nPATH=/bin\n").run(&format!("{READ_COMMAND} {PATH}\n")).1,
+            ""
+        );
     }
 
     #[test]
@@ -481,8 +500,8 @@ mod tests {
             assert!(node.file().contains(kept), "{}", node.file());
         }
         assert!(!node.file().contains("still"), "{}", node.file());
-        node.runs(&taken_back(&Facts::default()));
-        assert_eq!(node.runs(&has_none_of_ours(&Facts::default())).0, 0);
+        node.run(&remove_managed(&Facts::default()));
+        assert_eq!(node.run(&probe_unconfigured(&Facts::default())).0, 0);
         assert_eq!(node.file().lines().count(), 3, "{}", node.file());
     }
 
@@ -497,7 +516,7 @@ mod tests {
             })
         };
         let mut node = Node::new("ETCD_LOG_LEVEL=warn\nETCD_SNAPSHOT_COUNT=5\n");
-        node.facts = Facts::default().wanting(&etcd_with(&[
+        node.facts = Facts::default().with_etcd_config(&etcd_with(&[
             ("quota-backend-bytes", "8589934592"),
             ("snapshot-count", "10000"),
         ]));
@@ -512,8 +531,8 @@ mod tests {
         let file = node.file();
         let mark = file
             .lines()
-            .find_map(|line| line.strip_prefix("# ").filter(|l| MARK.contains(&l[..8])));
-        node.facts.set_by_file = marked(mark.unwrap());
+            .find_map(|line| line.strip_prefix("# ").filter(|l| KEY_LIST_PREFIX.contains(&l[..8])));
+        node.facts.set_by_file = parse_key_list(mark.unwrap());
         node.facts.etcd = etcd_with(&[("quota-backend-bytes", "1")]);
         let output = node.differs().1;
         assert!(
@@ -525,7 +544,7 @@ mod tests {
         let last = "# Set by the cluster file: ETCD_QUOTA_BACKEND_BYTES\n\
                     ETCD_QUOTA_BACKEND_BYTES=\"1\"\nETCD_LOG_LEVEL=warn\n";
         assert!(node.file().ends_with(last), "{}", node.file());
-        node.runs(&taken_back(&node.facts));
+        node.run(&remove_managed(&node.facts));
         assert_eq!(node.file(), "ETCD_LOG_LEVEL=warn\n");
     }
 
@@ -535,15 +554,15 @@ mod tests {
         let member = &node.cluster.members[0];
         node.write();
         assert!(node.file().contains("ETCD_INITIAL_CLUSTER_STATE=\"new\""));
-        assert_eq!(node.runs(&says_joined(member)).0, OUTDATED);
-        node.has_data();
-        node.runs(&say_joined(member));
-        assert_eq!(node.runs(&says_joined(member)), (0, String::new()));
+        assert_eq!(node.run(&probe_joined(member)).0, OUTDATED);
+        node.create_data();
+        node.run(&mark_joined(member));
+        assert_eq!(node.run(&probe_joined(member)), (0, String::new()));
         assert_eq!(node.differs(), (0, String::new()));
         assert_eq!(node.file().lines().count(), 17);
         // Rewriting the file keeps the member marked as joined.
         node.write();
-        assert_eq!(node.runs(&says_joined(member)), (0, String::new()));
+        assert_eq!(node.run(&probe_joined(member)), (0, String::new()));
         // Without data, the bootstrap settings are compared again.
         fs::remove_dir_all(&node.cluster.data_dir).unwrap();
         let output = node.differs().1;
@@ -577,13 +596,13 @@ mod tests {
             client_urls: Vec::new(),
             learner: false,
         };
-        let existing = Existing {
+        let existing = ExistingCluster {
             id: ClusterId(1),
             members: Some(vec![known(10, 0), known(11, 1)]),
             roles: [].into(),
         };
         let facts = Facts { existing: Some(Arc::new(existing)), ..Facts::default() };
-        let settings = own_settings(&cluster, &cluster.members[1], &facts);
+        let settings = generated_settings(&cluster, &cluster.members[1], &facts);
         let (_, members) = settings.iter().find(|(key, _)| key == INITIAL_CLUSTER).unwrap();
         let [first, own] = [0, 1].map(|index| cluster.members[index].address.peer_url());
         assert_eq!(*members, format!("{}={first},{}={own}", MemberId(10), cluster.members[1].name));

@@ -10,7 +10,7 @@ use crate::{
     event::Step,
     steps::{
         Facts, NodeContext, Script, Task,
-        certificates::{CA, client_pair, open_to_all, same_content, written},
+        certificates::{CA, client_pair, probe_content, probe_world_readable, write_atomically},
         install::tarball,
         task::{
             OUTDATED, move_aside,
@@ -71,13 +71,13 @@ pub fn profile(node: &NodeContext<'_>) -> String {
 
 /// Whether the first line of [`PROFILE`] was written by any version of quorate.
 #[must_use]
-pub fn by_quorate(first_line: &str) -> bool {
+pub fn is_managed_header(first_line: &str) -> bool {
     first_line.starts_with(LEGACY_HEADER) || first_line.starts_with(HEADER)
 }
 
 /// Returns a shell condition that is true if quorate wrote [`PROFILE`].
 #[must_use]
-pub fn is_ours() -> String {
+pub fn profile_is_managed() -> String {
     format!(
         "head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}",
         quote(&format!("^{LEGACY_HEADER}")),
@@ -97,11 +97,11 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         include_str!("etcdctl_profile/probe.sh"),
         &[
             ("PROFILE", &PROFILE),
-            ("PROFILE_MATCHES", &same_content(PROFILE, &Digest::of(profile.as_bytes()))),
-            ("PROFILE_IS_MANAGED", &is_ours()),
+            ("PROFILE_MATCHES", &probe_content(PROFILE, &Digest::of(profile.as_bytes()))),
+            ("PROFILE_IS_MANAGED", &profile_is_managed()),
             ("OUTDATED", &OUTDATED),
-            ("CHECK_MODE", &open_to_all(PROFILE)),
-            ("WRAPPER_MATCHES", &same_content(WRAPPER, &Digest::of(wrapper.as_bytes()))),
+            ("CHECK_MODE", &probe_world_readable(PROFILE)),
+            ("WRAPPER_MATCHES", &probe_content(WRAPPER, &Digest::of(wrapper.as_bytes()))),
             ("WRAPPER", &WRAPPER),
             ("WRAPPER_IS_MANAGED", &wrapper_is_managed()),
         ],
@@ -114,20 +114,20 @@ pub fn task(node: &NodeContext<'_>) -> Task {
         "{profile}\
          [ ! -e {WRAPPER} ] || {is_managed} || exit 0\n\
          {wrapper}",
-        profile = written(PROFILE, "root:root", "0644", node.facts, file(&profile)),
+        profile = write_atomically(PROFILE, "root:root", "0644", node.facts, file(&profile)),
         is_managed = wrapper_is_managed(),
-        wrapper = written(WRAPPER, "root:root", "0755", node.facts, file(&wrapper)),
+        wrapper = write_atomically(WRAPPER, "root:root", "0755", node.facts, file(&wrapper)),
     );
     let title = "Set up etcdctl";
     Task::new(Step::Configure, "etcdctl", title, Script::new(probe), Script::new(change))
-        .undone_by(removed())
+        .with_undo(remove_script())
 }
 
 /// Moves the profile aside and deletes the wrapper, which is only generated code.
-fn removed() -> String {
+fn remove_script() -> String {
     format!(
         "{profile}[ ! -e {WRAPPER} ] || ! {is_managed} || rm {WRAPPER}\n",
-        profile = move_aside::take_away(PROFILE),
+        profile = move_aside::rename(PROFILE),
         is_managed = wrapper_is_managed(),
     )
 }
@@ -141,5 +141,5 @@ pub fn reset() -> Task {
         is_managed = wrapper_is_managed(),
     );
     let title = format!("Move {PROFILE} aside");
-    Task::new(Step::Reset, "etcdctl", &title, Script::new(probe), Script::new(removed()))
+    Task::new(Step::Reset, "etcdctl", &title, Script::new(probe), Script::new(remove_script()))
 }

@@ -13,12 +13,12 @@ use crate::{
 };
 
 /// Prints how long etcd has been starting, and the log of its latest start.
-const START: &str = include_str!("last_start.sh");
+const LAST_START_SCRIPT: &str = include_str!("last_start.sh");
 
 /// Returns the extra read-only script to run with the probes of `step`.
 #[must_use]
 pub fn probe(step: Step) -> Option<Script> {
-    (step == Step::Start).then(|| Script::new(START))
+    (step == Step::Start).then(|| Script::new(LAST_START_SCRIPT))
 }
 
 /// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.
@@ -29,9 +29,9 @@ pub fn find(
     probes: &[String],
     start_log: &[String],
 ) -> Vec<Finding> {
-    let mut found = settings(cluster, member, probes);
-    found.extend(older(member, probes));
-    let waiting_finding = start_log.iter().find_map(|line| waiting(member, line));
+    let mut found = check_settings(cluster, member, probes);
+    found.extend(check_stale_settings(member, probes));
+    let waiting_finding = start_log.iter().find_map(|line| check_waiting(member, line));
     let lines: Vec<_> = probes.iter().chain(start_log).map(String::as_str).collect();
     let known = findings::journal(&member.name, &lines).into_iter();
     // Warnings about unreachable peers are expected while the member waits for them to start.
@@ -46,19 +46,19 @@ pub fn find(
     found
 }
 
-fn waiting(member: &Member, line: &str) -> Option<Finding> {
+fn check_waiting(member: &Member, line: &str) -> Option<Finding> {
     let seconds = line.strip_prefix("starts since ")?;
     Some(finding("start-waits", member, &[("duration", &seconds)], line))
 }
 
 /// Detects an etcd that started before its settings were written, as happens with Debian's package.
-fn older(member: &Member, probes: &[String]) -> Option<Finding> {
+fn check_stale_settings(member: &Member, probes: &[String]) -> Option<Finding> {
     let line = probes.iter().find(|line| line.starts_with("runs with: "))?;
     Some(finding("runs-with-older-settings", member, &[], line))
 }
 
 /// Mistakes in the settings that etcd would report unclearly, or only once it starts.
-fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Finding> {
+fn check_settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Finding> {
     let expected = env_file::settings(cluster, member);
     let mut found = Vec::new();
     for line in probes {
@@ -69,7 +69,7 @@ fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Findin
         let Some((_, expected)) = expected.iter().find(|(known, _)| *known == key) else {
             continue;
         };
-        let (id, actual) = if let Some(placeholder) = unfilled(value) {
+        let (id, actual) = if let Some(placeholder) = unfilled_placeholder(value) {
             ("template-not-filled", placeholder)
         } else if let Some(url) = urls(value).find(|url| !has_port(url)) {
             ("peer-url-without-port", url)
@@ -92,7 +92,7 @@ fn settings(cluster: &Cluster, member: &Member, probes: &[String]) -> Vec<Findin
 }
 
 /// A placeholder that nothing filled in: a template tag, a shell variable, or an empty value.
-fn unfilled(value: &str) -> Option<&str> {
+fn unfilled_placeholder(value: &str) -> Option<&str> {
     if let Some(start) = value.find("<%") {
         let placeholder = value.get(start..)?;
         let end = placeholder.find("%>").map_or(placeholder.len(), |index| index + 2);

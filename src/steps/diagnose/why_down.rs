@@ -8,29 +8,29 @@ use crate::{
 };
 
 /// Prints a separator line, then the end of etcd's log.
-const LOG: &str = "echo log\njournalctl -u etcd -n 60 --no-pager -o cat 2>/dev/null || :\n";
+const PRINT_LOG: &str = "echo log\njournalctl -u etcd -n 60 --no-pager -o cat 2>/dev/null || :\n";
 
 /// The diagnosis of a member that is down.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct WhyDown {
+pub struct DownCause {
     /// The cause, as a lowercase clause without the member's name.
-    pub says: String,
+    pub message: String,
     /// Whether starting etcd is enough to bring the member back.
     pub can_start: bool,
     /// The end of etcd's log.
     pub log: Vec<String>,
 }
 
-/// Builds the read-only script whose output [`read`] parses.
+/// Builds the read-only script whose output [`parse`] parses.
 #[must_use]
 pub fn script(cluster: &Cluster) -> Script {
-    let has_log = data_dir::has_log(cluster);
-    Script::new(format!("{}{has_log} && echo data=here\n{LOG}", include_str!("why_down.sh")))
+    let has_log = data_dir::has_wal(cluster);
+    Script::new(format!("{}{has_log} && echo data=here\n{PRINT_LOG}", include_str!("why_down.sh")))
 }
 
 /// Parses the output of [`script`]. Returns `None` if etcd is running.
 #[must_use]
-pub fn read(node: &MemberName, output: &str) -> Option<WhyDown> {
+pub fn parse(node: &MemberName, output: &str) -> Option<DownCause> {
     let (properties, log) = output.split_once("\nlog\n").unwrap_or((output, ""));
     let property = |key: &str| {
         properties.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).unwrap_or("")
@@ -38,7 +38,7 @@ pub fn read(node: &MemberName, output: &str) -> Option<WhyDown> {
     let (state, result) = (property("ActiveState"), property("Result"));
     let has_failed = state == "failed" || property("SubState") == "auto-restart";
     let log: Vec<_> = log.lines().map(str::to_owned).collect();
-    let ago = property("ended").parse().map(ago).unwrap_or_default();
+    let ago = property("ended").parse().map(format_age).unwrap_or_default();
     let (says, can_start) = match (property("data"), result) {
         _ if !has_failed && state == "active" => return None,
         _ if !has_failed && state == "activating" => {
@@ -48,13 +48,13 @@ pub fn read(node: &MemberName, output: &str) -> Option<WhyDown> {
         (_, "oom-kill") => (format!("etcd was killed{ago}: the machine was out of memory"), true),
         (_, "signal" | "core-dump") => (format!("etcd was killed{ago}"), true),
         (_, "success") => ("etcd is stopped; the data is still there".to_owned(), true),
-        _ => (known(node, &log).unwrap_or_else(|| format!("etcd failed{ago}")), false),
+        _ => (cause_from_log(node, &log).unwrap_or_else(|| format!("etcd failed{ago}")), false),
     };
-    Some(WhyDown { says, can_start, log })
+    Some(DownCause { message: says, can_start, log })
 }
 
 /// Returns the headline of the first fatal finding in the log, rephrased without the member's name.
-fn known(node: &MemberName, log: &[String]) -> Option<String> {
+fn cause_from_log(node: &MemberName, log: &[String]) -> Option<String> {
     let lines: Vec<_> = log.iter().map(String::as_str).collect();
     let found = journal(node, &lines);
     let found = found.iter().find(|finding| finding.severity == Severity::Stop)?;
@@ -70,7 +70,7 @@ fn known(node: &MemberName, log: &[String]) -> Option<String> {
 }
 
 /// Formats an age with a leading space: ` 12 minutes ago`.
-fn ago(seconds: u64) -> String {
+fn format_age(seconds: u64) -> String {
     let (count, unit) = match seconds {
         0..60 => return " just now".to_owned(),
         60..3600 => (seconds / 60, "minute"),
@@ -84,9 +84,9 @@ fn ago(seconds: u64) -> String {
 mod tests {
     use super::*;
 
-    fn says(output: &str) -> Option<(String, bool)> {
-        let why = read(&"icc-etcd-4".parse().unwrap(), output)?;
-        Some((why.says, why.can_start))
+    fn diagnose(output: &str) -> Option<(String, bool)> {
+        let why = parse(&"icc-etcd-4".parse().unwrap(), output)?;
+        Some((why.message, why.can_start))
     }
 
     #[test]
@@ -131,8 +131,8 @@ mod tests {
                 false,
             ),
         ] {
-            assert_eq!(says(output), Some((want.to_owned(), can_start)), "{output}");
+            assert_eq!(diagnose(output), Some((want.to_owned(), can_start)), "{output}");
         }
-        assert_eq!(says("ActiveState=active\nResult=success\ndata=here\nlog\n"), None);
+        assert_eq!(diagnose("ActiveState=active\nResult=success\ndata=here\nlog\n"), None);
     }
 }

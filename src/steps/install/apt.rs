@@ -27,7 +27,7 @@ fn package_names(facts: &Facts) -> &'static [&'static str] {
 }
 
 /// A probe that fails unless both packages are fully installed.
-pub(super) const INSTALLED: &str = "\
+pub(super) const INSTALLED_PROBE: &str = "\
 state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd-server etcd-client 2>/dev/null)
 for p in etcd-server etcd-client; do
   case $state in
@@ -39,7 +39,7 @@ done
 ";
 
 /// Returns a script that retries `command` while its output contains `lock_message`.
-pub(super) fn patiently(command: &str, lock_message: &str) -> String {
+pub(super) fn retry_while_locked(command: &str, lock_message: &str) -> String {
     format!(
         "for try in $(seq {LOCK_TIMEOUT_SECS}); do\n\
          \x20 say=$({command} 2>&1)\n\
@@ -51,14 +51,14 @@ pub(super) fn patiently(command: &str, lock_message: &str) -> String {
     )
 }
 
-pub(super) fn mended() -> Task {
+pub(super) fn repair_dpkg() -> Task {
     // Numbered files in `updates` are dpkg's unmerged journal, and make apt refuse to run.
     // Half-installed packages cannot be configured, so the install task reinstalls them instead.
     let probe = "! grep -qE '^Status: install [a-z]+ (half-configured|unpacked|triggers-)' \
                  /var/lib/dpkg/status && ! ls /var/lib/dpkg/updates | grep -q '^[0-9]' || \
                  { echo 'dpkg was interrupted'; exit 1; }\n";
     // A killed run may have left apt running, and dpkg does not wait for its lock.
-    let change = patiently(
+    let change = retry_while_locked(
         "DEBIAN_FRONTEND=noninteractive dpkg --force-confold --configure -a",
         "locked by another process",
     );
@@ -67,30 +67,30 @@ pub(super) fn mended() -> Task {
         "mend",
         "Finish the interrupted installation",
         Script::new(probe),
-        Script::new(change).within(INSTALL_TIMEOUT),
+        Script::new(change).with_timeout(INSTALL_TIMEOUT),
     )
-    .and_learns()
+    .with_resurvey()
 }
 
-pub(super) fn lists() -> Task {
+pub(super) fn update_lists() -> Task {
     let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
                  [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
     // apt-get update does not wait for the lock of its lists.
-    let change = patiently("apt-get update -q", "held by process");
+    let change = retry_while_locked("apt-get update -q", "held by process");
     Task::new(
         Step::Install,
         "lists",
         "Fetch apt's package lists",
         Script::new(probe),
-        Script::new(change).within(INSTALL_TIMEOUT),
+        Script::new(change).with_timeout(INSTALL_TIMEOUT),
     )
-    .and_learns()
+    .with_resurvey()
 }
 
-pub(super) fn held_back() -> Task {
+pub(super) fn mask_unit() -> Task {
     let probe = format!(
         "[ /etc/systemd/system/etcd.service -ef /dev/null ] && exit 0\n\
-         (\n{INSTALLED}) >/dev/null || {{ echo 'not masked, so the package would start it'; exit 1; }}\n"
+         (\n{INSTALLED_PROBE}) >/dev/null || {{ echo 'not masked, so the package would start it'; exit 1; }}\n"
     );
     Task::new(
         Step::Install,
@@ -99,10 +99,10 @@ pub(super) fn held_back() -> Task {
         Script::new(probe),
         Script::new("systemctl mask etcd\n"),
     )
-    .undone_by("systemctl unmask etcd\n")
+    .with_undo("systemctl unmask etcd\n")
 }
 
-pub(super) fn packages(facts: &Facts) -> Task {
+pub(super) fn install_packages(facts: &Facts) -> Task {
     let names: Vec<_> = package_names(facts).iter().map(|name| quote(name)).collect();
     let names = names.join(" ");
     // Fd 3 carries apt's progress. dpkg keeps its own pty, so a lost connection does not leave
@@ -117,22 +117,22 @@ pub(super) fn packages(facts: &Facts) -> Task {
         Step::Install,
         "packages",
         &format!("Install {}", package_names(facts).join(", ")),
-        Script::new(INSTALLED),
-        Script::new(change).within(INSTALL_TIMEOUT),
+        Script::new(INSTALLED_PROBE),
+        Script::new(change).with_timeout(INSTALL_TIMEOUT),
     )
-    .undone_by(removed())
-    .and_learns()
+    .with_undo(remove_script())
+    .with_resurvey()
 }
 
 /// The packages that [`crate::steps::reset`] removes on request.
-pub const REMOVED: &str = "etcd-server etcd-client";
+pub const PACKAGES: &str = "etcd-server etcd-client";
 
-pub(crate) fn removed() -> String {
-    format!("DEBIAN_FRONTEND=noninteractive apt-get remove -y -q {REMOVED}\n")
+pub(crate) fn remove_script() -> String {
+    format!("DEBIAN_FRONTEND=noninteractive apt-get remove -y -q {PACKAGES}\n")
 }
 
 /// Unmasks the unit. `reset` needs this too, because an interrupted installation leaves it masked.
-pub(crate) fn released(step: Step) -> Task {
+pub(crate) fn unmask_unit(step: Step) -> Task {
     // Checks for the symlink that `systemctl mask` creates, without a call to systemd.
     let probe = "[ ! /etc/systemd/system/etcd.service -ef /dev/null ] || \
                  { echo 'etcd is masked and cannot start'; exit 1; }\n";
@@ -148,7 +148,7 @@ pub(crate) fn released(step: Step) -> Task {
 /// Parses a line from apt's status fd into the overall percentage and a message. The format is
 /// `dlstatus:1:20.5:Retrieving file 1 of 2` (apt's README.progress-reporting).
 #[must_use]
-pub fn progress(line: &str) -> Option<(u8, String)> {
+pub fn parse_progress(line: &str) -> Option<(u8, String)> {
     let (kind, rest) = line.split_once(':')?;
     // Downloading covers 0 to 50%, and dpkg covers the rest.
     let offset = match kind {
@@ -180,7 +180,8 @@ mod tests {
         std::fs::set_permissions(&program, mode).unwrap();
         let path = format!("{}:{}", dir.path().display(), std::env::var("PATH").unwrap());
         let mut sh = std::process::Command::new("sh");
-        let output = sh.args(["-c", &mended().change.text]).env("PATH", path).output().unwrap();
+        let output =
+            sh.args(["-c", &repair_dpkg().change.text]).env("PATH", path).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         assert!(String::from_utf8_lossy(&output.stdout).ends_with("Setting up\n"), "{output:?}");
     }
@@ -189,11 +190,11 @@ mod tests {
     fn parses_apt_progress() {
         let line = "dlstatus:1:20.5:Retrieving file 1 of 2 (10s remaining)";
         let message = "Retrieving file 1 of 2 (10s remaining)".to_owned();
-        assert_eq!(progress(line), Some((10, message)));
+        assert_eq!(parse_progress(line), Some((10, message)));
         let line = "pmstatus:etcd-server:60.0000:Unpacking etcd-server (amd64)";
-        assert_eq!(progress(line), Some((80, "Unpacking etcd-server (amd64)".to_owned())));
+        assert_eq!(parse_progress(line), Some((80, "Unpacking etcd-server (amd64)".to_owned())));
         for other in ["Reading package lists...", "pmstatus:x:NaN:y", "dlstatus:1:900:z", "a:b"] {
-            assert_eq!(progress(other), None, "{other}");
+            assert_eq!(parse_progress(other), None, "{other}");
         }
     }
 }

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use super::apt::patiently;
+use super::apt::retry_while_locked;
 use crate::{
     event::Step,
-    steps::{Facts, NodeContext, Script, Task, configure::data_dir, preflight::DISK_LEAST},
+    steps::{Facts, NodeContext, Script, Task, configure::data_dir, preflight::MIN_FREE_KIB},
 };
 
 /// Whether etcd's disk is full, and has enough space once apt's package cache is clean.
 #[must_use]
 pub fn cleaning_helps(facts: &Facts) -> bool {
     let free = facts.disk.as_ref().map(|(free, _)| *free);
-    free.is_some_and(|free| free < DISK_LEAST && free + facts.apt_cache >= DISK_LEAST)
+    free.is_some_and(|free| free < MIN_FREE_KIB && free + facts.apt_cache_kib >= MIN_FREE_KIB)
 }
 
 /// Cleans apt's package cache if that frees enough space. Must run before any download.
@@ -22,18 +22,18 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
         "at={}\n\
          until [ -d \"$at\" ]; do at=${{at%/*}}; at=${{at:-/}}; done\n\
          free=$(df -Pk \"$at\" | awk 'NR == 2 {{ print $4 }}')\n\
-         [ \"$free\" -ge {DISK_LEAST} ] ||\n\
+         [ \"$free\" -ge {MIN_FREE_KIB} ] ||\n\
          \x20 {{ echo \"only $((free / 1024)) MB free for etcd's data\"; exit 1; }}\n",
-        data_dir::dir(node.cluster)
+        data_dir::quoted_path(node.cluster)
     );
-    let change = patiently("apt-get clean", "held by process");
+    let change = retry_while_locked("apt-get clean", "held by process");
     let task = Task::new(
         Step::Install,
         "disk-space",
         "Clean apt's package cache: the disk is full",
         Script::new(probe),
         // Allows for waiting on apt's lock.
-        Script::new(change).within(Duration::from_mins(6)),
+        Script::new(change).with_timeout(Duration::from_mins(6)),
     );
-    cleaning_helps(node.facts).then(|| task.and_learns())
+    cleaning_helps(node.facts).then(|| task.with_resurvey())
 }

@@ -10,7 +10,7 @@ use crate::{
     event::Step,
     steps::{
         NodeContext, Script, Task,
-        certificates::{same_content, written},
+        certificates::{probe_content, write_atomically},
         task::{OUTDATED, move_aside, script::here_doc},
     },
 };
@@ -19,7 +19,7 @@ const DIR: &str = "/etc/systemd/system/etcd.service.d";
 /// Sorts early, so that the user's own drop-ins take precedence.
 pub const PATH: &str = "/etc/systemd/system/etcd.service.d/10-quorate.conf";
 /// The name of the task that writes the drop-in.
-pub const TASK: &str = "after-boot";
+pub const TASK_NAME: &str = "after-boot";
 
 /// `$$` is systemd's way to write a `$` for the shell (systemd.service(5), "Command lines").
 fn content(cluster: &Cluster, member: &Member) -> String {
@@ -49,29 +49,29 @@ Restart=on-abnormal
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster, node.member);
-    let check_content = same_content(PATH, &Digest::of(content.as_bytes()));
-    let change = written(PATH, "root:root", "0644", node.facts, |temp| {
+    let check_content = probe_content(PATH, &Digest::of(content.as_bytes()));
+    let change = write_atomically(PATH, "root:root", "0644", node.facts, |temp| {
         format!("install -d -m 0755 {DIR}\ncat >{temp} {}\n", here_doc(&content))
     });
     Task::new(
         Step::Install,
-        TASK,
+        TASK_NAME,
         "Let etcd come back after a power cut",
         Script::new(format!("(\n{check_content}) || exit {OUTDATED}\n")),
         Script::new(change),
     )
-    .undone_by(removed(node.cluster, node.member))
+    .with_undo(remove_script(node.cluster, node.member))
 }
 
 /// Returns a script that deletes the drop-in, or moves it aside if it was edited.
-pub(crate) fn removed(cluster: &Cluster, member: &Member) -> String {
-    let check_content = same_content(PATH, &Digest::of(content(cluster, member).as_bytes()));
+pub(crate) fn remove_script(cluster: &Cluster, member: &Member) -> String {
+    let check_content = probe_content(PATH, &Digest::of(content(cluster, member).as_bytes()));
     format!(
         "if (\n{check_content}) >/dev/null; then rm {PATH}; fi\n\
          {changed}\
          [ ! -d {DIR} ] || rmdir --ignore-fail-on-non-empty {DIR}\n\
          systemctl daemon-reload\n",
-        changed = move_aside::take_away(PATH),
+        changed = move_aside::rename(PATH),
     )
 }
 
@@ -81,9 +81,9 @@ pub fn reset(cluster: &Cluster, member: &Member) -> Task {
     let probe = format!("[ ! -e {PATH} ] || {{ echo '{PATH} is there'; exit 1; }}\n");
     Task::new(
         Step::Reset,
-        TASK,
+        TASK_NAME,
         "Remove quorate's addition to the unit",
         Script::new(probe),
-        Script::new(removed(cluster, member)),
+        Script::new(remove_script(cluster, member)),
     )
 }

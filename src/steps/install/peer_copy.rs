@@ -1,14 +1,14 @@
 //! Helps a node that cannot reach its mirror by copying from a peer, the donor: either etcd's
 //! packages, or an apt configuration file that is identical on all other nodes.
 //!
-//! [`ask`] returns a read-only script for the donor, whose output is parsed into a [`Donation`].
+//! [`query_script`] returns a read-only script for the donor, whose output is parsed into a [`PeerCopy`].
 //! Only packages whose SHA-256 is in the donor's apt lists are copied.
 
 mod tasks;
 
 use std::path::PathBuf;
 
-pub use self::tasks::{fetched, file, packages};
+pub use self::tasks::{copy_file, receive_packages, send_packages};
 use crate::{
     cluster::{Digest, MemberName},
     event::Remedy,
@@ -16,13 +16,13 @@ use crate::{
 };
 
 /// The ID of the finding for an unreachable package mirror.
-pub const NO_WAY: &str = "no-route-to-mirror";
+pub const NO_ROUTE_TO_MIRROR: &str = "no-route-to-mirror";
 const MAX_FILE_BYTES: usize = 64 << 10;
 const MAX_DEB_BYTES: usize = 200 << 20;
 
 /// The item that a node needs from a peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Missing {
+pub enum MissingItem {
     Packages,
     /// A file that is identical on all other nodes.
     File {
@@ -34,7 +34,7 @@ pub enum Missing {
 
 /// Packages or a file that a donor can provide.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Donation {
+pub enum PeerCopy {
     Packages {
         from: MemberName,
         debs: Vec<Deb>,
@@ -66,10 +66,10 @@ const LIST_PACKAGES: &str = include_str!("peer_copy/list_packages.sh");
 
 /// Returns a read-only script that checks whether a peer has the missing item.
 #[must_use]
-pub fn ask(missing: &Missing) -> Script {
+pub fn query_script(missing: &MissingItem) -> Script {
     match missing {
-        Missing::Packages => Script::new(LIST_PACKAGES),
-        Missing::File { path, .. } => Script::new(format!(
+        MissingItem::Packages => Script::new(LIST_PACKAGES),
+        MissingItem::File { path, .. } => Script::new(format!(
             "f={}\n\
              [ -f \"$f\" ] && [ \"$(stat -Lc %s \"$f\")\" -le {MAX_FILE_BYTES} ] || exit 1\n\
              echo \"file $(stat -Lc '%U:%G %a %s' \"$f\") $(sha256sum <\"$f\")\"\n\
@@ -80,30 +80,34 @@ pub fn ask(missing: &Missing) -> Script {
     }
 }
 
-/// Parses the output of [`ask`] into the copy and, for a file, its content in base64. Returns
+/// Parses the output of [`query_script`] into the copy and, for a file, its content in base64. Returns
 /// `None` if the output is incomplete or invalid.
 #[must_use]
-pub fn read(missing: &Missing, from: &MemberName, output: &str) -> Option<(Donation, String)> {
+pub fn parse_offer(
+    missing: &MissingItem,
+    from: &MemberName,
+    output: &str,
+) -> Option<(PeerCopy, String)> {
     let lines: Vec<_> = output.strip_suffix("whole").map(str::trim_end)?.lines().collect();
     let from = from.clone();
     match missing {
-        Missing::Packages => {
-            let debs = lines.iter().map(|line| deb(line)).collect::<Option<Vec<_>>>()?;
+        MissingItem::Packages => {
+            let debs = lines.iter().map(|line| parse_deb(line)).collect::<Option<Vec<_>>>()?;
             let has_package = |name| debs.iter().any(|deb| deb.package == name);
             let is_complete = has_package("etcd-server") && has_package("etcd-client");
-            is_complete.then_some((Donation::Packages { from, debs }, String::new()))
+            is_complete.then_some((PeerCopy::Packages { from, debs }, String::new()))
         }
-        Missing::File { path, sum } => {
+        MissingItem::File { path, sum } => {
             let (head, content) = lines.split_first()?;
             let fields: Vec<_> = head.split_whitespace().collect();
             let ["file", owner, mode, bytes, digest, "-"] = fields.as_slice() else { return None };
             let digest = Digest::read(digest).filter(|d| d.as_str().starts_with(sum))?;
             let is_octal = mode.bytes().all(|b| matches!(b, b'0'..=b'7'));
-            let is_valid = is_safe_word(owner) && is_octal && settings_file(path);
+            let is_valid = is_safe_word(owner) && is_octal && is_apt_config(path);
             let name = path.rsplit('/').next()?.to_owned();
             let bytes = bytes.parse().ok().filter(|bytes| *bytes <= MAX_FILE_BYTES)?;
             let content_file = LocalFile { path: PathBuf::from(path), name, bytes, digest };
-            let copy = Donation::File {
+            let copy = PeerCopy::File {
                 from,
                 path: path.clone(),
                 owner: (*owner).to_owned(),
@@ -115,7 +119,7 @@ pub fn read(missing: &Missing, from: &MemberName, output: &str) -> Option<(Donat
     }
 }
 
-fn deb(line: &str) -> Option<Deb> {
+fn parse_deb(line: &str) -> Option<Deb> {
     let fields: Vec<_> = line.split(' ').collect();
     let ["deb", package, version, arch, bytes, digest] = fields.as_slice() else { return None };
     if ![package, version, arch].into_iter().all(|word| is_safe_word(word)) {
@@ -140,15 +144,15 @@ fn is_safe_word(word: &str) -> bool {
 
 /// Whether `path` is one of apt's configuration files (apt.conf(5)).
 #[must_use]
-pub fn settings_file(path: &str) -> bool {
+pub fn is_apt_config(path: &str) -> bool {
     path == "/etc/apt/apt.conf"
         || path.strip_prefix("/etc/apt/apt.conf.d/").is_some_and(is_safe_word)
 }
 
-impl Donation {
+impl PeerCopy {
     /// The member to copy from.
     #[must_use]
-    pub fn from(&self) -> &MemberName {
+    pub fn donor(&self) -> &MemberName {
         match self {
             Self::Packages { from, .. } | Self::File { from, .. } => from,
         }
@@ -166,7 +170,7 @@ impl Donation {
                 from: from.clone(),
                 path: path.clone(),
                 owner: format!("{owner} {mode}"),
-                lines: text.iter().map(|line| masked(line)).collect(),
+                lines: text.iter().map(|line| redact_credentials(line)).collect(),
             },
         }
     }
@@ -174,7 +178,7 @@ impl Donation {
 
 /// Hides the user name and password in each proxy URL of a line.
 #[must_use]
-pub fn masked(line: &str) -> String {
+pub fn redact_credentials(line: &str) -> String {
     let is_delimiter = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ';');
     line.split_inclusive(is_delimiter)
         .map(|word| match word.rsplit_once('@') {

@@ -7,7 +7,7 @@ pub(crate) mod unit;
 
 use std::time::Duration;
 
-pub use self::{findings::findings, unit::BEGINS};
+pub use self::{findings::findings, unit::UNIT_HEADER};
 use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
     event::Step,
@@ -37,7 +37,7 @@ const INSTALL_TIMEOUT: Duration = Duration::from_mins(20);
 
 /// The file name of an upstream release archive.
 #[must_use]
-pub fn archive(version: EtcdVersion, arch: &str) -> String {
+pub fn archive_name(version: EtcdVersion, arch: &str) -> String {
     format!("etcd-v{version}-linux-{arch}.tar.gz")
 }
 
@@ -73,13 +73,13 @@ pub fn path(release: Option<EtcdVersion>, name: &str) -> String {
 fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
     match &etcd.source {
         Source::Folder(_) => None,
-        Source::Upstream => Some(scripts::url(scripts::UPSTREAM, version)),
+        Source::Upstream => Some(scripts::url(scripts::UPSTREAM_URL, version)),
         Source::Mirror(mirror) => Some(scripts::url(mirror, version)),
     }
 }
 
 /// The release that a node gets, if it does not have it yet. A member goes up one minor version at most.
-fn missing(cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
+fn missing_release(cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
     let is_next = |wanted: &EtcdVersion| {
         facts.installed.is_some_and(|installed| {
             (installed.minor..=installed.minor + 1).contains(&wanted.minor)
@@ -92,20 +92,24 @@ fn missing(cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
 /// Returns a preflight script that checks whether a node can download its release. Only one node
 /// downloads the whole archive.
 #[must_use]
-pub fn trial(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Script> {
-    let version = missing(cluster, facts)?;
+pub fn trial_download(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Script> {
+    let version = missing_release(cluster, facts)?;
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
     let text = scripts::trial(&url(&facts.etcd, version)?, version, check_archive);
-    Some(Script::new(text).within(Duration::from_mins(2)))
+    Some(Script::new(text).with_timeout(Duration::from_mins(2)))
 }
 
 /// Installs the release and everything that the package would provide: user, binaries and unit.
 pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     let mut tasks = download(node, version);
     if node.facts.stage.is_some() {
-        tasks.extend([user(), current(version), retire_package(node)]);
+        tasks.extend([create_user(), link_current(version), retire_package(node)]);
     } else {
-        tasks.extend([purge_package(node.cluster, node.member), user(), current(version)]);
+        tasks.extend([
+            purge_package(node.cluster, node.member),
+            create_user(),
+            link_current(version),
+        ]);
     }
     tasks.extend([unit::task(node), pin(node.facts)]);
     tasks
@@ -118,21 +122,25 @@ pub(crate) fn download(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task
     if url.as_ref().is_some_and(|url| url.starts_with("https:")) {
         tasks.push(install_ca_bundle(version));
     }
-    tasks.push(unpacked(node, version, url.as_deref()));
+    tasks.push(unpack(node, version, url.as_deref()));
     tasks
 }
 
 /// Purges the package from a running member without stopping etcd or touching its user and data.
 fn retire_package(node: &NodeContext<'_>) -> Task {
     let task = purge_package(node.cluster, node.member);
-    let probe = task.holds.text.clone()
+    let probe = task.probe.text.clone()
         + "[ ! -e /etc/default/.etcd.kept ] || { echo 'the settings have not been moved back'; exit 1; }\n";
     let change = format!(
         "{}{}",
         include_str!("tarball/retire_package.sh"),
-        super::drop_in::removed(node.cluster, node.member)
+        super::drop_in::remove_script(node.cluster, node.member)
     );
-    Task { holds: Script::new(probe), change: Script::new(change).within(INSTALL_TIMEOUT), ..task }
+    Task {
+        probe: Script::new(probe),
+        change: Script::new(change).with_timeout(INSTALL_TIMEOUT),
+        ..task
+    }
 }
 
 /// Removing the package stops etcd, and purging it deletes `/var/lib/etcd`, even much later. So the
@@ -145,16 +153,16 @@ case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; ex
 ";
     let change = fill(
         include_str!("tarball/purge_package.sh"),
-        &[("REMOVE_DROP_IN", &super::drop_in::removed(cluster, member))],
+        &[("REMOVE_DROP_IN", &super::drop_in::remove_script(cluster, member))],
     );
     Task::new(
         Step::Install,
         "package-away",
         "Remove the distribution's etcd package, and keep all data",
         Script::new(probe),
-        Script::new(change).within(INSTALL_TIMEOUT),
+        Script::new(change).with_timeout(INSTALL_TIMEOUT),
     )
-    .and_learns()
+    .with_resurvey()
 }
 
 /// HTTPS downloads need the system's CA bundle.
@@ -173,11 +181,11 @@ install || { apt-get update -q && install; }
         "ca-certificates",
         "Install ca-certificates, for the download",
         Script::new(probe),
-        Script::new(change).within(INSTALL_TIMEOUT),
+        Script::new(change).with_timeout(INSTALL_TIMEOUT),
     )
 }
 
-pub(crate) fn user() -> Task {
+pub(crate) fn create_user() -> Task {
     let probe = "getent group etcd >/dev/null && getent passwd etcd >/dev/null || \
                  { echo 'there is no user etcd'; exit 1; }\n";
     let change = "\
@@ -190,16 +198,17 @@ getent passwd etcd >/dev/null ||
     Task::new(Step::Install, "user", title, Script::new(probe), Script::new(change))
 }
 
-fn unpacked(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
+fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
     let dir = format!("{ROOT}/{version}");
     let probe = format!(
         "[ -x {dir}/etcd ] && [ -x {dir}/etcdctl ] || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
     );
     let change = if let Some(url) = url {
-        Script::new(scripts::downloaded(url, version))
-    } else if let Some(file) = local(node) {
+        Script::new(scripts::install_from_url(url, version))
+    } else if let Some(file) = local_archive(node) {
         let to = format!("{STAGING_DIR}/{}", file.name);
-        Script::new(scripts::sent(&to, &file.digest, version)).with_upload(file.clone(), to)
+        Script::new(scripts::install_from_upload(&to, &file.digest, version))
+            .with_upload(file.clone(), to)
     } else {
         Script::new(format!("echo 'no archive of etcd {version} for this machine'\nexit 1\n"))
     };
@@ -208,19 +217,19 @@ fn unpacked(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> 
         "unpack",
         &format!("Install etcd {version}"),
         Script::new(probe),
-        change.within(INSTALL_TIMEOUT),
+        change.with_timeout(INSTALL_TIMEOUT),
     )
-    .undone_by(format!("[ ! -e {dir}/{MARK} ] || rm -r {dir}\n", MARK = scripts::MARK))
+    .with_undo(format!("[ ! -e {dir}/{MARK} ] || rm -r {dir}\n", MARK = scripts::MARKER_FILE))
 }
 
 /// The local archive for the node's architecture. A node that was not surveyed counts as x86-64.
-fn local<'k>(node: &NodeContext<'k>) -> Option<&'k crate::steps::LocalFile> {
+fn local_archive<'k>(node: &NodeContext<'k>) -> Option<&'k crate::steps::LocalFile> {
     let machine = if node.facts.arch.is_empty() { "x86_64" } else { &node.facts.arch };
     let (arch, _) = ARCHITECTURES.iter().find(|(_, uname)| *uname == machine)?;
     node.files.archives.get(*arch)
 }
 
-fn current(version: EtcdVersion) -> Task {
+fn link_current(version: EtcdVersion) -> Task {
     let probe = format!(
         "[ \"$(readlink {ROOT}/current)\" = {version} ] || {{ echo '{ROOT}/current is not {version}'; exit 1; }}\n\
          for p in etcd etcdutl; do\n\
@@ -239,8 +248,8 @@ fn current(version: EtcdVersion) -> Task {
     );
     let title = format!("Make etcd {version} the current one");
     Task::new(Step::Install, "current", &title, Script::new(probe), Script::new(change))
-        .undone_by(unlink_script())
-        .and_learns()
+        .with_undo(unlink_script())
+        .with_resurvey()
 }
 
 fn unlink_script() -> String {
@@ -255,14 +264,14 @@ fn unlink_script() -> String {
 fn pin(facts: &Facts) -> Task {
     let title = "Keep apt from installing another etcd";
     public_file(Step::Install, "pin", title, PIN_FILE, PIN_CONTENT, facts)
-        .undone_by(format!("rm -f {PIN_FILE}\n"))
+        .with_undo(format!("rm -f {PIN_FILE}\n"))
 }
 
 /// Whether an upstream release is requested for the node, or at least partly installed.
 fn uses_release(facts: &Facts) -> bool {
     facts.etcd.version.is_some()
         || facts.upstream.is_some()
-        || facts.obstacles.unit == Some(obstacles::OwnUnit::Ours)
+        || facts.obstacles.unit == Some(obstacles::LocalUnit::Managed)
 }
 
 /// Uninstalls the releases, for `reset`. They are deleted, since they can be downloaded again.
@@ -272,7 +281,7 @@ pub fn reset(cluster: &Cluster, facts: &Facts) -> Vec<Task> {
     if !uses_release(facts) {
         return Vec::new();
     }
-    let mark = scripts::MARK;
+    let mark = scripts::MARKER_FILE;
     let probe = format!(
         "for f in {PIN_FILE} {STAGING_DIR} {ROOT}/current {ROOT}/*/{mark}; do\n\
          \x20 [ ! -e \"$f\" ] || {{ echo \"$f is there\"; exit 1; }}\n\

@@ -14,7 +14,7 @@ use crate::{
 const URL_IS_LISTENING: &str = r#"timeout 2 bash -c 'at=${0#*://}; at=${at//[][]/}; exec 3<>"/dev/tcp/${at%:*}/${at##*:}"' "$1""#;
 
 /// Returns a shell condition that is true if the port accepts TCP connections.
-pub(crate) fn listens(address: Address, port: u16) -> String {
+pub(crate) fn is_listening(address: Address, port: u16) -> String {
     format!("timeout 2 bash -c 'exec 3<>/dev/tcp/{address}/{port}' 2>/dev/null")
 }
 

@@ -10,29 +10,29 @@ use crate::{
 };
 
 /// The skew at which etcd warns (etcd `server/etcdserver/api/rafthttp/probing_status.go`).
-const CLOCK_LOOK_MS: i64 = 1_000;
+const SKEW_WARNING_MS: i64 = 1_000;
 /// Beyond this skew, new certificates may not be valid yet, and leases expire at the wrong time.
-const CLOCK_STOP_MS: i64 = 30_000;
+const MAX_SKEW_MS: i64 = 30_000;
 
 /// Checks for clock skew, shared or cloned machines, and mixed etcd versions.
 #[must_use]
-pub fn across(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
-    let mut found = clocks(nodes);
-    found.extend(twins(cluster, nodes));
-    found.extend(versions(nodes));
+pub fn check_across_nodes(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+    let mut found = check_clocks(nodes);
+    found.extend(check_duplicates(cluster, nodes));
+    found.extend(check_versions(nodes));
     found
 }
 
-fn clocks(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+fn check_clocks(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
     let mut sorted: Vec<_> = nodes.values().map(|facts| facts.ahead_ms).collect();
     sorted.sort_unstable();
     let Some(median) = sorted.get(sorted.len() / 2).copied() else { return Vec::new() };
     let skew_ms = |facts: &Facts| facts.ahead_ms - median;
     nodes
         .iter()
-        .filter(|(_, facts)| skew_ms(facts).abs() > CLOCK_LOOK_MS)
+        .filter(|(_, facts)| skew_ms(facts).abs() > SKEW_WARNING_MS)
         .map(|(name, facts)| {
-            let stop = skew_ms(facts).abs() > CLOCK_STOP_MS;
+            let stop = skew_ms(facts).abs() > MAX_SKEW_MS;
             let direction = if skew_ms(facts) > 0 { "ahead of" } else { "behind" };
             let seconds =
                 format!("{}.{}", skew_ms(facts).abs() / 1000, skew_ms(facts).abs() % 1000 / 100);
@@ -50,7 +50,7 @@ fn clocks(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
 pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; dpkg-reconfigure openssh-server";
 
 /// Finds members that share a machine, a machine ID or an SSH host key.
-fn twins(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
     let mut found = Vec::new();
     let names: Vec<_> = nodes.iter().collect();
     for (index, (a, first)) in names.iter().enumerate() {
@@ -62,7 +62,7 @@ fn twins(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding>
                 found.push(findings::found("same-machine", None, &[("first", a), ("second", b)]));
                 continue;
             }
-            if !first.machine.is_empty() && first.machine == second.machine {
+            if !first.machine_id.is_empty() && first.machine_id == second.machine_id {
                 found.push(findings::found("cloned-machine", None, &[("first", a), ("second", b)]));
             }
             if !first.host_keys.is_disjoint(&second.host_keys) {
@@ -78,7 +78,7 @@ fn twins(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding>
 }
 
 /// Different minor versions are meant only for the duration of an upgrade.
-fn versions(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+fn check_versions(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
     // With a version in the cluster file, each node is checked against that instead.
     if nodes.values().any(|facts| facts.etcd.version.is_some()) {
         return Vec::new();
@@ -114,12 +114,12 @@ mod tests {
         let facts = |m: &crate::cluster::Member| {
             let mut f = Facts::assumed(Release::Bookworm);
             f.addresses = vec![m.address.ip()];
-            f.machine = m.name.to_string();
+            f.machine_id = m.name.to_string();
             change(m.name.as_str(), &mut f);
             (m.name.clone(), f)
         };
         let nodes = cluster.members.iter().map(facts).collect();
-        across(&cluster, &nodes)
+        check_across_nodes(&cluster, &nodes)
             .into_iter()
             .map(|finding| (finding.says, finding.severity))
             .collect()
@@ -152,7 +152,7 @@ mod tests {
             one("The clock of icc-etcd-3 is 30.0 s ahead of the others.", Severity::Stop)
         );
         assert_eq!(
-            with_outlier(|f| f.machine = "icc-etcd-1".to_owned()),
+            with_outlier(|f| f.machine_id = "icc-etcd-1".to_owned()),
             one(
                 "icc-etcd-1 and icc-etcd-3 have the same machine-id: one was probably cloned.",
                 Severity::Look

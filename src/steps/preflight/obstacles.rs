@@ -14,7 +14,7 @@ pub struct Obstacles {
     /// Settings in files that systemd reads after `/etc/default/etcd`.
     pub overridden: Vec<Override>,
     /// The unit file in `/etc/systemd/system`, if any.
-    pub unit: Option<OwnUnit>,
+    pub unit: Option<LocalUnit>,
     /// The mode of `/usr/bin/etcd`, if it is not executable.
     pub not_executable: Option<String>,
     /// Packages held with `apt-mark hold`.
@@ -24,7 +24,7 @@ pub struct Obstacles {
     /// A read-only path at or above the data directory.
     pub read_only: Option<String>,
     /// Entries in the data directory that do not belong to etcd.
-    pub others: Vec<String>,
+    pub unrelated_files: Vec<String>,
 }
 
 /// A setting that takes precedence over `/etc/default/etcd`.
@@ -38,21 +38,21 @@ pub struct Override {
 
 /// The kind of `etcd.service` found in `/etc/systemd/system`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OwnUnit {
+pub enum LocalUnit {
     /// Starts the packaged etcd with `/etc/default/etcd`.
-    Fits,
+    Compatible,
     /// Starts a different binary, or uses other settings.
-    Other,
+    Foreign,
     /// Written by quorate for an upstream release.
-    Ours,
+    Managed,
 }
 
 /// A unit file at this path overrides the package's.
-pub const UNIT: &str = "/etc/systemd/system/etcd.service";
+pub const LOCAL_UNIT_PATH: &str = "/etc/systemd/system/etcd.service";
 
 impl Obstacles {
     /// Parses one line of survey output, ignoring unknown keys.
-    pub(crate) fn take(&mut self, key: &str, fields: &[&str]) {
+    pub(crate) fn parse_line(&mut self, key: &str, fields: &[&str]) {
         match (key, fields) {
             ("override", [path, setting @ ..]) => {
                 let setting = setting.join(" ");
@@ -62,14 +62,14 @@ impl Obstacles {
                     value: value.to_owned(),
                 }));
             }
-            ("oldunit", ["ours"]) => self.unit = Some(OwnUnit::Ours),
-            ("oldunit", ["fits"]) => self.unit = Some(OwnUnit::Fits),
-            ("oldunit", _) => self.unit = Some(OwnUnit::Other),
+            ("oldunit", ["ours"]) => self.unit = Some(LocalUnit::Managed),
+            ("oldunit", ["fits"]) => self.unit = Some(LocalUnit::Compatible),
+            ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),
             ("notexecutable", [mode]) => self.not_executable = Some((*mode).to_owned()),
             ("hold", [package]) => self.held.push((*package).to_owned()),
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),
             ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
-            ("others", name) => self.others.push(name.join(" ")),
+            ("others", name) => self.unrelated_files.push(name.join(" ")),
             _ => {}
         }
     }
@@ -78,56 +78,58 @@ impl Obstacles {
 /// Whether a local unit file would start the wrong etcd, or prevent masking the unit during
 /// installation (see `mask` in systemctl(1)).
 #[must_use]
-pub fn unit_in_the_way(cluster: &Cluster, facts: &Facts) -> bool {
+pub fn has_conflicting_unit(cluster: &Cluster, facts: &Facts) -> bool {
     let release = facts.release(cluster).is_some();
     match facts.obstacles.unit {
-        Some(OwnUnit::Ours) => !release,
-        Some(OwnUnit::Other) => true,
-        Some(OwnUnit::Fits) => release || facts.installed.is_none(),
+        Some(LocalUnit::Managed) => !release,
+        Some(LocalUnit::Foreign) => true,
+        Some(LocalUnit::Compatible) => release || facts.installed.is_none(),
         None => false,
     }
 }
 
 pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Finding> {
-    let found = [others(node), read_only(node), unit(node)];
+    let found = [check_unrelated_files(node), check_read_only(node), check_unit(node)];
     // Holds and `/usr/bin/etcd` do not affect an upstream release.
-    let package =
-        node.facts.release(node.cluster).is_none().then(|| [held(node), not_executable(node)]);
+    let package = node
+        .facts
+        .release(node.cluster)
+        .is_none()
+        .then(|| [check_holds(node), check_executable(node)]);
     let found = found.into_iter().chain(package.into_iter().flatten());
-    found.flatten().chain(overridden(node)).collect()
+    found.flatten().chain(check_overrides(node)).collect()
 }
 
-fn others(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_unrelated_files(node: &NodeContext<'_>) -> Option<Finding> {
     let dir = node.cluster.data_dir.display();
-    let others = node.facts.obstacles.others.join(", ");
+    let others = node.facts.obstacles.unrelated_files.join(", ");
     (!others.is_empty())
         .then(|| node_finding(node, "data-dir-in-use", &[("dir", &dir), ("files", &others)]))
 }
 
-fn read_only(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_read_only(node: &NodeContext<'_>) -> Option<Finding> {
     let path = node.facts.obstacles.read_only.as_ref()?;
     let dir = node.cluster.data_dir.display();
     Some(node_finding(node, "data-dir-read-only", &[("dir", &dir), ("path", path)]))
 }
 
-fn unit(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_unit(node: &NodeContext<'_>) -> Option<Finding> {
     // An existing member with a custom unit is handled by the takeover.
     let is_taken_over = node.is_member() && node.facts.is_foreign();
-    let is_foreign = node.facts.obstacles.unit != Some(OwnUnit::Ours) && !is_taken_over;
+    let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;
     let source = if node.facts.release(node.cluster).is_some() { "quorate" } else { "the package" };
-    (unit_in_the_way(node.cluster, node.facts) && is_foreign && !node.facts.aside_agreed).then(
-        || {
+    (has_conflicting_unit(node.cluster, node.facts) && is_foreign && !node.facts.may_move_aside)
+        .then(|| {
             let name = &node.cluster.name;
             node_finding(
                 node,
                 "other-unit",
-                &[("source", &source), ("path", &UNIT), ("name", name)],
+                &[("source", &source), ("path", &LOCAL_UNIT_PATH), ("name", name)],
             )
-        },
-    )
+        })
 }
 
-fn held(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_holds(node: &NodeContext<'_>) -> Option<Finding> {
     let held = node.facts.obstacles.held.join(" ");
     (!held.is_empty() && node.facts.installed.is_none()).then(|| {
         let packages = held.replace(' ', " and ");
@@ -135,13 +137,13 @@ fn held(node: &NodeContext<'_>) -> Option<Finding> {
     })
 }
 
-fn not_executable(node: &NodeContext<'_>) -> Option<Finding> {
+fn check_executable(node: &NodeContext<'_>) -> Option<Finding> {
     let mode = node.facts.obstacles.not_executable.as_ref()?;
     Some(node_finding(node, "etcd-not-executable", &[("mode", mode)]))
 }
 
 /// Reports only the overrides that differ from the planned value.
-fn overridden<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Finding> + 'a {
+fn check_overrides<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = Finding> + 'a {
     let (member, wanted) = (node.member, env_file::settings(node.cluster, node.member));
     node.facts.obstacles.overridden.iter().filter_map(move |setting| {
         let (_, planned) =

@@ -1,32 +1,33 @@
 use std::{path::PathBuf, sync::Arc};
 
 use super::{
-    obstacles::{Override, OwnUnit},
+    obstacles::{LocalUnit, Override},
     *,
 };
 use crate::{
     cluster::{ClusterId, MemberId, Release, file::tests::lab},
     event::Severity,
-    steps::{Facts, Material, reconcile::Existing, survey::facts::Elsewhere},
+    steps::{Facts, NodeFiles, reconcile::ExistingCluster, survey::facts::OtherDataDir},
 };
 
-fn found(change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
+fn findings_after(change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
     let cluster = lab();
     let m = cluster.members.first().unwrap();
     let mut f = Facts::assumed(Release::Bookworm);
     f.hostname = "icc-etcd-1".to_owned();
     f.addresses = vec![m.address.ip()];
-    f.disk = Some((DISK_LITTLE, "ext4".to_owned()));
+    f.disk = Some((RECOMMENDED_FREE_KIB, "ext4".to_owned()));
     change(&mut f);
-    let files = Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
-    let findings = node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f });
+    let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
+    let findings =
+        check_node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f });
     assert!(findings.iter().all(|finding| finding.says.starts_with("icc-etcd-1 ")));
     findings.into_iter().map(|finding| (finding.id, finding.severity)).collect()
 }
 
 #[test]
 fn nothing_is_wrong_with_a_fresh_machine() {
-    assert_eq!(found(|_| ()), []);
+    assert_eq!(findings_after(|_| ()), []);
 }
 
 #[test]
@@ -38,17 +39,17 @@ fn each_fault_produces_exactly_its_finding() {
         ("wrong-machine", Stop, |f| f.hostname = "icc-etcd-2".to_owned()),
         ("other-hostname", Look, |f| f.hostname = "web-7".to_owned()),
         ("address-not-there", Stop, |f| f.addresses = vec!["10.0.0.1".parse().unwrap()]),
-        ("disk-full", Stop, |f| f.disk = Some((DISK_LEAST - 1, "ext4".to_owned()))),
+        ("disk-full", Stop, |f| f.disk = Some((MIN_FREE_KIB - 1, "ext4".to_owned()))),
         ("apt-cache-full", Look, |f| {
             f.disk = Some((0, "ext4".to_owned()));
-            f.apt_cache = DISK_LEAST;
+            f.apt_cache_kib = MIN_FREE_KIB;
         }),
         ("disk-full", Stop, |f| {
             f.disk = Some((0, "ext4".to_owned()));
-            f.apt_cache = DISK_LEAST - 1;
+            f.apt_cache_kib = MIN_FREE_KIB - 1;
         }),
-        ("disk-small", Look, |f| f.disk = Some((DISK_LITTLE - 1, "ext4".to_owned()))),
-        ("apt-locked", Look, |f| f.lock = Some((812, "unattended-upgr".to_owned()))),
+        ("disk-small", Look, |f| f.disk = Some((RECOMMENDED_FREE_KIB - 1, "ext4".to_owned()))),
+        ("apt-locked", Look, |f| f.apt_lock = Some((812, "unattended-upgr".to_owned()))),
         ("port-taken", Stop, |f| f.listeners = vec![(77, "docker-proxy".to_owned())]),
         ("no-candidate", Stop, |f| f.offered = None),
         ("no-candidate", Stop, |f| {
@@ -56,18 +57,18 @@ fn each_fault_produces_exactly_its_finding() {
             f.obstacles.pinned = vec!["/etc/apt/preferences".to_owned()];
         }),
         ("peer-port-blocked", Stop, |f| {
-            f.reach.insert("141.22.30.33".parse().unwrap(), Reach::Timeout);
+            f.peer_ports.insert("141.22.30.33".parse().unwrap(), PortState::Timeout);
         }),
         ("foreign-data", Stop, |f| f.data = Some(Data::Unknown)),
-        ("foreign-data", Stop, |f| f.data = Some(Data::Of(MemberId(1), ClusterId(2)))),
+        ("foreign-data", Stop, |f| f.data = Some(Data::Member(MemberId(1), ClusterId(2)))),
         ("file-in-the-way", Stop, |f| {
             f.files.insert(CA.to_owned(), "0".to_owned());
         }),
         ("file-in-the-way", Stop, |f| f.settings_lines = vec!["ETCD_NAME=old".to_owned()]),
-        ("data-dir-in-use", Stop, |f| f.obstacles.others = vec!["www".to_owned()]),
+        ("data-dir-in-use", Stop, |f| f.obstacles.unrelated_files = vec!["www".to_owned()]),
         ("data-dir-read-only", Stop, |f| f.obstacles.read_only = Some("/data".to_owned())),
-        ("other-unit", Stop, |f| f.obstacles.unit = Some(OwnUnit::Other)),
-        ("other-unit", Stop, |f| f.obstacles.unit = Some(OwnUnit::Fits)),
+        ("other-unit", Stop, |f| f.obstacles.unit = Some(LocalUnit::Foreign)),
+        ("other-unit", Stop, |f| f.obstacles.unit = Some(LocalUnit::Compatible)),
         ("package-on-hold", Stop, |f| f.obstacles.held = vec!["etcd-server".to_owned()]),
         ("etcd-not-executable", Stop, |f| f.obstacles.not_executable = Some("644".to_owned())),
         ("setting-overridden", Look, |f| {
@@ -75,21 +76,21 @@ fn each_fault_produces_exactly_its_finding() {
         }),
     ];
     for (id, severity, change) in faults {
-        assert_eq!(found(change), [((*id).to_owned(), *severity)], "{id}");
+        assert_eq!(findings_after(change), [((*id).to_owned(), *severity)], "{id}");
     }
 }
 
 /// Returns the env file lines of a member that has joined the cluster.
-fn joined() -> Vec<String> {
+fn joined_settings() -> Vec<String> {
     let cluster = lab();
     let m = &cluster.members[0];
     let f = Facts { data: Some(own_data()), ..Facts::default() };
-    let settings = env_file::planned(&cluster, m, &f).into_iter();
+    let settings = env_file::planned_settings(&cluster, m, &f).into_iter();
     settings.map(|(key, value)| format!("{key}={value}")).collect()
 }
 
 fn own_data() -> Data {
-    Data::Of(MemberId(0xf150_71bb_2bcc_0510), ClusterId(0xcb4d_04d9_08f0_8a13))
+    Data::Member(MemberId(0xf150_71bb_2bcc_0510), ClusterId(0xcb4d_04d9_08f0_8a13))
 }
 
 fn overridden(key: &str, value: &str) -> Override {
@@ -100,18 +101,24 @@ fn overridden(key: &str, value: &str) -> Override {
 #[test]
 fn extra_user_settings_do_not_conflict() {
     // Lost data has its own finding. Moving the settings aside would let the member vote again.
-    assert_eq!(found(|f| f.settings_lines = joined()), []);
-    assert_eq!(found(|f| f.settings_lines = vec!["ETCD_QUOTA_BACKEND_BYTES=1".to_owned()]), []);
-    assert_eq!(found(|f| f.obstacles.overridden = vec![overridden("ETCD_LOG_LEVEL", "warn")]), []);
+    assert_eq!(findings_after(|f| f.settings_lines = joined_settings()), []);
+    assert_eq!(
+        findings_after(|f| f.settings_lines = vec!["ETCD_QUOTA_BACKEND_BYTES=1".to_owned()]),
+        []
+    );
+    assert_eq!(
+        findings_after(|f| f.obstacles.overridden = vec![overridden("ETCD_LOG_LEVEL", "warn")]),
+        []
+    );
     let member = |f: &mut Facts| {
-        f.settings_lines = joined();
+        f.settings_lines = joined_settings();
         f.settings_lines.push("ETCD_QUOTA_BACKEND_BYTES=1".to_owned());
         f.data = Some(own_data());
         f.installed = f.offered;
-        f.obstacles.unit = Some(OwnUnit::Fits);
+        f.obstacles.unit = Some(LocalUnit::Compatible);
         f.obstacles.held = vec!["etcd-server".to_owned()];
     };
-    assert_eq!(found(member), []);
+    assert_eq!(findings_after(member), []);
 }
 
 #[test]
@@ -123,9 +130,9 @@ fn the_clusters_own_data_and_ports_do_not_conflict() {
         f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
         f.listeners = vec![(427, "etcd".to_owned())];
         f.unit.insert("MainPID".to_owned(), "427".to_owned());
-        f.reach.insert("141.22.30.33".parse().unwrap(), Reach::Open);
+        f.peer_ports.insert("141.22.30.33".parse().unwrap(), PortState::Open);
     };
-    assert_eq!(found(ours), []);
+    assert_eq!(findings_after(ours), []);
 }
 
 /// The settings may still have the member's previous name.
@@ -133,12 +140,12 @@ fn the_clusters_own_data_and_ports_do_not_conflict() {
 fn a_members_own_settings_are_not_in_the_way() {
     let cluster = lab();
     let first = cluster.members.first().unwrap();
-    let Data::Of(own, id) = own_data() else { panic!("known data") };
+    let Data::Member(own, id) = own_data() else { panic!("known data") };
     let findings_for = |role: Role, change: &dyn Fn(&mut Facts)| {
         let previous = Member { name: "old".parse().unwrap(), ..first.clone() };
         let roles = [(first.name.clone(), role)].into();
-        let existing = Existing { id, members: None, roles };
-        found(|f| {
+        let existing = ExistingCluster { id, members: None, roles };
+        findings_after(|f| {
             f.data = Some(own_data());
             let settings = env_file::settings(&cluster, &previous).into_iter();
             f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
@@ -148,12 +155,12 @@ fn a_members_own_settings_are_not_in_the_way() {
     };
     assert_eq!(findings_for(Role::Member(own), &|_| ()), []);
     let in_the_way = [("file-in-the-way".to_owned(), Severity::Stop)];
-    assert_eq!(findings_for(Role::Outside, &|_| ()), in_the_way);
+    assert_eq!(findings_for(Role::NonMember, &|_| ()), in_the_way);
     // A changed data directory has its own finding, and is no reason to move settings aside.
     let move_data_dir = |f: &mut Facts| {
-        f.elsewhere = Some(Elsewhere { dir: "/srv/etcd".into(), data: own_data() });
+        f.elsewhere = Some(OtherDataDir { dir: "/srv/etcd".into(), data: own_data() });
     };
-    assert_eq!(findings_for(Role::Outside, &move_data_dir), []);
+    assert_eq!(findings_for(Role::NonMember, &move_data_dir), []);
 }
 
 #[test]
@@ -161,19 +168,19 @@ fn move_aside_suppresses_conflict_findings() {
     let agreed = |f: &mut Facts| {
         f.data = Some(Data::Unknown);
         f.settings_lines = vec!["ETCD_NAME=old".to_owned()];
-        f.obstacles.unit = Some(OwnUnit::Other);
-        f.aside_agreed = true;
+        f.obstacles.unit = Some(LocalUnit::Foreign);
+        f.may_move_aside = true;
     };
-    assert_eq!(found(agreed), []);
+    assert_eq!(findings_after(agreed), []);
 }
 
 #[test]
 fn the_owner_of_data_is_named() {
     let cluster = lab();
     let m = cluster.members.first().unwrap();
-    let data = Data::Of(MemberId(0x8e9e_05c5_2164_694d), ClusterId(0xcdf8_1819_4e3a_8c32));
+    let data = Data::Member(MemberId(0x8e9e_05c5_2164_694d), ClusterId(0xcdf8_1819_4e3a_8c32));
     let f = Facts { data: Some(data), ..Facts::assumed(Release::Bookworm) };
-    let files = Material::assumed(PathBuf::new(), Arc::default());
+    let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
     let node = NodeContext { cluster: &cluster, member: m, files: &files, facts: &f };
     let finding = foreign_data(&node).unwrap();
     assert_eq!(

@@ -8,17 +8,20 @@ use crate::{
 
 /// The second address's lifetime in seconds. The kernel removes it then, even if quorate was
 /// killed.
-const LIFE: u32 = 3600;
+const ADDRESS_LIFETIME_SECS: u32 = 3600;
 
 /// The address at which peers still dial a member that has moved.
 #[must_use]
 pub fn old_address(member: &Member, facts: &Facts) -> Option<Address> {
-    facts.called_at().or_else(|| env_file::address(facts)).filter(|old| *old != member.address)
+    facts
+        .advertised_address()
+        .or_else(|| env_file::address(facts))
+        .filter(|old| *old != member.address)
 }
 
 /// Whether others already call a member at its new address, while its etcd still runs at the old one.
 #[must_use]
-pub fn must_follow(member: &Member, facts: &Facts, listed: &KnownMember) -> bool {
+pub fn needs_restart_at_new_address(member: &Member, facts: &Facts, listed: &KnownMember) -> bool {
     let is_listed = listed.peer_urls.contains(&member.address.peer_url());
     is_listed && facts.process.is_some() && old_address(member, facts).is_some()
 }
@@ -42,7 +45,7 @@ pub fn second_address(cluster: &Cluster, old: Address) -> Task {
          \x20 dev=$(ip -o route get \"$peer\" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')\n\
          \x20 [ \"$dev\" = lo ] || break\n\
          done\n\
-         ip addr add {old}/{bits} dev \"$dev\" valid_lft {LIFE} preferred_lft 0\n",
+         ip addr add {old}/{bits} dev \"$dev\" valid_lft {ADDRESS_LIFETIME_SECS} preferred_lft 0\n",
         peers = peers.join(" "),
     );
     Task::new(

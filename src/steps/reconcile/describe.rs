@@ -7,7 +7,7 @@ use crate::{
     cluster::{Cluster, Member, MemberName},
     event::Finding,
     findings::found,
-    plan::{Authority, Change, Kind, Plan, Trust, words::Names},
+    plan::{CaStage, Change, ChangeKind, Plan, Trust, words::PlanFormatter},
     steps::{Facts, configure::env_file},
 };
 
@@ -18,7 +18,7 @@ pub fn describe(
     surveys: &BTreeMap<MemberName, Facts>,
     plan: &Plan,
 ) -> Vec<String> {
-    let names = Names::new(cluster);
+    let names = PlanFormatter::new(cluster);
     let mut configured = Vec::new();
     let line = |change: &Change| {
         let mut details = Vec::new();
@@ -37,7 +37,7 @@ pub fn describe(
         details.dedup();
         let title = match removed_name(surveys, change) {
             Some(name) => format!("Remove {name}"),
-            None => names.change(change),
+            None => names.describe_change(change),
         };
         if details.is_empty() { title } else { format!("{title}: {}", details.join("; ")) }
     };
@@ -45,7 +45,8 @@ pub fn describe(
 }
 
 fn removed_name<'a>(surveys: &'a BTreeMap<MemberName, Facts>, change: &Change) -> Option<&'a str> {
-    let id = change.about.filter(|_| change.kind == Kind::Remove && change.nodes.is_empty())?;
+    let id =
+        change.about.filter(|_| change.kind == ChangeKind::Remove && change.nodes.is_empty())?;
     let members = surveys.values().find_map(|facts| facts.existing.as_ref()?.members.as_ref())?;
     members.iter().find(|known| known.id == id && !known.name.is_empty()).map(|known| &*known.name)
 }
@@ -61,19 +62,19 @@ fn new_settings(cluster: &Cluster, member: &Member, facts: &Facts, change: &Chan
         Some(process) => process.setting(key),
         None => env_file::value(&facts, key),
     };
-    let wanted = env_file::planned(cluster, member, &facts);
+    let wanted = env_file::planned_settings(cluster, member, &facts);
     let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
-    let dropped = env_file::dropped(&facts).map(|key| (key.as_str(), None));
+    let dropped = env_file::removed_keys(&facts).map(|key| (key.as_str(), None));
     // A move changes four URLs in the same way, and a takeover all paths.
     let is_implied = |key: &str| match change.kind {
-        Kind::TakeOver => env_file::is_ours(key),
-        Kind::MoveAddress => key.ends_with("_URLS") && key != "ETCD_LISTEN_PEER_URLS",
+        ChangeKind::TakeOver => env_file::is_managed(key),
+        ChangeKind::MoveAddress => key.ends_with("_URLS") && key != "ETCD_LISTEN_PEER_URLS",
         _ => false,
     };
     wanted
         .chain(dropped)
         .filter(|(key, new)| {
-            old(key) != *new && !env_file::first_start_only(key) && !is_implied(key)
+            old(key) != *new && !env_file::is_bootstrap_setting(key) && !is_implied(key)
         })
         .map(|(key, new)| {
             format!(
@@ -92,18 +93,18 @@ fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
     let probes = facts.drift.iter().flatten().filter_map(|(_, lines)| lines.first().cloned());
     match change.kind {
-        Kind::Upgrade => {
+        ChangeKind::Upgrade => {
             let versions = facts.installed.zip(change.version);
             versions.map(|(old, new)| format!("etcd {old} → {new}")).into_iter().collect()
         }
-        Kind::TakeOver => {
-            let kept: Vec<_> = takeover::kept(facts).map(|(key, _)| flag(key)).collect();
+        ChangeKind::TakeOver => {
+            let kept: Vec<_> = takeover::kept_settings(facts).map(|(key, _)| flag(key)).collect();
             (!kept.is_empty()).then(|| format!("keeps {}", kept.join(", "))).into_iter().collect()
         }
-        Kind::Restart if change.authority != Authority::OnlyNew => Vec::new(),
-        Kind::Restart if has_old_ca => vec!["it stops accepting the old CA".to_owned()],
-        Kind::Restart | Kind::Repair if needs_reason => probes.collect(),
-        Kind::Repair
+        ChangeKind::Restart if change.ca_stage != CaStage::OnlyNew => Vec::new(),
+        ChangeKind::Restart if has_old_ca => vec!["it stops accepting the old CA".to_owned()],
+        ChangeKind::Restart | ChangeKind::Repair if needs_reason => probes.collect(),
+        ChangeKind::Repair
             if facts.upstream.is_none() && facts.installed.is_some() && !facts.is_foreign() =>
         {
             vec!["remove the package".to_owned()]
@@ -113,7 +114,7 @@ fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
 }
 
 /// The IDs of the findings from [`costs`].
-pub const COSTS: [&str; 4] =
+pub const COST_FINDING_IDS: [&str; 4] =
     ["writes-pause", "clients-need-new-ca", "no-way-back", "restart-clients"];
 
 /// The consequences, other than restarts, that the user accepts by starting the plan.
@@ -125,16 +126,17 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Fin
     }
     let mut nodes = assessment.observed.nodes.iter().flatten();
     let is_member = |trust, has_data| has_data && trust != Trust::New;
-    if plan.has(Kind::Restart) && nodes.any(|node| is_member(node.trust, node.data.is_some())) {
+    if plan.has(ChangeKind::Restart) && nodes.any(|node| is_member(node.trust, node.data.is_some()))
+    {
         costs.push(found("clients-need-new-ca", None, &[]));
     }
-    let last = plan.changes.iter().rfind(|change| change.kind == Kind::Upgrade);
+    let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
     if let Some((last, old)) = last.zip(assessment.situation().version())
         && last.version.is_some_and(|new| new.minor > old.minor)
     {
         costs.push(found("no-way-back", None, &[("version", &old), ("name", &cluster.name)]));
     }
-    costs.extend(plan.has(Kind::ContinueAlone).then(|| found("restart-clients", None, &[])));
+    costs.extend(plan.has(ChangeKind::ContinueAlone).then(|| found("restart-clients", None, &[])));
     costs
 }
 
@@ -146,13 +148,13 @@ pub fn summary(
     finished: &[Change],
     failed: Option<&Change>,
 ) -> Finding {
-    let (names, observed) = (Names::new(cluster), &assessment.observed);
+    let (names, observed) = (PlanFormatter::new(cluster), &assessment.observed);
     let mut groups: BTreeMap<_, Vec<&str>> = BTreeMap::new();
     for (member, node) in cluster.members.iter().zip(&observed.nodes) {
         let id =
             assessment.existing.as_ref().and_then(|existing| existing.role(&member.name).entry());
         let serves =
-            observed.answers.iter().any(|answer| Some(answer.id) == id && answer.consistent);
+            observed.reports.iter().any(|answer| Some(answer.id) == id && answer.consistent);
         let group = match node {
             _ if serves => (0, "serving"),
             Some(_) => (1, "not serving"),
@@ -161,8 +163,8 @@ pub fn summary(
         groups.entry(group).or_default().push(member.name.as_str());
     }
     let groups = groups.iter().map(|((_, label), nodes)| format!("{label}: {}", nodes.join(", ")));
-    let done = finished.iter().map(|change| format!("done: {}", names.change(change)));
-    let failed = failed.map(|change| format!("not done: {}", names.change(change)));
+    let done = finished.iter().map(|change| format!("done: {}", names.describe_change(change)));
+    let failed = failed.map(|change| format!("not done: {}", names.describe_change(change)));
     let state = if assessment.known.is_some() {
         "has a quorum"
     } else {

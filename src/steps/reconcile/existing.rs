@@ -11,16 +11,16 @@ use std::{
 use crate::{
     cluster::{Cluster, ClusterId, Identity, Member, MemberId, MemberName, quorum},
     event::{observation::KnownMember, table::predicted},
-    plan::{Kind, Plan},
+    plan::{ChangeKind, Plan},
     steps::{
         Facts,
-        survey::facts::{Data, Running},
+        survey::facts::{Data, RunningEtcd},
     },
 };
 
 /// An existing cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Existing {
+pub struct ExistingCluster {
     pub id: ClusterId,
     /// The member list from a consistent read, or from a member that only waits for a joining one.
     /// `None` if no quorum answers.
@@ -41,7 +41,7 @@ pub enum Role {
     /// The node is at this member's address, but its data is gone.
     Lost(MemberId),
     /// The node is not part of the cluster.
-    Outside,
+    NonMember,
 }
 
 impl Role {
@@ -50,16 +50,16 @@ impl Role {
     pub fn entry(self) -> Option<MemberId> {
         match self {
             Self::Member(id) | Self::Joining(id) | Self::Lost(id) => Some(id),
-            Self::Removed(_) | Self::Outside => None,
+            Self::Removed(_) | Self::NonMember => None,
         }
     }
 }
 
-impl Existing {
+impl ExistingCluster {
     /// Finds the cluster that the nodes belong to; `None` if there is none, or only a foreign one.
     /// The `known` ID wins even if few of the nodes have it.
     #[must_use]
-    pub fn of(
+    pub fn detect(
         cluster: &Cluster,
         surveys: &BTreeMap<MemberName, Facts>,
         known: Option<ClusterId>,
@@ -74,7 +74,7 @@ impl Existing {
         // A cluster that was restored from a snapshot has another ID than before.
         let known = known.filter(|id| held.contains_key(id));
         let (calculated, serves) =
-            (Identity::predict(cluster).cluster, |id| serving(surveys, id).is_some());
+            (Identity::predict(cluster).cluster, |id| serving_member(surveys, id).is_some());
         let id = held
             .iter()
             .filter(|(id, ids)| match known {
@@ -83,9 +83,9 @@ impl Existing {
             })
             .max_by_key(|(id, ids)| (serves(**id), **id == calculated, ids.len()))
             .map(|(id, _)| *id)?;
-        let members = serving(surveys, id)
+        let members = serving_member(surveys, id)
             .map(|etcd| etcd.members.clone())
-            .or_else(|| waiting_for_new(surveys, id));
+            .or_else(|| members_awaiting_join(surveys, id));
         let role = |m: &Member| {
             let own = surveys.get(&m.name).and_then(Facts::owner).filter(|(_, of)| *of == id);
             (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), surveys))
@@ -97,28 +97,29 @@ impl Existing {
     /// The role of that node.
     #[must_use]
     pub fn role(&self, node: &MemberName) -> Role {
-        self.roles.get(node).copied().unwrap_or(Role::Outside)
+        self.roles.get(node).copied().unwrap_or(Role::NonMember)
     }
 
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].
     #[must_use]
-    pub fn outcome(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
-        let mut members = self.members.clone().or_else(|| self.alone(cluster, plan))?;
+    pub fn members_after(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
+        let mut members =
+            self.members.clone().or_else(|| self.members_after_recovery(cluster, plan))?;
         for change in &plan.changes {
             let id = change.about.unwrap_or(MemberId::NONE);
             let of_file = change.nodes.iter().filter_map(|index| cluster.members.get(*index));
             let of_file: Vec<_> = of_file.map(|m| (m.name.clone(), m.address, id)).collect();
             let of_file = predicted(&of_file);
             match change.kind {
-                Kind::Remove => members.retain(|known| Some(known.id) != change.about),
-                Kind::MoveAddress | Kind::FinishJoin => {
+                ChangeKind::Remove => members.retain(|known| Some(known.id) != change.about),
+                ChangeKind::MoveAddress | ChangeKind::FinishJoin => {
                     for new in of_file {
                         members
                             .retain(|known| known.id != new.id && known.peer_urls != new.peer_urls);
                         members.push(new);
                     }
                 }
-                Kind::JoinAsLearner | Kind::JoinAsVoter => members.extend(of_file),
+                ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members.extend(of_file),
                 _ => {}
             }
         }
@@ -132,7 +133,7 @@ impl Existing {
         Some(members)
     }
 
-    fn alone(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
+    fn members_after_recovery(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
         let member = cluster.members.get(plan.survivor()?)?;
         let id = self.role(&member.name).entry()?;
         Some(predicted(&[(member.name.clone(), member.address, id)]))
@@ -142,43 +143,49 @@ impl Existing {
     #[must_use]
     pub fn other_data_dir<'a>(&self, facts: &'a Facts) -> Option<&'a Path> {
         let elsewhere = facts.elsewhere.as_ref()?;
-        let is_ours = matches!(elsewhere.data, Data::Of(_, cluster) if cluster == self.id);
+        let is_ours = matches!(elsewhere.data, Data::Member(_, cluster) if cluster == self.id);
         is_ours.then_some(&elsewhere.dir)
     }
 
     /// The members that are not in the cluster file.
-    pub fn others(&self) -> impl Iterator<Item = &KnownMember> {
+    pub fn extra_members(&self) -> impl Iterator<Item = &KnownMember> {
         let known = |id: MemberId| self.roles.values().any(|role| role.entry() == Some(id));
         self.members.iter().flatten().filter(move |member| !known(member.id))
     }
 }
 
 /// Every etcd that answered: those on the nodes first.
-pub(super) fn answers(surveys: &BTreeMap<MemberName, Facts>) -> impl Iterator<Item = &Running> {
+pub(super) fn responding_members(
+    surveys: &BTreeMap<MemberName, Facts>,
+) -> impl Iterator<Item = &RunningEtcd> {
     let own = surveys.values().filter_map(|facts| facts.running.as_ref());
-    own.chain(surveys.values().flat_map(|facts| &facts.others))
+    own.chain(surveys.values().flat_map(|facts| &facts.remote_members))
 }
 
 /// A member of that cluster that answered a consistent read.
-pub(super) fn serving(surveys: &BTreeMap<MemberName, Facts>, id: ClusterId) -> Option<&Running> {
-    answers(surveys).find(|etcd| etcd.cluster == id && etcd.quorum)
+pub(super) fn serving_member(
+    surveys: &BTreeMap<MemberName, Facts>,
+    id: ClusterId,
+) -> Option<&RunningEtcd> {
+    responding_members(surveys).find(|etcd| etcd.cluster == id && etcd.quorum)
 }
 
 /// The members that a node's etcd lists, with or without a quorum.
-pub(super) fn own_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
+pub(super) fn local_member_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
     let listed = facts.running.as_ref().map(|etcd| &etcd.members).filter(|list| !list.is_empty());
     listed.or(facts.peer_members.as_ref())
 }
 
 /// The member list of that cluster, if its quorum depends on a member that was added and has never run.
-fn waiting_for_new(
+fn members_awaiting_join(
     surveys: &BTreeMap<MemberName, Facts>,
     id: ClusterId,
 ) -> Option<Vec<KnownMember>> {
     let nodes = || surveys.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
     let runs = |member: &&KnownMember| {
-        nodes().any(|facts| facts.owner() == Some((member.id, id)) && own_list(facts).is_some())
-            || answers(surveys).any(|etcd| etcd.id == member.id)
+        nodes().any(|facts| {
+            facts.owner() == Some((member.id, id)) && local_member_list(facts).is_some()
+        }) || responding_members(surveys).any(|etcd| etcd.id == member.id)
     };
     let waits = |members: &&Vec<KnownMember>| {
         let voters = members.iter().filter(|member| !member.learner);
@@ -188,7 +195,7 @@ fn waiting_for_new(
         (1..needed).contains(&started.len())
             || (1..needed).contains(&up) && up + new.len() >= needed
     };
-    nodes().filter_map(own_list).find(waits).cloned()
+    nodes().filter_map(local_member_list).find(waits).cloned()
 }
 
 fn role(
@@ -197,12 +204,12 @@ fn role(
     members: Option<&[KnownMember]>,
     surveys: &BTreeMap<MemberName, Facts>,
 ) -> Role {
-    let Some(members) = members else { return own.map_or(Role::Outside, Role::Member) };
+    let Some(members) = members else { return own.map_or(Role::NonMember, Role::Member) };
     let url = member.address.peer_url();
     if !surveys.contains_key(&member.name) {
         // The node is unreachable, so only its address can identify the member.
         let listed = members.iter().find(|entry| entry.peer_urls.contains(&url));
-        return listed.map_or(Role::Outside, |entry| Role::Member(entry.id));
+        return listed.map_or(Role::NonMember, |entry| Role::Member(entry.id));
     }
     if let Some(id) = own.filter(|id| members.iter().any(|member| member.id == *id)) {
         return Role::Member(id);
@@ -215,6 +222,6 @@ fn role(
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),
         (Some(entry), _) => Role::Lost(entry.id),
         (None, Some(id)) => Role::Removed(id),
-        (None, None) => Role::Outside,
+        (None, None) => Role::NonMember,
     }
 }

@@ -6,7 +6,7 @@ use super::{Inputs, STATE_DIR};
 use crate::{
     cluster::{Cluster, Digest, MemberName},
     event::Step,
-    steps::{Facts, Material, Script, Task},
+    steps::{Facts, NodeFiles, Script, Task},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub struct FileVersion {
 impl FileVersion {
     /// Covers what reaches the nodes. Comments, paths and logins may differ between copies.
     #[must_use]
-    pub fn digest(cluster: &Cluster, materials: &BTreeMap<MemberName, Material>) -> Digest {
+    pub fn digest(cluster: &Cluster, materials: &BTreeMap<MemberName, NodeFiles>) -> Digest {
         let mut lines = Vec::new();
         for (name, files) in materials {
             lines.extend(cluster.member(name).map(|member| format!("{name} {}", member.address)));
@@ -40,13 +40,13 @@ impl FileVersion {
 
     /// This file, with the newest serial on the nodes.
     #[must_use]
-    pub fn seen(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
+    pub fn with_newest_serial(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
         Self { serial: newest(surveys).map_or(0, |newest| newest.serial), digest: digest.clone() }
     }
 
     pub(super) fn next(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
         let is_other = newest(surveys).is_none_or(|newest| newest.digest != *digest);
-        let seen = Self::seen(digest, surveys);
+        let seen = Self::with_newest_serial(digest, surveys);
         Self { serial: seen.serial.saturating_add(u64::from(is_other)), ..seen }
     }
 

@@ -7,14 +7,14 @@ use std::{
 };
 
 use super::{
-    Assessment, Existing, Inputs, Role, file_version,
+    Assessment, ExistingCluster, Inputs, Role, file_version,
     observe::{Observer, damage},
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
-    event::{Finding, observation::KnownMember, words::capital},
+    event::{Finding, observation::KnownMember, words::capitalize},
     findings::found,
-    plan::{Kind, Listed, NodeIndex, Plan, Reason, voters, words::Names},
+    plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, voters, words::PlanFormatter},
     steps::{Facts, task::script::quote},
 };
 
@@ -41,24 +41,26 @@ pub fn findings(
     let Some(members) = &existing.members else {
         if plan.survivor().is_some() {
             findings.push(lost_quorum(inputs, assessment, surveys, plan.survivor()));
-        } else if plan.has(Kind::Remove) {
+        } else if plan.has(ChangeKind::Remove) {
             let missing = missing_data(cluster, existing, plan).into_iter();
             findings.extend(missing.map(|finding| if changes { finding.look() } else { finding }));
         }
         return findings;
     };
     for (m, f) in nodes().filter(|(_, f)| f.unmounted.is_none()) {
-        let finding = member(cluster, m, f, existing.role(&m.name));
+        let finding = member_finding(cluster, m, f, existing.role(&m.name));
         // `up` resolves it. A node that is in the file and not in the cluster is a matter of the file.
         let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
         findings.extend(
             finding.map(|finding| if calm(&finding.id) { finding.look() } else { finding }),
         );
     }
-    let staying = existing.others().filter(|other| !assessment.request.remove.contains(&other.id));
-    findings.extend(staying.map(|other| unlisted(cluster, other, members)));
-    let observer = Observer { inputs, all: surveys, existing: Some(existing) };
-    let unknown = inputs.request.remove.iter().filter_map(|word| observer.to_remove(word).err());
+    let staying =
+        existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
+    findings.extend(staying.map(|other| unlisted_member(cluster, other, members)));
+    let observer = Observer { inputs, facts: surveys, existing: Some(existing) };
+    let unknown =
+        inputs.request.remove.iter().filter_map(|word| observer.resolve_removal(word).err());
     findings.extend(unknown.map(|(wrong, right)| cannot_change(&wrong, right).look()));
     findings
 }
@@ -95,14 +97,18 @@ pub fn reason(
             let commands = users.iter().map(grant).collect::<Vec<_>>().join("; ");
             Some(found("access-denied", None, &[("commands", &commands), ("name", name)]))
         }
-        Reason::ConfirmCluster(_) => Some(unknown(cluster, existing?)),
-        Reason::SameMember { .. } => twice(cluster, existing?),
-        Reason::OtherVersion(has) => Some(other_version(surveys, has, assessment.observed.wanted?)),
+        Reason::ConfirmCluster(_) => Some(unknown_cluster(cluster, existing?)),
+        Reason::DuplicateMember { .. } => duplicate_member(cluster, existing?),
+        Reason::IncompatibleVersion(has) => {
+            Some(incompatible_version(surveys, has, assessment.observed.target_version?))
+        }
         Reason::NeedsVersion { node: index, cluster: version } => {
             let (node, facts) = node(index)?;
             let gets = facts.etcd.version.or(facts.installed).or(facts.offered)?;
             let wrong = format!("the cluster runs etcd {version}, but {node} would get {gets}");
-            (gets != version).then(|| cannot_change(&wrong, &Names::new(cluster).reason(reason).1))
+            (gets != version).then(|| {
+                cannot_change(&wrong, &PlanFormatter::new(cluster).describe_reason(reason).1)
+            })
         }
         Reason::NotMounted(index) => {
             let (node, facts) = node(index)?;
@@ -116,7 +122,7 @@ pub fn reason(
             let (node, facts) = node(index)?;
             damage(node, facts).or_else(|| Some(found("damaged-data", Some(node), &[])))
         }
-        Reason::Lost | Reason::Unclear(_) if existing.is_some() => {
+        Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
             Some(lost_quorum(inputs, assessment, surveys, None))
         }
         _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
@@ -131,16 +137,20 @@ pub fn reason(
         _ => None,
     };
     special().unwrap_or_else(|| {
-        let (wrong, right) = Names::new(cluster).reason(reason);
+        let (wrong, right) = PlanFormatter::new(cluster).describe_reason(reason);
         cannot_change(&wrong, &right)
     })
 }
 
 fn cannot_change(wrong: &str, right: &str) -> Finding {
-    found("cannot-change", None, &[("wrong", &wrong), ("right", &capital(right))])
+    found("cannot-change", None, &[("wrong", &wrong), ("right", &capitalize(right))])
 }
 
-fn other_version(surveys: &AllFacts, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {
+fn incompatible_version(
+    surveys: &AllFacts,
+    installed: EtcdVersion,
+    wanted: EtcdVersion,
+) -> Finding {
     let (has, remedy) = if surveys.values().any(|facts| facts.upstream == Some(installed)) {
         (installed.to_string(), format!("set version = \"{installed}\" under [etcd]"))
     } else {
@@ -155,7 +165,12 @@ fn other_version(surveys: &AllFacts, installed: EtcdVersion, wanted: EtcdVersion
     found("other-version", None, &[("has", &has), ("wanted", &wanted), ("remedy", &remedy)])
 }
 
-fn member(cluster: &Cluster, member: &Member, facts: &Facts, role: Role) -> Option<Finding> {
+fn member_finding(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    role: Role,
+) -> Option<Finding> {
     let (id, listed) = match role {
         Role::Member(id) if facts.runs_on_deleted_data() => ("deleted-data", Some(id)),
         Role::Joining(_) if facts.data.is_some() => ("old-data", None),
@@ -164,13 +179,13 @@ fn member(cluster: &Cluster, member: &Member, facts: &Facts, role: Role) -> Opti
         // The planner reports a WAL that cannot be read.
         Role::Lost(_) if facts.data.is_some() => return None,
         Role::Lost(id) => ("lost-data", Some(id)),
-        Role::Outside => ("not-a-member", None),
+        Role::NonMember => ("not-a-member", None),
     };
     let listed = listed.map(|id| id.to_string()).unwrap_or_default();
     Some(found(id, Some(&member.name), &[("id", &listed), ("name", &cluster.name)]))
 }
 
-fn unlisted(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Finding {
+fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Finding {
     let url = other.peer_urls.join(", ");
     if !other.name.is_empty() {
         let host = url.split("://").nth(1).and_then(|rest| rest.rsplit_once(':'));
@@ -205,7 +220,7 @@ fn unlisted(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> 
 }
 
 /// An unconfirmed cluster may be a different one that shares machines with this file.
-fn unknown(cluster: &Cluster, existing: &Existing) -> Finding {
+fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Finding {
     let listed = existing.members.iter().flatten().map(|member| member.name.as_str());
     let listed: Vec<_> = listed.collect();
     let held = existing.roles.iter().filter(|(_, role)| matches!(role, Role::Member(_)));
@@ -220,8 +235,8 @@ fn unknown(cluster: &Cluster, existing: &Existing) -> Finding {
 
 /// A running etcd of somebody else's; not what Debian's package starts by itself.
 fn foreign_etcd(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Finding> {
-    let running = facts.others_etcd(cluster)?;
-    if facts.aside_agreed {
+    let running = facts.foreign_etcd(cluster)?;
+    if facts.may_move_aside {
         return None;
     }
     let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
@@ -240,7 +255,7 @@ fn other_data_dir(
     cluster: &Cluster,
     member: &Member,
     facts: &Facts,
-    existing: &Existing,
+    existing: &ExistingCluster,
 ) -> Option<Finding> {
     let own = existing.other_data_dir(facts)?;
     let values: [(&str, &dyn Display); 2] =
@@ -248,7 +263,7 @@ fn other_data_dir(
     Some(found("other-data-dir", Some(&member.name), &values))
 }
 
-fn twice(cluster: &Cluster, existing: &Existing) -> Option<Finding> {
+fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Finding> {
     let members: Vec<_> = existing
         .roles
         .iter()
@@ -268,7 +283,7 @@ fn twice(cluster: &Cluster, existing: &Existing) -> Option<Finding> {
 }
 
 /// A member refuses this computer's certificate, and not because of a CA that `up` can replace.
-fn new_ca(cluster: &Cluster, surveys: &AllFacts, existing: &Existing) -> Option<Finding> {
+fn new_ca(cluster: &Cluster, surveys: &AllFacts, existing: &ExistingCluster) -> Option<Finding> {
     if surveys.values().filter_map(|facts| facts.tls.as_ref()).any(|tls| !tls.other_cas.is_empty())
     {
         return None;
@@ -276,16 +291,16 @@ fn new_ca(cluster: &Cluster, surveys: &AllFacts, existing: &Existing) -> Option<
     let running = surveys.values().filter_map(|facts| facts.running.as_ref());
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
-        .find_map(|etcd| etcd.distrust.as_ref())?;
+        .find_map(|etcd| etcd.tls_error.as_ref())?;
     Some(found("new-ca", None, &[("reason", reason), ("name", &cluster.name)]))
 }
 
 /// The members of a stopped cluster that will join again, once the others have started.
-fn missing_data(cluster: &Cluster, existing: &Existing, plan: &Plan) -> Vec<Finding> {
+fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Finding> {
     let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
     let others: Vec<_> = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).collect();
     let others = others.join(", ");
-    let removed = plan.changes.iter().filter(|change| change.kind == Kind::Remove);
+    let removed = plan.changes.iter().filter(|change| change.kind == ChangeKind::Remove);
     let nodes = removed.filter_map(|change| cluster.members.get(*change.nodes.first()?));
     let missing = |member: &Member| {
         found("missing-data", Some(&member.name), &[("others", &others), ("name", &cluster.name)])
@@ -301,21 +316,21 @@ fn lost_quorum(
     survivor: Option<NodeIndex>,
 ) -> Finding {
     let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
-    let observer = Observer { inputs, all: surveys, existing: assessment.existing.as_deref() };
+    let observer = Observer { inputs, facts: surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
-    let has_data = |member: &&Listed| {
+    let has_data = |member: &&MemberEntry| {
         let mut data = nodes.iter().flatten().filter_map(|node| node.data);
         data.any(|data| data.member == member.id && !data.damaged)
     };
     let (with, without): (Vec<_>, Vec<_>) =
         members.iter().filter(|m| !m.learner).partition(has_data);
-    let is_unread = |member: &&Listed| {
+    let is_unread = |member: &&MemberEntry| {
         member.node.and_then(|index| *nodes.get(index)?).is_none()
             && !assessment.request.gone.contains(&member.id)
     };
     let unread: Vec<_> = without.iter().copied().filter(is_unread).collect();
-    let names = |members: &[&Listed], separator: &str| {
-        let name = |member: &&Listed| {
+    let names = |members: &[&MemberEntry], separator: &str| {
+        let name = |member: &&MemberEntry| {
             let in_file = member
                 .node
                 .and_then(|index| cluster.members.get(index))

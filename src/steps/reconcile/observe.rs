@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Existing, Inputs, KnownCluster, Role, address,
-    existing::{answers, own_list},
+    ExistingCluster, Inputs, KnownCluster, Role, address,
+    existing::{local_member_list, responding_members},
     file_version,
 };
 use crate::{
@@ -12,15 +12,16 @@ use crate::{
     event::{Finding, Step, TaskId, observation::KnownMember},
     findings, plan,
     plan::{
-        Answer, Certificate, Initial, Listed, Lock, Node, Observed, OldAddress, Place, Program,
-        Request, Rule, Rules, Settings, Space, Trust, Unit, unknown_member,
+        Certificate, InitialState, InstallSource, Lock, MemberEntry, MemberLocation, MemberReport,
+        Node, Observed, OldAddress, Request, Rule, Rules, Settings, Space, Trust, Unit,
+        placeholder_id,
     },
     steps::{
         Facts,
         configure::env_file,
         members::placeholder_url,
-        start::STARTED,
-        survey::facts::{Data, Running},
+        start::START_TASK,
+        survey::facts::{Data, RunningEtcd},
     },
 };
 
@@ -30,28 +31,30 @@ const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
 #[derive(Clone, Copy)]
 pub(super) struct Observer<'a> {
     pub(super) inputs: Inputs<'a>,
-    pub(super) all: &'a BTreeMap<MemberName, Facts>,
-    pub(super) existing: Option<&'a Existing>,
+    pub(super) facts: &'a BTreeMap<MemberName, Facts>,
+    pub(super) existing: Option<&'a ExistingCluster>,
 }
 
 impl<'a> Observer<'a> {
     pub(super) fn observe(self) -> Observed {
         let members = &self.inputs.cluster.members;
         let calculated = Identity::predict(self.inputs.cluster).cluster;
-        let is_unmounted = |member: &Member| self.all.get(&member.name).is_some_and(lacks_disk);
+        let is_unmounted = |member: &Member| self.facts.get(&member.name).is_some_and(lacks_disk);
         Observed {
             cluster: self.cluster(),
-            calculated,
+            bootstrap_id: calculated,
             unconfirmed: self.is_unconfirmed(calculated),
-            lock: self.lock().map(|lock| Lock { index: lock.index, members: self.locked(lock) }),
+            lock: self
+                .lock()
+                .map(|lock| Lock { index: lock.index, members: self.lock_members(lock) }),
             has_member_list: self.member_list().is_some(),
-            older_file: file_version::is_older(self.inputs, self.all),
-            wanted: self.all.values().find_map(|facts| facts.etcd.version),
+            older_file: file_version::is_older(self.inputs, self.facts),
+            target_version: self.facts.values().find_map(|facts| facts.etcd.version),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
             access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
             space: self.space(),
             nodes: members.iter().map(|member| self.node(member)).collect(),
-            answers: self.answers(),
+            reports: self.reports(),
             unmounted: members.iter().position(is_unmounted),
         }
     }
@@ -63,12 +66,12 @@ impl<'a> Observer<'a> {
             self.member_list().into_iter().flatten().filter(|known| {
                 asked.replace.as_ref().is_some_and(|name| name.as_str() == known.name)
             });
-        let remove = asked.remove.iter().filter_map(|word| self.to_remove(word).ok());
+        let remove = asked.remove.iter().filter_map(|word| self.resolve_removal(word).ok());
         // Without any list, they still count as members that the cluster had.
         let gone = asked.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
-            let named = self.entries().filter(|known| is_called(known, word));
+            let named = self.entries().filter(|known| matches_selector(known, word));
             let ids: Vec<_> = named.map(|known| known.id).collect();
-            if ids.is_empty() { vec![unknown_member(index)] } else { ids }
+            if ids.is_empty() { vec![placeholder_id(index)] } else { ids }
         });
         let agreed = members.iter().enumerate().filter(|(_, m)| asked.move_aside.contains(&m.name));
         Request {
@@ -81,9 +84,10 @@ impl<'a> Observer<'a> {
     }
 
     /// The member that `--remove` names, or what is wrong and what would be right.
-    pub(super) fn to_remove(self, word: &str) -> Result<MemberId, (String, &'static str)> {
+    pub(super) fn resolve_removal(self, word: &str) -> Result<MemberId, (String, &'static str)> {
         let listed = self.member_list().or(self.lock().map(|lock| &lock.members));
-        let found: Vec<_> = listed.into_iter().flatten().filter(|m| is_called(m, word)).collect();
+        let found: Vec<_> =
+            listed.into_iter().flatten().filter(|m| matches_selector(m, word)).collect();
         match found.as_slice() {
             // The member may have left in an interrupted run.
             [] => Err((
@@ -103,7 +107,7 @@ impl<'a> Observer<'a> {
 
     /// The entries of all member lists, old ones included.
     pub(super) fn entries(self) -> impl Iterator<Item = &'a KnownMember> {
-        let own = self.nodes().filter_map(|(_, facts)| own_list(facts));
+        let own = self.nodes().filter_map(|(_, facts)| local_member_list(facts));
         let answered = self.running().map(|etcd| &etcd.members);
         own.chain(answered).chain(self.lock().map(|lock| &lock.members)).flatten()
     }
@@ -117,14 +121,14 @@ impl<'a> Observer<'a> {
         self.inputs.known.filter(|known| Some(known.cluster) == self.cluster())
     }
 
-    fn running(self) -> impl Iterator<Item = &'a Running> {
-        answers(self.all).filter(move |etcd| Some(etcd.cluster) == self.cluster())
+    fn running(self) -> impl Iterator<Item = &'a RunningEtcd> {
+        responding_members(self.facts).filter(move |etcd| Some(etcd.cluster) == self.cluster())
     }
 
     /// The nodes with an etcd or data of this cluster.
     fn nodes(self) -> impl Iterator<Item = (&'a Member, &'a Facts)> {
         let nodes = self.inputs.cluster.members.iter();
-        let nodes = nodes.filter_map(move |member| Some((member, self.all.get(&member.name)?)));
+        let nodes = nodes.filter_map(move |member| Some((member, self.facts.get(&member.name)?)));
         nodes.filter(move |(_, facts)| {
             facts.owner().is_some_and(|(_, id)| Some(id) == self.cluster())
         })
@@ -150,30 +154,33 @@ impl<'a> Observer<'a> {
 
     /// A database that is nearly as large as the quota in the file would soon be full again.
     fn space(self) -> Space {
-        let fits = |etcd: &Running| self.nodes().all(|(_, facts)| has_room(facts, etcd.db_bytes));
+        let fits =
+            |etcd: &RunningEtcd| self.nodes().all(|(_, facts)| fits_quota(facts, etcd.db_bytes));
         if !self.running().any(|etcd| etcd.is_full) {
             Space::Enough
         } else if self.running().all(fits) {
-            Space::OnlyAlarm
+            Space::StaleAlarm
         } else {
             Space::Full
         }
     }
 
     /// The lock's members. One that was replaced without this lock has a new ID on the same node.
-    fn locked(self, lock: &KnownCluster) -> Vec<Listed> {
-        let successor = |entry: &Listed| {
+    fn lock_members(self, lock: &KnownCluster) -> Vec<MemberEntry> {
+        let successor = |entry: &MemberEntry| {
             let node = self.inputs.cluster.members.get(entry.node?)?;
-            let (id, cluster) = self.all.get(&node.name)?.owner()?;
+            let (id, cluster) = self.facts.get(&node.name)?.owner()?;
             let is_new = cluster == lock.cluster && lock.members.iter().all(|known| known.id != id);
             (is_new && entry.started && self.member_with(entry.id).is_none()).then_some(id)
         };
         let entries = self.list(&lock.members).into_iter();
-        entries.map(|entry| Listed { id: successor(&entry).unwrap_or(entry.id), ..entry }).collect()
+        entries
+            .map(|entry| MemberEntry { id: successor(&entry).unwrap_or(entry.id), ..entry })
+            .collect()
     }
 
     /// Sorts the entries in the order of the cluster file.
-    fn list(self, members: &[KnownMember]) -> Vec<Listed> {
+    fn list(self, members: &[KnownMember]) -> Vec<MemberEntry> {
         let urls: Vec<_> =
             self.inputs.cluster.members.iter().map(|m| m.address.peer_url()).collect();
         let mut list: Vec<_> = members.iter().map(|known| self.entry(known, &urls)).collect();
@@ -183,12 +190,12 @@ impl<'a> Observer<'a> {
 
     /// An entry belongs to the node that has its address; if it has a host name instead, to the node with its
     /// data. One with a placeholder, or that has not restarted at its new address, belongs to none yet.
-    fn entry(self, known: &KnownMember, node_urls: &[String]) -> Listed {
+    fn entry(self, known: &KnownMember, node_urls: &[String]) -> MemberEntry {
         let is_name =
             |url: &String| Address::in_url(url).is_none() && *url != placeholder_url(known.id);
         let by_address = node_urls.iter().position(|url| known.peer_urls.contains(url));
         let by_name = || self.member_with(known.id).filter(|_| known.peer_urls.iter().any(is_name));
-        Listed {
+        MemberEntry {
             id: known.id,
             node: by_address.filter(|_| !self.is_late(known)).or_else(|| Some(by_name()?.0)),
             started: !known.name.is_empty(),
@@ -198,60 +205,68 @@ impl<'a> Observer<'a> {
 
     fn is_late(self, known: &KnownMember) -> bool {
         self.member_with(known.id).is_some_and(|(_, member)| {
-            self.all.get(&member.name).is_some_and(|f| address::must_follow(member, f, known))
+            self.facts
+                .get(&member.name)
+                .is_some_and(|f| address::needs_restart_at_new_address(member, f, known))
         })
     }
 
-    fn answers(self) -> Vec<Answer> {
+    fn reports(self) -> Vec<MemberReport> {
         let with_data = self.nodes().filter(|(_, facts)| !facts.runs_on_deleted_data());
         let mut answers: Vec<_> =
-            with_data.filter_map(|(_, facts)| self.own_answer(facts)).collect();
+            with_data.filter_map(|(_, facts)| self.local_report(facts)).collect();
         // The others were asked with the nodes' certificates.
         let has_new_ca = self.nodes().all(|(_, facts)| trust(facts) == Trust::New);
-        let mut others: Vec<_> = self.nodes().flat_map(|(_, facts)| &facts.others).collect();
+        let mut others: Vec<_> =
+            self.nodes().flat_map(|(_, facts)| &facts.remote_members).collect();
         others.sort_by_key(|etcd| !etcd.quorum);
         for etcd in others.into_iter().filter(|etcd| Some(etcd.cluster) == self.cluster()) {
             if answers.iter().all(|answer| answer.id != etcd.id) {
                 let list = Some(&etcd.members).filter(|list| !list.is_empty());
-                answers.push(self.answer(etcd, list, has_new_ca));
+                answers.push(self.report(etcd, list, has_new_ca));
             }
         }
         answers
     }
 
-    fn own_answer(self, facts: &Facts) -> Option<Answer> {
+    fn local_report(self, facts: &Facts) -> Option<MemberReport> {
         let is_new = matches!(certificate(facts), Certificate::Current | Certificate::Differs);
         let has_new_ca = is_new && runs_with_new_ca(facts);
         if let Some(etcd) = &facts.running {
-            return Some(self.answer(etcd, own_list(facts), has_new_ca));
+            return Some(self.report(etcd, local_member_list(facts), has_new_ca));
         }
-        let (id, cluster) = facts.owner().filter(|_| facts.is_silent())?;
-        Some(Answer {
+        let (id, cluster) = facts.owner().filter(|_| facts.is_unresponsive())?;
+        Some(MemberReport {
             id,
             cluster,
             version: None,
             revision: facts.inspection.revision,
             index: None,
-            leads: false,
-            place: self.place(id),
+            is_leader: false,
+            location: self.location(id),
             has_new_ca,
             consistent: false,
-            members: own_list(facts).map(|members| self.list(members)),
+            members: local_member_list(facts).map(|members| self.list(members)),
         })
     }
 
-    fn answer(self, etcd: &Running, list: Option<&Vec<KnownMember>>, has_new_ca: bool) -> Answer {
+    fn report(
+        self,
+        etcd: &RunningEtcd,
+        list: Option<&Vec<KnownMember>>,
+        has_new_ca: bool,
+    ) -> MemberReport {
         // A learner answers no reads. It has caught up, as far as it can tell, once it knows the leader.
-        let learns = self.listed(etcd.id).is_some_and(|known| known.learner);
+        let learns = self.find_entry(etcd.id).is_some_and(|known| known.learner);
         let follows = learns && etcd.leader.is_some() && self.running().any(|other| other.quorum);
-        Answer {
+        MemberReport {
             id: etcd.id,
             cluster: etcd.cluster,
             version: etcd.version,
             revision: etcd.revision,
             index: Some(etcd.index),
-            leads: etcd.leader == Some(etcd.id),
-            place: self.place(etcd.id),
+            is_leader: etcd.leader == Some(etcd.id),
+            location: self.location(etcd.id),
             has_new_ca,
             consistent: etcd.quorum || follows,
             members: list.filter(|_| !follows).map(|members| self.list(members)),
@@ -262,24 +277,24 @@ impl<'a> Observer<'a> {
         self.existing?.members.as_ref()
     }
 
-    fn listed(self, id: MemberId) -> Option<&'a KnownMember> {
+    fn find_entry(self, id: MemberId) -> Option<&'a KnownMember> {
         self.member_list()?.iter().find(|known| known.id == id)
     }
 
-    fn place(self, id: MemberId) -> Place {
-        if self.listed(id).is_some_and(|known| self.is_late(known)) {
-            Place::Moved
+    fn location(self, id: MemberId) -> MemberLocation {
+        if self.find_entry(id).is_some_and(|known| self.is_late(known)) {
+            MemberLocation::Moved
         } else {
-            Place::Listed
+            MemberLocation::Listed
         }
     }
 
     fn node(self, member: &Member) -> Option<Node> {
-        let facts = self.all.get(&member.name).filter(|facts| !lacks_disk(facts))?;
+        let facts = self.facts.get(&member.name).filter(|facts| !lacks_disk(facts))?;
         let data = self.data(member, facts);
         let old = address::old_address(member, facts).filter(|_| data.is_some());
         let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
-        let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != STARTED);
+        let is_proved = |drift: &BTreeMap<TaskId, _>| drift.keys().all(|id| id.name != START_TASK);
         let is_renewed = |id: &TaskId| {
             id.step == Step::Certificates && certificate(facts) != Certificate::Current
         };
@@ -297,9 +312,9 @@ impl<'a> Observer<'a> {
             },
             data,
             settings: Settings {
-                initial: initial(facts),
+                initial: initial_state(facts),
                 // While the CA changes, its files differ on purpose.
-                current: facts.drift.as_ref().is_some_and(is_proved)
+                up_to_date: facts.drift.as_ref().is_some_and(is_proved)
                     && facts
                         .tls
                         .as_ref()
@@ -308,14 +323,14 @@ impl<'a> Observer<'a> {
             certificate: certificate(facts),
             trust: trust(facts),
             runs_with_new_ca: runs_with_new_ca(facts),
-            program: match facts.upstream {
-                _ if facts.is_foreign() => Program::Foreign,
-                Some(_) => Program::Release,
-                None => Program::Package,
+            install_source: match facts.upstream {
+                _ if facts.is_foreign() => InstallSource::Foreign,
+                Some(_) => InstallSource::Release,
+                None => InstallSource::Package,
             },
-            installed: facts.installed,
-            offered: facts.offered,
-            needs_repair: drift.any(|id| id.name != STARTED && !is_renewed(id)),
+            installed_version: facts.installed,
+            candidate_version: facts.offered,
+            needs_repair: drift.any(|id| id.name != START_TASK && !is_renewed(id)),
         })
     }
 
@@ -330,7 +345,7 @@ impl<'a> Observer<'a> {
             _ => None,
         })?;
         let is_dispensable = facts.never_written
-            || facts.running.as_ref().is_some_and(Running::is_fresh)
+            || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
             || self.inputs.request.move_aside.contains(&member.name);
         if Some(cluster) != self.cluster() && is_dispensable {
             return None;
@@ -350,7 +365,7 @@ impl<'a> Observer<'a> {
 
 /// Members that a node asks, because their own nodes are not surveyed.
 #[must_use]
-pub fn addresses_to_ask(
+pub fn addresses_to_query(
     cluster: &Cluster,
     facts: &Facts,
     known: Option<&KnownCluster>,
@@ -359,7 +374,7 @@ pub fn addresses_to_ask(
 ) -> Vec<Address> {
     let has_quorum = facts.running.as_ref().is_some_and(|etcd| etcd.quorum);
     let locked = known.filter(|_| !has_quorum).map(|known| &known.members);
-    let listed = own_list(facts).into_iter().chain(locked).flatten();
+    let listed = local_member_list(facts).into_iter().chain(locked).flatten();
     let listed = listed.filter(|_| rules.has(Rule::AskKnownMembers));
     let listed = listed.filter_map(|known| {
         known.peer_urls.iter().chain(&known.client_urls).find_map(|url| Address::in_url(url))
@@ -382,7 +397,7 @@ pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
 }
 
 /// Whether the quota in the file leaves a tenth free. A negative quota is none.
-pub(super) fn has_room(facts: &Facts, db_bytes: u64) -> bool {
+pub(super) fn fits_quota(facts: &Facts, db_bytes: u64) -> bool {
     let in_file = facts.etcd.settings.get("quota-backend-bytes").map(String::as_str);
     let variable = "ETCD_QUOTA_BACKEND_BYTES";
     let own = env_file::value(facts, variable).filter(|_| !facts.set_by_file.contains(variable));
@@ -393,7 +408,7 @@ pub(super) fn has_room(facts: &Facts, db_bytes: u64) -> bool {
     db_bytes < quota / 10 * 9
 }
 
-fn is_called(known: &KnownMember, word: &str) -> bool {
+fn matches_selector(known: &KnownMember, word: &str) -> bool {
     known.name == word || known.id.to_string() == word || known.peer_urls.iter().any(|u| u == word)
 }
 
@@ -401,13 +416,13 @@ fn lacks_disk(facts: &Facts) -> bool {
     facts.unmounted.is_some() && facts.data.is_none()
 }
 
-fn initial(facts: &Facts) -> Initial {
+fn initial_state(facts: &Facts) -> InitialState {
     let members = env_file::value(facts, "ETCD_INITIAL_CLUSTER");
     match (env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE"), members) {
-        (Some("existing"), Some(members)) if !members.contains(',') => Initial::Joined,
-        (Some("existing"), _) => Initial::Join,
-        (None, None) => Initial::Unwritten,
-        _ => Initial::New,
+        (Some("existing"), Some(members)) if !members.contains(',') => InitialState::Joined,
+        (Some("existing"), _) => InitialState::Join,
+        (None, None) => InitialState::Unwritten,
+        _ => InitialState::New,
     }
 }
 
@@ -422,6 +437,6 @@ fn trust(facts: &Facts) -> Trust {
 
 fn runs_with_new_ca(facts: &Facts) -> bool {
     let has_read_file = !facts.inspection.ca_changed;
-    let accepted = facts.running.as_ref().is_some_and(|etcd| etcd.distrust.is_none());
+    let accepted = facts.running.as_ref().is_some_and(|etcd| etcd.tls_error.is_none());
     trust(facts) != Trust::Old && (has_read_file || accepted)
 }

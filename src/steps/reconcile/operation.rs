@@ -8,9 +8,9 @@ pub struct Operation {
     /// As it is offered, before the node's name if it concerns one node.
     pub title: &'static str,
     /// Whether the user has to pick a node.
-    pub on_one_node: bool,
+    pub per_node: bool,
     /// The operation's purpose or cost.
-    pub words: &'static str,
+    pub description: &'static str,
     /// Builds the request from the chosen node and the current Unix time.
     pub request: fn(Option<&MemberName>, i64) -> Request,
 }
@@ -29,31 +29,31 @@ pub const OPERATIONS: [&Operation; 3] = [&APPLY, &RESTART, &REPLACE];
 /// Applies the cluster file.
 pub const APPLY: Operation = Operation {
     title: "Apply the cluster file",
-    on_one_node: false,
-    words: "after you have edited cluster.toml",
+    per_node: false,
+    description: "after you have edited cluster.toml",
     request: |_, _| Request::default(),
 };
 
 /// Members that have been running since before it began.
 pub const RESTART: Operation = Operation {
     title: "Restart all members",
-    on_one_node: false,
-    words: "one at a time; writes continue",
+    per_node: false,
+    description: "one at a time; writes continue",
     request: |_, now| Request { restart_unix: Some(now), ..Request::default() },
 };
 
 /// A new machine may have another host key, and the old one is gone for good.
 pub const REPLACE: Operation = Operation {
     title: "Replace",
-    on_one_node: true,
-    words: "once its new machine is up",
+    per_node: true,
+    description: "once its new machine is up",
     request: |node, _| Request { replace: node.cloned(), ..Request::default() },
 };
 
 /// After most disks are lost. Where a quorum still has its data, it is refused.
 pub const RECOVER: Operation = Operation {
     title: "Continue with the newest data",
-    on_one_node: false,
-    words: "what only the lost members had is gone",
+    per_node: false,
+    description: "what only the lost members had is gone",
     request: |_, _| Request { recover: true, ..Request::default() },
 };

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fmt::Display};
 
-use super::{address::old_address, observe::has_room, takeover};
+use super::{address::old_address, observe::fits_quota, takeover};
 use crate::{
     cluster::etcd::variable,
     event::Finding,
@@ -16,7 +16,7 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
     let mut findings: Vec<_> = members.iter().filter_map(takeover::obstacle).collect();
     if findings.is_empty() {
-        findings.extend(takeover::question(&members));
+        findings.extend(takeover::confirmation(&members));
     }
     let facts = || members.iter().map(|node| node.facts);
     let is_in_use =
@@ -63,7 +63,7 @@ fn quota(node: &NodeContext<'_>) -> Option<Finding> {
     let values: [(&str, &dyn Display); 2] =
         [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
     let changes = is_ours && wanted != env_file::value(facts, key);
-    (changes && !has_room(facts, bytes)).then(|| found("quota-too-small", None, &values))
+    (changes && !fits_quota(facts, bytes)).then(|| found("quota-too-small", None, &values))
 }
 
 /// Peers and clients connect by the names in the member list. Other names may be in use, too.

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Settings that name real paths or addresses, which a rehearsal must not touch.
-const LEFT_OUT: [&str; 12] = [
+const EXCLUDED_FLAGS: [&str; 12] = [
     "wal-dir",
     "log-output",
     "log-outputs",
@@ -38,9 +38,9 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
         let is_ignored = facts.inspection.rejected.contains_key(*flag)
             && env_file::value(facts, &variable(flag)) == Some(value);
         // A new member gets what the others have, even if they ignore it.
-        is_final && !is_ignored && !stage.kind.joins() && !LEFT_OUT.contains(&flag.as_str())
+        is_final && !is_ignored && !stage.kind.joins() && !EXCLUDED_FLAGS.contains(&flag.as_str())
     });
-    let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(LEFT_OUT);
+    let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(EXCLUDED_FLAGS);
     let skipped: String = skipped.map(|flag| format!("|{}", variable(flag))).collect();
     let staged = restart_member::staged_files(stage, node);
     let text = format!(
@@ -55,9 +55,9 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
         fatal = inspect::FATAL,
         functions = include_str!("rehearsal.sh"),
         staging = staged.iter().map(|(_, script)| script.as_str()).collect::<String>(),
-        read = env_file::READ,
+        read = env_file::READ_COMMAND,
         path = env_file::PATH,
-        ours = env_file::OURS,
+        ours = env_file::MANAGED_PATTERN,
         program = tarball::executable(node.cluster, facts),
         flags = inspect::flags(as_flags),
     );
@@ -69,9 +69,9 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
     );
     let mut change = Script::new(format!("{text}echo {stamp} >$new/rehearsed\n"));
     if text.contains(&node.files.key.placeholder()) {
-        change = change.with(node.files.key.clone());
+        change = change.with_inline_file(node.files.key.clone());
     }
     let (title, change) =
-        ("Rehearse the start on scratch data", change.within(Duration::from_secs(90)));
+        ("Rehearse the start on scratch data", change.with_timeout(Duration::from_secs(90)));
     Some(Task::new(Step::Configure, "rehearse", title, Script::new(probe), change))
 }

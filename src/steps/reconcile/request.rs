@@ -23,5 +23,5 @@ pub struct Request {
     /// Apply this file although another copy of it has changed the cluster since.
     pub accept_older_file: bool,
     /// `reset` removes the packages too.
-    pub packages: bool,
+    pub remove_packages: bool,
 }

@@ -7,13 +7,13 @@ use crate::{
     cluster::{ClusterName, Digest, MemberName},
     event::{Finding, Step},
     findings::{found, journal::message},
-    plan::Kind,
+    plan::ChangeKind,
     steps::{
         Facts, NodeContext, Script, Task,
-        certificates::{CA, CERT, CLIENT_CA, KEY, same_content},
+        certificates::{CA, CERT, CLIENT_CA, KEY, probe_content},
         configure::{data_dir, env_file},
         install::tarball,
-        preflight::obstacles::{OwnUnit, UNIT},
+        preflight::obstacles::{LOCAL_UNIT_PATH, LocalUnit},
         start,
         start::restart_guard,
         survey::{inspect, process},
@@ -25,7 +25,7 @@ use crate::{
 const TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Maps the prefix of a failed rehearsal's or switch's last line to a finding ID.
-const OUTCOMES: [(&str, &str); 5] = [
+const FAILURE_PREFIXES: [(&str, &str); 5] = [
     ("rehearsal failed: ", "rehearsal-failed"),
     ("not restarted: ", "not-restarted"),
     ("rolled back: ", "rolled-back"),
@@ -42,14 +42,14 @@ pub(super) fn staged_files(stage: &Stage, node: &NodeContext<'_>) -> Vec<(String
     let public = |path, content: &str| {
         staged(path, &|new| format!("cat >{new} {}\nchmod 0644 {new}\n", here_doc(content)))
     };
-    let takes_over = stage.kind == Kind::TakeOver;
-    let settings = if takes_over { takeover::settings } else { env_file::written };
+    let takes_over = stage.kind == ChangeKind::TakeOver;
+    let settings = if takes_over { takeover::settings } else { env_file::write_script };
     let mut files =
         vec![staged(env_file::PATH, &|new| format!("{}chmod 0644 {new}\n", settings(node, new)))];
     if !stage.kind.switches() {
         return files;
     }
-    for (path, content) in authorities(node) {
+    for (path, content) in ca_files(node) {
         let digest = Digest::of(content.as_bytes());
         if takes_over || node.facts.files.get(path).is_none_or(|sum| sum != digest.as_str()) {
             files.push(public(path, content));
@@ -60,8 +60,8 @@ pub(super) fn staged_files(stage: &Stage, node: &NodeContext<'_>) -> Vec<(String
         let link = format!("{}/current", tarball::ROOT);
         files.push(staged(&link, &|new| format!("ln -s {version} {new}\n")));
     }
-    if release.is_some() && node.facts.obstacles.unit != Some(OwnUnit::Ours) {
-        files.push(public(UNIT, &tarball::unit::content(node.cluster)));
+    if release.is_some() && node.facts.obstacles.unit != Some(LocalUnit::Managed) {
+        files.push(public(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)));
     }
     if takes_over {
         let key = here_doc(&format!("{}\n", node.files.key.placeholder()));
@@ -69,13 +69,16 @@ pub(super) fn staged_files(stage: &Stage, node: &NodeContext<'_>) -> Vec<(String
         files.push(staged(KEY, &|new| {
             format!("cat >{new} {key}\nchgrp etcd {new}\nchmod 0640 {new}\n")
         }));
-        let removed = [Some(format!("{UNIT}.d")), release.is_none().then(|| UNIT.to_owned())];
+        let removed = [
+            Some(format!("{LOCAL_UNIT_PATH}.d")),
+            release.is_none().then(|| LOCAL_UNIT_PATH.to_owned()),
+        ];
         files.extend(removed.into_iter().flatten().map(|path| (path, String::new())));
     }
     files
 }
 
-fn authorities<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = (&'static str, &'a String)> {
+fn ca_files<'a>(node: &NodeContext<'a>) -> impl Iterator<Item = (&'static str, &'a String)> {
     let client = node.files.client.as_ref().map(|client| (CLIENT_CA, &client.ca));
     [(CA, &node.files.ca)].into_iter().chain(client)
 }
@@ -85,7 +88,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
     let paths: Vec<_> = staged_files(stage, node).into_iter().map(|(path, _)| path).collect();
     let old_unit = facts.process.as_ref().and_then(|process| process.unit.as_deref());
     let yes = |is: bool| if is { "yes" } else { "" };
-    let ownership = if stage.kind == Kind::TakeOver {
+    let ownership = if stage.kind == ChangeKind::TakeOver {
         include_str!("takeover.sh")
     } else {
         "adopt() { :; }\ndisown_member() { :; }\n"
@@ -103,32 +106,32 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
          }}\n\n\
          {switch}",
         files = file_functions(),
-        data = data_dir::dir(node.cluster),
+        data = data_dir::quoted_path(node.cluster),
         endpoints = restart_guard::endpoints(node),
         id = facts.owner().map_or_else(|| "unknown".to_owned(), |(id, _)| id.to_string()),
         url = node.member.address.client_url(),
         old_unit = quote(old_unit.unwrap_or(process::UNIT)),
         paths = paths.join(" "),
-        upgrades = yes(stage.kind == Kind::Upgrade),
+        upgrades = yes(stage.kind == ChangeKind::Upgrade),
         can_roll_back = yes(!facts.is_stranded()),
         fatal = inspect::FATAL,
         quorum_check = restart_guard::quorum_check(node),
-        ends = restart_guard::old_one_ends(facts),
+        ends = restart_guard::await_old_process(facts),
         switch = include_str!("restart_member.sh"),
     );
-    let cas = authorities(node).map(|(path, ca)| same_content(path, &Digest::of(ca.as_bytes())));
+    let cas = ca_files(node).map(|(path, ca)| probe_content(path, &Digest::of(ca.as_bytes())));
     let probe = format!(
         "{}{}[ ! -e {STATE_DIR}/new ] || {{ echo 'the staged files are not in use yet'; exit 1; }}\n",
-        start::started(node).holds.text,
+        start::start_etcd(node).probe.text,
         cas.collect::<String>(),
     );
     let title = "Restart etcd, and roll back unless it serves";
     Task::new(
         Step::Start,
-        start::STARTED,
+        start::START_TASK,
         title,
         Script::new(probe),
-        Script::new(change).within(TIMEOUT),
+        Script::new(change).with_timeout(TIMEOUT),
     )
 }
 
@@ -146,7 +149,7 @@ fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
 pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
     let commands = format!("grep -qx {KEY} $state/old/paths || put old || exit 1\nfinish\n");
     let title = "Roll back the interrupted restart";
-    let task = || end_of_switch(Step::Certificates, "roll-back", title, &commands).and_learns();
+    let task = || end_of_switch(Step::Certificates, "roll-back", title, &commands).with_resurvey();
     (facts.interrupted && facts.has_failed()).then(task)
 }
 
@@ -178,7 +181,7 @@ pub fn explain_failure(
     lines: &[String],
 ) -> Option<Finding> {
     let (id, reason) = lines.iter().find_map(|line| {
-        OUTCOMES.iter().find_map(|(prefix, id)| Some((*id, line.strip_prefix(prefix)?)))
+        FAILURE_PREFIXES.iter().find_map(|(prefix, id)| Some((*id, line.strip_prefix(prefix)?)))
     })?;
     Some(Finding { evidence: vec![message(reason)], ..found(id, Some(node), &[("name", cluster)]) })
 }

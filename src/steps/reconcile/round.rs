@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Assessment, FileVersion, Role, address::must_follow, tasks::step_of};
+use super::{Assessment, FileVersion, Role, address::needs_restart_at_new_address, tasks::step_of};
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, MemberName},
     event::Step,
-    plan::{Action, Authority, Change, Kind, Round},
+    plan::{Action, CaStage, Change, ChangeKind, Round},
     steps::{
         Facts, Task,
         members::{self, Host},
@@ -16,9 +16,9 @@ use crate::{
 /// One node's work in a round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stage {
-    pub kind: Kind,
+    pub kind: ChangeKind,
     pub actions: Vec<Action>,
-    pub authority: Authority,
+    pub ca_stage: CaStage,
     /// The CA certificates that members accept beside the new one, as PEM.
     pub old_cas: String,
     /// The release to install. `None`: the node keeps its etcd.
@@ -32,11 +32,11 @@ pub struct Stage {
 impl Stage {
     #[must_use]
     pub fn new(change: &Change, actions: Vec<Action>) -> Self {
-        let Change { kind, authority, version, .. } = *change;
+        let Change { kind, ca_stage: authority, version, .. } = *change;
         Self {
             kind,
             actions,
-            authority,
+            ca_stage: authority,
             old_cas: String::new(),
             version,
             request: None,
@@ -60,7 +60,7 @@ pub fn stages(
     let (existing, change) = (assessment.existing.as_ref()?, &round.change);
     let members = surveys.iter().filter(|(name, _)| matches!(existing.role(name), Role::Member(_)));
     let tls = members.filter_map(|(_, facts)| facts.tls.as_ref());
-    let tls = tls.filter(|_| change.authority != Authority::OnlyNew);
+    let tls = tls.filter(|_| change.ca_stage != CaStage::OnlyNew);
     let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
     let is_last = change.kind.rounds().last() == Some(&round.actions);
     let stage = |actions| Stage {
@@ -108,33 +108,35 @@ fn request(
         let address = listed.client_urls.iter().find_map(|url| Address::in_url(url));
         let address = address.unwrap_or(member.address);
         // A moving member is the last choice: its new certificate may not cover its old address.
-        let last = must_follow(member, facts, listed);
+        let last = needs_restart_at_new_address(member, facts, listed);
         serves.then_some((Host { cluster, member, facts, address }, id, last))
     });
     // A single member can change its own address, but not leave.
-    let moves = matches!(change.kind, Kind::MoveAddress | Kind::FreeAddress);
+    let moves = matches!(change.kind, ChangeKind::MoveAddress | ChangeKind::FreeAddress);
     let hosts = hosts.filter(|(host, ..)| moves || !is_subject(&host.member.name));
     let (host, own, _) =
         hosts.min_by_key(|(host, _, last)| (is_subject(&host.member.name), *last))?;
     let task = match change.kind {
-        Kind::Remove => {
+        ChangeKind::Remove => {
             let id = change.about?;
             let name = listed(id).map(|known| known.name.clone()).filter(|name| !name.is_empty());
             members::remove(&host, own, id, &name.unwrap_or_else(|| format!("member {id}")))
         }
-        Kind::JoinAsLearner | Kind::JoinAsVoter => members::add(&host, subject?),
-        Kind::Promote => members::promote(&host, id_of(&subject?.name)?, subject?.name.as_str()),
-        Kind::MoveAddress => members::update(
+        ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(&host, subject?),
+        ChangeKind::Promote => {
+            members::promote(&host, id_of(&subject?.name)?, subject?.name.as_str())
+        }
+        ChangeKind::MoveAddress => members::update_peer_url(
             &host,
             change.about?,
             subject?.name.as_str(),
             &subject?.address.peer_url(),
         ),
-        Kind::FreeAddress => {
+        ChangeKind::FreeAddress => {
             let id = change.about?;
-            members::update(&host, id, &id.to_string(), &members::placeholder_url(id))
+            members::update_peer_url(&host, id, &id.to_string(), &members::placeholder_url(id))
         }
-        Kind::Disarm => members::disarm(&host),
+        ChangeKind::Disarm => members::disarm(&host),
         _ => return None,
     };
     Some((host.member.name.clone(), task))

@@ -11,17 +11,17 @@ use crate::{
 const UNSUPPORTED: [&str; 2] = ["ETCD_WAL_DIR", "ETCD_LISTEN_CLIENT_HTTP_URLS"];
 
 /// Whether the running etcd reads that file.
-pub(super) fn uses(facts: &Facts, path: &str) -> bool {
+pub(super) fn uses_file(facts: &Facts, path: &str) -> bool {
     facts.process.iter().flat_map(|process| process.settings.values()).any(|value| value == path)
 }
 
 /// The settings of the running etcd that the cluster file does not replace.
-pub(super) fn kept(facts: &Facts) -> impl Iterator<Item = (&String, &String)> {
+pub(super) fn kept_settings(facts: &Facts) -> impl Iterator<Item = (&String, &String)> {
     let is_name = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     let settings = facts.process.iter().flat_map(|process| &process.settings);
     settings.filter(move |(key, _)| {
         is_name(key)
-            && !env_file::is_ours(key)
+            && !env_file::is_managed(key)
             && facts.etcd.variables().all(|(own, _)| own != **key)
     })
 }
@@ -29,9 +29,10 @@ pub(super) fn kept(facts: &Facts) -> impl Iterator<Item = (&String, &String)> {
 /// Writes the settings to `new`. Those that are kept become the user's own.
 pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
     let escape = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"");
-    let lines = kept(node.facts).map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
+    let lines =
+        kept_settings(node.facts).map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
     let kept = format!("# Kept from before the takeover:\n{}", lines.collect::<String>());
-    format!("{}cat >>{new} {}\n", env_file::ours_written(node, new), here_doc(&kept))
+    format!("{}cat >>{new} {}\n", env_file::write_managed(node, new), here_doc(&kept))
 }
 
 /// Refuses a member that quorate cannot manage at all.
@@ -65,9 +66,9 @@ pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Finding> {
 }
 
 /// Asks once for all members that would be taken over, and lists what each would lose.
-pub(super) fn question(members: &[NodeContext<'_>]) -> Option<Finding> {
+pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Finding> {
     let foreign: Vec<_> = members.iter().filter(|node| node.facts.is_foreign()).collect();
-    let name = &foreign.iter().find(|node| !node.facts.aside_agreed)?.cluster.name;
+    let name = &foreign.iter().find(|node| !node.facts.may_move_aside)?.cluster.name;
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
     let flags = format!("--move-aside {}", names.join(" --move-aside "));
     let finding =

@@ -4,9 +4,9 @@ use super::{Stage, address, rehearsal, restart_member, takeover};
 use crate::{
     cluster::Member,
     event::Step,
-    plan::{Action, Authority, Certificate, Change, Kind},
+    plan::{Action, CaStage, Certificate, Change, ChangeKind},
     steps::{
-        Facts, Material, NodeContext, Script, Task, certificates,
+        Facts, NodeContext, NodeFiles, Script, Task, certificates,
         certificates::{CA, CERT, CLIENT_CA, KEY},
         configure,
         configure::{env_file, etcdctl_profile},
@@ -19,7 +19,7 @@ use crate::{
 /// The step under which an action is shown.
 pub(super) fn step_of(action: Action) -> Step {
     match action {
-        Action::Authorities | Action::Certificates | Action::RollBack => Step::Certificates,
+        Action::WriteCaFiles | Action::WriteCertificates | Action::RollBack => Step::Certificates,
         Action::Download | Action::Install => Step::Install,
         Action::Start | Action::StartAlone | Action::Switch | Action::Enable => Step::Start,
         _ if action.is_request() => Step::Members,
@@ -35,13 +35,13 @@ pub fn tasks(step: Step, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
     }
     let mut facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
     facts.follow_renames(stage.version);
-    let files = Material { ca: node.files.ca.clone() + &stage.old_cas, ..node.files.clone() };
+    let files = NodeFiles { ca: node.files.ca.clone() + &stage.old_cas, ..node.files.clone() };
     let stays = stage.actions.contains(&Action::AddSecondAddress);
     let old = address::old_address(node.member, node.facts).filter(|_| stays);
     let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
     let node = NodeContext { cluster: node.cluster, member: &member, files: &files, facts: &facts };
     let actions = stage.actions.iter().filter(|action| step_of(**action) == step);
-    let tasks = actions.flat_map(|action| of_action(*action, stage, &node));
+    let tasks = actions.flat_map(|action| action_tasks(*action, stage, &node));
     let version = stage.file.as_ref().filter(|_| stage.steps().last() == Some(step));
     tasks.chain(version.map(|file| file.task(step))).collect()
 }
@@ -49,43 +49,53 @@ pub fn tasks(step: Step, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
 /// The tasks whose probes tell how a member differs from the file.
 #[must_use]
 pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
-    let stage = Stage::new(&Change::on(Kind::Repair, Vec::new()), Kind::Repair.actions().collect());
+    let stage = Stage::new(
+        &Change::for_nodes(ChangeKind::Repair, Vec::new()),
+        ChangeKind::Repair.actions().collect(),
+    );
     let repairs = Step::BOOTSTRAP.into_iter().flat_map(|step| tasks(step, &stage, node));
     let facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
-    repairs.chain([start::started(&NodeContext { facts: &facts, ..*node })]).collect()
+    repairs.chain([start::start_etcd(&NodeContext { facts: &facts, ..*node })]).collect()
 }
 
-fn of_action(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
+fn action_tasks(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
     match action {
         Action::RollBack => restart_member::roll_back(node.facts).into_iter().collect(),
-        Action::Authorities | Action::Certificates => {
+        Action::WriteCaFiles | Action::WriteCertificates => {
             let tasks = certificates::tasks(node).into_iter();
-            tasks.filter(|task| writer(task, stage, node.facts) == Some(action)).collect()
+            tasks
+                .filter(|task| certificate_action(task, stage, node.facts) == Some(action))
+                .collect()
         }
         Action::Download => {
             let release = stage.version.into_iter();
-            release.flat_map(|v| tarball::download(node, v)).chain([tarball::user()]).collect()
+            release
+                .flat_map(|v| tarball::download(node, v))
+                .chain([tarball::create_user()])
+                .collect()
         }
         Action::Install => install::tasks(node),
-        Action::MoveAside => configure::data_aside(node).into_iter().collect(),
-        Action::Permissions => configure::permissions(node).into(),
-        Action::Etcdctl => vec![etcdctl_profile::task(node)],
+        Action::MoveAside => configure::move_foreign_data(node).into_iter().collect(),
+        Action::SetPermissions => configure::permissions(node).into(),
+        Action::ConfigureEtcdctl => vec![etcdctl_profile::task(node)],
         Action::Rehearse => rehearsal::task(stage, node).into_iter().collect(),
-        Action::SettingsOfNewCluster | Action::SettingsToJoin | Action::SettingsOfMember => {
+        Action::WriteBootstrapSettings
+        | Action::WriteJoinSettings
+        | Action::WriteMemberSettings => {
             vec![configure::settings(node)]
         }
-        Action::MarkJoined => vec![joined(node.member)],
+        Action::MarkJoined => vec![mark_joined(node.member)],
         Action::AddSecondAddress => {
             vec![address::second_address(node.cluster, node.member.address)]
         }
         Action::Start => {
             start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
         }
-        Action::StartAlone => vec![start::alone(node)],
-        Action::Switch => vec![start::loaded(), restart_member::task(stage, node)],
+        Action::StartAlone => vec![start::force_new_cluster(node)],
+        Action::Switch => vec![start::reload_units(), restart_member::task(stage, node)],
         // A switch has reloaded the unit already.
-        Action::Enable if stage.kind.switches() => vec![start::enabled()],
-        Action::Enable => [start::loaded(), start::enabled()]
+        Action::Enable if stage.kind.switches() => vec![start::enable_etcd()],
+        Action::Enable => [start::reload_units(), start::enable_etcd()]
             .into_iter()
             .chain(restart_member::finish(node.facts))
             .collect(),
@@ -100,30 +110,30 @@ fn of_action(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task>
 }
 
 /// The action that runs a task of the step Certificates. `None`: the file stays, at least until the switch.
-fn writer(task: &Task, stage: &Stage, facts: &Facts) -> Option<Action> {
+fn certificate_action(task: &Task, stage: &Stage, facts: &Facts) -> Option<Action> {
     let path = match task.id.name.as_str() {
         "ca" => CA,
         "client-ca" => CLIENT_CA,
         "certificate" => CERT,
         "key" => KEY,
-        "directory" if stage.actions.contains(&Action::Authorities) => {
-            return Some(Action::Authorities);
+        "directory" if stage.actions.contains(&Action::WriteCaFiles) => {
+            return Some(Action::WriteCaFiles);
         }
-        _ => return Some(Action::Certificates),
+        _ => return Some(Action::WriteCertificates),
     };
     let is_usable = facts.tls.as_ref().is_some_and(|tls| tls.certificate != Certificate::Unusable);
     match path {
-        _ if stage.kind == Kind::TakeOver && takeover::uses(facts, path) => None,
+        _ if stage.kind == ChangeKind::TakeOver && takeover::uses_file(facts, path) => None,
         // Without a CA file, the node could not even ask the other members.
-        CA | CLIENT_CA if facts.has_file(path) => Some(Action::Authorities),
+        CA | CLIENT_CA if facts.has_file(path) => Some(Action::WriteCaFiles),
         // The others do not accept a certificate of the new CA yet.
-        CERT | KEY if stage.authority == Authority::AcceptBoth && is_usable => None,
-        _ => Some(Action::Certificates),
+        CERT | KEY if stage.ca_stage == CaStage::AcceptBoth && is_usable => None,
+        _ => Some(Action::WriteCertificates),
     }
 }
 
-fn joined(member: &Member) -> Task {
-    let (probe, change) = (env_file::says_joined(member), env_file::say_joined(member));
+fn mark_joined(member: &Member) -> Task {
+    let (probe, change) = (env_file::probe_joined(member), env_file::mark_joined(member));
     let title = "Keep etcd from starting without its data";
     Task::new(Step::Configure, "joined", title, Script::new(probe), Script::new(change))
 }

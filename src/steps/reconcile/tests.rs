@@ -9,11 +9,11 @@ use super::*;
 use crate::{
     cluster::{EtcdVersion, Identity, Member, MemberId, Release, file::tests::lab},
     event::Severity,
-    plan::{Access, Certificate, Kind, Reason, Trust},
+    plan::{Access, Certificate, ChangeKind, Reason, Trust},
     steps::{
         members::placeholder_url,
         survey::{
-            facts::{Data, Running, Tls},
+            facts::{Data, RunningEtcd, Tls},
             process,
             process::Process,
         },
@@ -41,7 +41,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
     let list: Vec<_> = cluster.members.iter().map(entry).collect();
     let node = |m: &Member| {
         let mut facts = Facts::assumed(Release::Bookworm);
-        facts.data = Some(Data::Of(who.members[&m.name], who.cluster));
+        facts.data = Some(Data::Member(who.members[&m.name], who.cluster));
         facts.inspection.revision = Some(7);
         facts.drift = Some(BTreeMap::new());
         facts.tls = Some(Tls {
@@ -99,7 +99,7 @@ impl World {
         self.list.as_mut().unwrap()
     }
 
-    fn etcd(&mut self, number: usize) -> &mut Running {
+    fn etcd(&mut self, number: usize) -> &mut RunningEtcd {
         self.node(number).running.as_mut().unwrap()
     }
 
@@ -107,7 +107,7 @@ impl World {
         self.node(number).tls.as_mut().unwrap()
     }
 
-    fn want(&mut self, version: &str) {
+    fn set_target_version(&mut self, version: &str) {
         for facts in self.facts.values_mut() {
             Arc::make_mut(&mut facts.etcd).version = version.parse().ok();
         }
@@ -145,12 +145,12 @@ impl World {
     /// Nodes with the data of a listed member are running, and return the member list.
     fn run(&mut self) {
         for facts in self.facts.values_mut().filter(|facts| facts.running.is_none()) {
-            let (Some(Data::Of(id, cluster)), Some(list)) = (facts.data, &self.list) else {
+            let (Some(Data::Member(id, cluster)), Some(list)) = (facts.data, &self.list) else {
                 continue;
             };
             if cluster == self.id && list.iter().any(|member| member.id == id) {
                 let others = list.iter().filter(|member| member.name == "icc-etcd-6");
-                facts.others =
+                facts.remote_members =
                     others.map(|other| running(other.id, cluster, list.clone())).collect();
                 facts.running = Some(running(id, cluster, list.clone()));
             }
@@ -174,7 +174,7 @@ impl World {
     }
 
     /// Each planned change, with the numbers of its nodes.
-    fn changes(&mut self) -> Vec<(Kind, Vec<usize>)> {
+    fn changes(&mut self) -> Vec<(ChangeKind, Vec<usize>)> {
         let changes = self.assess().plan().changes.into_iter();
         changes
             .map(|change| (change.kind, change.nodes.iter().map(|index| index + 1).collect()))
@@ -182,14 +182,14 @@ impl World {
     }
 
     /// Each finding's name, severity, and node.
-    fn found(mut self, changes: bool) -> Vec<String> {
+    fn findings(mut self, changes: bool) -> Vec<String> {
         self.run();
         let assessment = self.assess();
         let (inputs, plan) = (self.inputs(&assessment.file.digest), assessment.plan());
         let mut found = findings(inputs, &assessment, &self.facts, &plan, changes);
         // The engine leaves these out, too.
         let refusal = plan.refusal().filter(|refusal| match refusal {
-            Reason::SomeoneElses { .. } => found.is_empty(),
+            Reason::ForeignData { .. } => found.is_empty(),
             Reason::ConfirmCluster(_) => changes,
             _ => true,
         });
@@ -216,9 +216,9 @@ fn etcd_process() -> Process {
     }
 }
 
-fn running(id: MemberId, cluster: ClusterId, members: Vec<KnownMember>) -> Running {
+fn running(id: MemberId, cluster: ClusterId, members: Vec<KnownMember>) -> RunningEtcd {
     let leader = members.first().map(|member| member.id);
-    Running {
+    RunningEtcd {
         cluster,
         id,
         members,
@@ -229,7 +229,7 @@ fn running(id: MemberId, cluster: ClusterId, members: Vec<KnownMember>) -> Runni
         index: 20,
         is_corrupt: false,
         access: Access::Open,
-        distrust: None,
+        tls_error: None,
         db_bytes: 0,
         is_full: false,
     }
@@ -245,13 +245,13 @@ fn entry(id: u64, name: &str, host: &str) -> KnownMember {
     }
 }
 
-const SIXTH: &str = "141.22.30.37";
+const SIXTH_ADDRESS: &str = "141.22.30.37";
 
 /// Removed and added again at the same address: the cluster gave it another ID.
 fn replaced(world: &mut World) {
     world.list()[2].id = MemberId(77);
     let cluster = world.id;
-    world.node(3).data = Some(Data::Of(MemberId(77), cluster));
+    world.node(3).data = Some(Data::Member(MemberId(77), cluster));
 }
 
 fn swapped(world: &mut World) {
@@ -269,13 +269,13 @@ fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
         ("one was replaced", replaced, &[], &[]),
         (
             "a sixth was added",
-            |w| w.list().push(entry(66, "icc-etcd-6", SIXTH)),
+            |w| w.list().push(entry(66, "icc-etcd-6", SIXTH_ADDRESS)),
             &["unlisted-member"],
             &["unlisted-member"],
         ),
         (
             "a sixth was added, and never started",
-            |w| w.list().push(entry(66, "", SIXTH)),
+            |w| w.list().push(entry(66, "", SIXTH_ADDRESS)),
             &["never-started"],
             &["never-started"],
         ),
@@ -322,7 +322,7 @@ fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
                 w.id = ClusterId(0xabc);
                 for number in 1..=5 {
                     let id = w.list()[number - 1].id;
-                    w.node(number).data = Some(Data::Of(id, ClusterId(0xabc)));
+                    w.node(number).data = Some(Data::Member(id, ClusterId(0xabc)));
                 }
             },
             &[],
@@ -339,8 +339,8 @@ fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
         ),
     ];
     for (what, change, check, up) in cases {
-        assert_eq!(world(change).found(false), *check, "{what}");
-        assert_eq!(world(change).found(true), *up, "{what}");
+        assert_eq!(world(change).findings(false), *check, "{what}");
+        assert_eq!(world(change).findings(true), *up, "{what}");
     }
 }
 
@@ -351,7 +351,12 @@ fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
         let mut world = world(change);
         world.run();
         let assessment = world.assess();
-        assessment.existing.as_ref().unwrap().outcome(&world.cluster, &assessment.plan()).unwrap()
+        assessment
+            .existing
+            .as_ref()
+            .unwrap()
+            .members_after(&world.cluster, &assessment.plan())
+            .unwrap()
     };
     let same = world(|_| ()).list.unwrap();
     assert_eq!(outcome(|_| ()), same);
@@ -384,14 +389,17 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
         let Some(change) = world.assess().plan().changes.into_iter().next() else { break };
         let id = change.about.unwrap();
         let url = match change.kind {
-            Kind::FreeAddress => placeholder_url(id),
-            Kind::MoveAddress => world.cluster.members[change.nodes[0]].address.peer_url(),
+            ChangeKind::FreeAddress => placeholder_url(id),
+            ChangeKind::MoveAddress => world.cluster.members[change.nodes[0]].address.peer_url(),
             other => panic!("{other:?}"),
         };
         world.list().iter_mut().find(|member| member.id == id).unwrap().peer_urls = vec![url];
         changes.push(change.kind);
     }
-    assert_eq!(changes, [Kind::FreeAddress, Kind::MoveAddress, Kind::MoveAddress]);
+    assert_eq!(
+        changes,
+        [ChangeKind::FreeAddress, ChangeKind::MoveAddress, ChangeKind::MoveAddress]
+    );
     assert_eq!(world.list, right);
 }
 
@@ -411,7 +419,7 @@ fn a_member_that_is_called_at_its_new_address_restarts_there_before_others_move(
     });
     world.run();
     let phases = world.changes();
-    assert_eq!(phases[0], (Kind::MoveAddress, vec![3]));
+    assert_eq!(phases[0], (ChangeKind::MoveAddress, vec![3]));
     assert_eq!(phases.len(), 5, "{phases:?}");
 }
 
@@ -428,16 +436,16 @@ fn promise_11_an_existing_cluster_is_never_mistaken_for_a_new_one() {
         }
         world
     };
-    assert_eq!(stopped(&[2], false).found(true), ["missing-data icc-etcd-2"]);
-    assert_eq!(stopped(&[1, 2, 3], false).found(true), ["!lost-quorum"]);
+    assert_eq!(stopped(&[2], false).findings(true), ["missing-data icc-etcd-2"]);
+    assert_eq!(stopped(&[1, 2, 3], false).findings(true), ["!lost-quorum"]);
     // A setup that broke off before anybody could write continues.
-    assert_eq!(stopped(&[1, 2, 3], true).found(true), Vec::<String>::new());
+    assert_eq!(stopped(&[1, 2, 3], true).findings(true), Vec::<String>::new());
     // No disk is mounted, but the settings remember.
     let mut none = stopped(&[1, 2, 3, 4, 5], false);
     assert_eq!(none.node(1).data, None);
     none.node(1).settings_lines = vec!["ETCD_INITIAL_CLUSTER_STATE=existing".to_owned()];
-    assert_eq!(none.found(true), ["!no-data-left"]);
-    assert_eq!(stopped(&[1, 2, 3, 4, 5], false).found(true), Vec::<String>::new());
+    assert_eq!(none.findings(true), ["!no-data-left"]);
+    assert_eq!(stopped(&[1, 2, 3, 4, 5], false).findings(true), Vec::<String>::new());
 }
 
 /// Debian's package starts an etcd by itself, with the same IDs on every machine.
@@ -452,13 +460,13 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
                 facts.data = None;
                 facts.settings_lines.clear();
                 facts.running =
-                    Some(Running { revision: Some(revision), ..running(id, cluster, list) });
+                    Some(RunningEtcd { revision: Some(revision), ..running(id, cluster, list) });
             }
         })
     };
-    assert_eq!(lone(1).found(true), Vec::<String>::new());
+    assert_eq!(lone(1).findings(true), Vec::<String>::new());
     let wanted: Vec<_> = (1..=5).map(|n| format!("!foreign-etcd icc-etcd-{n}")).collect();
-    assert_eq!(lone(2).found(true), wanted);
+    assert_eq!(lone(2).findings(true), wanted);
 }
 
 #[test]
@@ -467,8 +475,8 @@ fn a_new_ca_that_nobody_trusts_is_refused() {
     let (id, cluster) = (world.list()[0].id, world.id);
     let list = world.list().clone();
     let distrust = Some("unknown certificate authority".to_owned());
-    world.node(1).running = Some(Running { distrust, ..running(id, cluster, list) });
-    assert_eq!(world.found(true), ["!new-ca"]);
+    world.node(1).running = Some(RunningEtcd { tls_error: distrust, ..running(id, cluster, list) });
+    assert_eq!(world.findings(true), ["!new-ca"]);
 }
 
 /// A member of another minor version can stop the others.
@@ -484,7 +492,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
             facts.installed = "3.5.36".parse().ok();
         }
         world.node(5).installed = version.parse().ok();
-        world.found(true)
+        world.findings(true)
     };
     assert_eq!(joins("3.5.24"), ["not-a-member icc-etcd-5"]);
     assert_eq!(joins("3.6.17"), ["not-a-member icc-etcd-5", "!cannot-change"]);
@@ -497,7 +505,7 @@ fn after_a_full_stop_a_quorum_with_the_newest_data_starts_first() {
     for (facts, revision) in world.facts.values_mut().zip([7, 7, 3, 9, 8]) {
         facts.inspection.revision = Some(revision);
     }
-    assert_eq!(world.changes()[0], (Kind::StartQuorum, vec![4, 5, 1]));
+    assert_eq!(world.changes()[0], (ChangeKind::StartQuorum, vec![4, 5, 1]));
 }
 
 #[test]
@@ -505,8 +513,8 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
     let id = ClusterId(7);
     let mut world = world(|_| ());
     for facts in world.facts.values_mut() {
-        if let Some(Data::Of(member, _)) = facts.data {
-            facts.data = Some(Data::Of(member, id));
+        if let Some(Data::Member(member, _)) = facts.data {
+            facts.data = Some(Data::Member(member, id));
         }
     }
     let unknown = |facts: &BTreeMap<_, _>, adopt, known: Option<ClusterId>| {
@@ -542,15 +550,15 @@ fn a_cluster_that_is_known_is_recognized_by_few_of_its_members() {
     let id = ClusterId(7);
     let mut facts = world.facts.clone();
     for facts in facts.values_mut() {
-        if let Some(Data::Of(member, _)) = facts.data {
-            facts.data = Some(Data::Of(member, id));
+        if let Some(Data::Member(member, _)) = facts.data {
+            facts.data = Some(Data::Member(member, id));
         }
     }
-    let of = |known| Existing::of(&world.cluster, &facts, known);
+    let of = |known| ExistingCluster::detect(&world.cluster, &facts, known);
     assert!(of(None).is_none(), "two of five may be somebody else's");
     assert_eq!(of(Some(id)).map(|existing| existing.id), Some(id));
     let calculated = Identity::predict(&world.cluster).cluster;
-    let existing = Existing::of(&world.cluster, &world.facts, Some(id));
+    let existing = ExistingCluster::detect(&world.cluster, &world.facts, Some(id));
     assert_eq!(existing.map(|existing| existing.id), Some(calculated));
 }
 
@@ -568,10 +576,14 @@ fn those_that_moved_find_each_other_through_one_old_address() {
         let changes = world.changes().into_iter();
         changes.map(|(kind, nodes)| (kind, nodes[0])).collect::<Vec<_>>()
     };
-    assert_eq!(move_away(2)[0].0, Kind::StartQuorum, "the others can start, and have a quorum");
+    assert_eq!(
+        move_away(2)[0].0,
+        ChangeKind::StartQuorum,
+        "the others can start, and have a quorum"
+    );
     let changes = move_away(3);
-    assert_eq!(changes[0], (Kind::BringBackAddress, 2), "it has the newest data");
-    assert_eq!(changes[3], (Kind::MoveAddress, 2), "the others need it until then");
+    assert_eq!(changes[0], (ChangeKind::BringBackAddress, 2), "it has the newest data");
+    assert_eq!(changes[3], (ChangeKind::MoveAddress, 2), "the others need it until then");
     assert_eq!(changes.len(), 4, "only the three that moved get a new address");
 }
 
@@ -585,9 +597,9 @@ fn those_that_swapped_start_where_the_one_in_place_is_found() {
         }
     });
     let changes = world.changes();
-    assert_eq!(changes[0], (Kind::StartQuorum, vec![3, 1]));
+    assert_eq!(changes[0], (ChangeKind::StartQuorum, vec![3, 1]));
     let changes: Vec<_> = changes.iter().filter(|(kind, _)| !kind.starts()).collect();
-    assert_eq!(changes[0].0, Kind::FreeAddress);
+    assert_eq!(changes[0].0, ChangeKind::FreeAddress);
     let mut moves: Vec<_> = changes[1..].iter().flat_map(|(_, nodes)| nodes).collect();
     moves.sort();
     assert_eq!(moves, [&1, &2]);

@@ -7,9 +7,9 @@ use crate::{
     steps::task::script::quote,
 };
 
-pub const CONFIGURATION: &str = "kubeadm-config.yaml";
+pub const CONFIG_FILE: &str = "kubeadm-config.yaml";
 /// The flags for an API server without kubeadm.
-pub const FLAGS: &str = "kube-apiserver.flags";
+pub const FLAGS_FILE: &str = "kube-apiserver.flags";
 
 const CA: &str = "/etc/kubernetes/pki/etcd/ca.crt";
 const CERT: &str = "/etc/kubernetes/pki/apiserver-etcd-client.crt";
@@ -22,7 +22,7 @@ pub fn refusal(version: EtcdVersion) -> Option<String> {
         .then(|| format!("{}. Current version: {version}", kubeadm::refusal()))
 }
 
-/// The content of [`CONFIGURATION`].
+/// The content of [`CONFIG_FILE`].
 #[must_use]
 pub fn configuration(cluster: &Cluster) -> String {
     let endpoints = cluster.members.iter().map(|m| format!("      - {}\n", m.address.client_url()));
@@ -41,7 +41,7 @@ pub fn configuration(cluster: &Cluster) -> String {
     )
 }
 
-/// The content of [`FLAGS`].
+/// The content of [`FLAGS_FILE`].
 #[must_use]
 pub fn flags(cluster: &Cluster) -> String {
     let urls: Vec<_> = cluster.members.iter().map(|m| m.address.client_url()).collect();
@@ -53,7 +53,7 @@ pub fn flags(cluster: &Cluster) -> String {
 
 /// Explains where to install the files in `folder`, and how to test them.
 #[must_use]
-pub fn directions(cluster: &Cluster, folder: &Path) -> String {
+pub fn instructions(cluster: &Cluster, folder: &Path) -> String {
     let mut text = "On each control plane node, the files go here:\n".to_owned();
     for (name, path, mode) in [
         ("ca.crt", CA, ""),
@@ -67,8 +67,8 @@ pub fn directions(cluster: &Cluster, folder: &Path) -> String {
     let _ = write!(
         text,
         "\nWith kubeadm, run this there first; it asks each member:\n\
-         \x20 kubeadm init phase preflight --config {CONFIGURATION}\n\
-         \nWithout kubeadm, start kube-apiserver with the flags in {FLAGS}.\n\
+         \x20 kubeadm init phase preflight --config {CONFIG_FILE}\n\
+         \nWithout kubeadm, start kube-apiserver with the flags in {FLAGS_FILE}.\n\
          \nTo test the certificate from here:\n\
          \x20 curl --cacert {} \\\n    --cert {} \\\n    --key {} \\\n    {url}/version\n",
         file("ca.crt"),

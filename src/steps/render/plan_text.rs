@@ -13,12 +13,12 @@ use crate::{
         FileChange, Finding, Step, TaskPlan,
         table::{member_table, predicted},
     },
-    plan::{Kind, Plan, Round},
+    plan::{ChangeKind, Plan, Round},
     steps::{
-        Facts, Material, NodeContext, Script, Task,
+        Facts, NodeContext, NodeFiles, Script, Task,
         install::apt_cache,
         preflight, reconcile,
-        reconcile::{Assessment, Existing},
+        reconcile::{Assessment, ExistingCluster},
         tasks,
     },
 };
@@ -29,7 +29,7 @@ pub enum Basis {
     /// No node was surveyed. Each is assumed to be a fresh installation of this release.
     Assumed(Release),
     /// Every node was surveyed.
-    Asked,
+    Surveyed,
 }
 
 impl fmt::Display for Basis {
@@ -42,7 +42,7 @@ impl fmt::Display for Basis {
                     release.title()
                 )
             }
-            Self::Asked => f.write_str("the machines as they are now"),
+            Self::Surveyed => f.write_str("the machines as they are now"),
         }
     }
 }
@@ -53,15 +53,15 @@ pub struct PlanText<'a> {
     cluster: &'a Cluster,
     basis: Basis,
     steps: Vec<(Step, Vec<(&'a Member, Task)>)>,
-    aside: Vec<String>,
+    moved_aside: Vec<String>,
     /// The nodes where apt's package cache is cleaned.
-    cleaned: Vec<&'a str>,
+    cache_cleanup_nodes: Vec<&'a str>,
     /// Each machine's operating system and etcd version.
     machines: Vec<(&'a Member, String)>,
     files: Vec<FileChange>,
     /// The etcd version that the nodes will run. `None` if apt does not offer one yet.
     version: Option<EtcdVersion>,
-    existing: Option<Arc<Existing>>,
+    existing: Option<Arc<ExistingCluster>>,
     /// `None` for a new cluster.
     changes: Option<Changes<'a>>,
 }
@@ -81,7 +81,7 @@ impl<'a> PlanText<'a> {
     #[must_use]
     pub fn new(
         cluster: &'a Cluster,
-        node_files: &BTreeMap<MemberName, Material>,
+        node_files: &BTreeMap<MemberName, NodeFiles>,
         facts: &BTreeMap<MemberName, Facts>,
         basis: Basis,
     ) -> Self {
@@ -102,13 +102,14 @@ impl<'a> PlanText<'a> {
             (step, node_tasks.collect())
         };
         let aside = nodes.iter().flat_map(|(member, node)| {
-            let paths = preflight::in_the_way(node).into_iter();
+            let paths = preflight::conflicting_paths(node).into_iter();
             paths.map(|path| format!("{path} on {}", member.name))
         });
         let aside = aside.collect();
         let cleaned = nodes.iter().filter(|(_, node)| apt_cache::cleaning_helps(node.facts));
         let cleaned = cleaned.map(|(member, _)| member.name.as_str()).collect();
-        let machines = nodes.iter().map(|(member, node)| (*member, machine(node.facts))).collect();
+        let machines =
+            nodes.iter().map(|(member, node)| (*member, describe_machine(node.facts))).collect();
         let files: Vec<_> = nodes.iter().flat_map(|(_, node)| files::changes(node)).collect();
         let existing = nodes.iter().find_map(|(_, node)| node.facts.existing.clone());
         let version = nodes.iter().find_map(|(_, node)| {
@@ -119,8 +120,8 @@ impl<'a> PlanText<'a> {
             cluster,
             basis,
             steps,
-            aside,
-            cleaned,
+            moved_aside: aside,
+            cache_cleanup_nodes: cleaned,
             machines,
             files,
             version,
@@ -133,13 +134,13 @@ impl<'a> PlanText<'a> {
     #[must_use]
     pub fn with_changes(
         self,
-        node_files: &BTreeMap<MemberName, Material>,
+        node_files: &BTreeMap<MemberName, NodeFiles>,
         all_facts: &BTreeMap<MemberName, Facts>,
         assessment: &Assessment,
         plan: Plan,
     ) -> Self {
         let cluster = self.cluster;
-        if self.existing.is_none() || plan.has(Kind::SetUp) {
+        if self.existing.is_none() || plan.has(ChangeKind::SetUp) {
             return self;
         }
         let node_tasks = |(name, stage): (MemberName, reconcile::Stage)| {
@@ -189,7 +190,7 @@ impl<'a> PlanText<'a> {
         let knows_learners = self.version.is_none_or(EtcdVersion::knows_learners);
         let existing = self.existing.as_ref().zip(self.changes.as_ref());
         if let Some(members) =
-            existing.and_then(|(e, changes)| e.outcome(self.cluster, &changes.plan))
+            existing.and_then(|(e, changes)| e.members_after(self.cluster, &changes.plan))
         {
             return member_table(&members, knows_learners);
         }
@@ -213,7 +214,7 @@ impl<'a> PlanText<'a> {
              It runs only if the machines, the cluster file and the certificates have not changed\n\
              since this review. Otherwise it tells you what has, and changes nothing.\n",
             text = self.text(&self.table(), false),
-            files = files::text(&self.files),
+            files = files::render(&self.files),
             name = self.cluster.name,
             number = self.number(),
         )
@@ -235,7 +236,7 @@ impl<'a> PlanText<'a> {
             .machines
             .iter()
             .flat_map(|(m, description)| [m.name.to_string(), description.clone()]);
-        let machines = machines.chain(self.aside.iter().cloned());
+        let machines = machines.chain(self.moved_aside.iter().cloned());
         // The order of the changes depends on the current leader.
         let mut changes = self.change_lines().to_vec();
         changes.sort();
@@ -247,7 +248,7 @@ impl<'a> PlanText<'a> {
             .flat_map(|(_, tasks)| tasks)
             .flat_map(|(m, task)| {
                 let undo = task.undo.as_ref().map_or("", |script| &script.text);
-                let scripts = [&task.holds.text, &task.change.text, undo];
+                let scripts = [&task.probe.text, &task.change.text, undo];
                 let heads = [m.name.to_string(), task.id.to_string()];
                 heads.into_iter().chain(scripts.map(str::to_owned))
             })
@@ -271,19 +272,19 @@ impl<'a> PlanText<'a> {
             .zip(1..)
             .map(|((step, tasks), number)| {
                 let title = step.title();
-                let about = about(*step);
+                let about = step_summary(*step);
                 format!("\n{number} {title:<13} {about}\n{}", self.tasks(tasks, show_scripts))
             })
             .collect();
         let steps =
             self.changes.as_ref().map_or(steps, |changes| self.changes(changes, show_scripts));
         let is_up_to_date = self.changes.as_ref().is_some_and(|changes| changes.lines.is_empty());
-        let aside = if self.aside.is_empty() {
+        let aside = if self.moved_aside.is_empty() {
             "nothing".to_owned()
         } else {
-            format!("{}; the date is added to the name", self.aside.join(", "))
+            format!("{}; the date is added to the name", self.moved_aside.join(", "))
         };
-        let deleted = match self.cleaned.as_slice() {
+        let deleted = match self.cache_cleanup_nodes.as_slice() {
             [] => "Nothing is deleted".to_owned(),
             nodes => format!("Deleted: only packages in apt's cache, on {}", nodes.join(", ")),
         };
@@ -308,7 +309,7 @@ impl<'a> PlanText<'a> {
             machines = self.machines(),
             rules = if is_up_to_date { "" } else { rules.as_str() },
             tense = if is_up_to_date { "as it is" } else { "you will get" },
-            kubernetes = self.kubernetes(),
+            kubernetes = self.kubeadm_note(),
             number = self.number(),
             name = cluster.name,
             id =
@@ -319,7 +320,7 @@ impl<'a> PlanText<'a> {
 
     fn changes(&self, changes: &Changes<'_>, show_scripts: bool) -> String {
         if changes.lines.is_empty() {
-            let verdict = match changes.plan.left {
+            let verdict = match changes.plan.blocker {
                 None => "No changes: the machines are as the cluster file says",
                 Some(_) => "Nothing can be changed now, but the cluster needs attention",
             };
@@ -340,7 +341,7 @@ impl<'a> PlanText<'a> {
     }
 
     /// States whether kubeadm accepts this etcd version, with its error message if not.
-    fn kubernetes(&self) -> String {
+    fn kubeadm_note(&self) -> String {
         let Some(version) = self.version else { return String::new() };
         if kubeadm::accepts(version) {
             return format!("kubeadm {}.\n", kubeadm::verdict(version));
@@ -371,15 +372,15 @@ impl<'a> PlanText<'a> {
             .iter()
             .map(|(task, nodes)| {
                 let id = task.id.to_string();
-                let line = format!("    {id:<27} {}{}\n", task.title, self.only(nodes));
+                let line = format!("    {id:<27} {}{}\n", task.title, self.node_suffix(nodes));
                 let same = tasks.iter().filter(|(_, t)| t.id == task.id);
-                line + &if show_scripts { self.texts(same) } else { String::new() }
+                line + &if show_scripts { self.scripts(same) } else { String::new() }
             })
             .collect()
     }
 
     /// Returns a suffix such as ` (icc-etcd-3 only)`, or nothing if `nodes` covers all members.
-    fn only(&self, nodes: &[&str]) -> String {
+    fn node_suffix(&self, nodes: &[&str]) -> String {
         if nodes.len() == self.cluster.members.len() {
             String::new()
         } else {
@@ -388,27 +389,27 @@ impl<'a> PlanText<'a> {
     }
 
     /// Renders a task's probe and change, once for each group of nodes with identical scripts.
-    fn texts<'t>(&self, tasks: impl Iterator<Item = &'t (&'t Member, Task)>) -> String {
+    fn scripts<'t>(&self, tasks: impl Iterator<Item = &'t (&'t Member, Task)>) -> String {
         let lines = |mark: &str, script: &Script| -> String {
             script.text.lines().map(|line| format!("        {mark} {line}\n")).collect()
         };
         let named = tasks.map(|(m, task)| (&m.name, task));
-        group_nodes(named, |a, b| a.holds == b.holds && a.change == b.change)
+        group_nodes(named, |a, b| a.probe == b.probe && a.change == b.change)
             .iter()
             .map(|(task, nodes)| {
-                let nodes = self.only(nodes);
+                let nodes = self.node_suffix(nodes);
                 let head = if nodes.is_empty() { nodes } else { format!("       {nodes}\n") };
-                head + &lines("?", &task.holds) + &lines("$", &task.change)
+                head + &lines("?", &task.probe) + &lines("$", &task.change)
             })
             .collect()
     }
 }
 
 /// Describes a machine only by facts that a run does not change, so a resumed plan still matches.
-fn machine(facts: &Facts) -> String {
+fn describe_machine(facts: &Facts) -> String {
     let etcd = facts.installed.or(facts.offered).map_or_else(
         || {
-            let known = if facts.has_lists {
+            let known = if facts.has_apt_lists {
                 "no etcd in apt"
             } else {
                 "apt's package lists not fetched yet"
@@ -426,7 +427,7 @@ fn facts_before(facts: &Facts, step: Step) -> Facts {
     before.fold(facts.clone(), Facts::after)
 }
 
-fn about(step: Step) -> &'static str {
+fn step_summary(step: Step) -> &'static str {
     match step {
         Step::Preflight => "read-only; changes start only when all nodes are ready",
         Step::Verify => "checks every member; writes through one, reads through another",
@@ -466,7 +467,7 @@ mod tests {
         let material = |m: &Member| {
             (
                 m.name.clone(),
-                Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default()),
+                NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default()),
             )
         };
         let node_files = cluster.members.iter().map(material).collect();
@@ -518,7 +519,7 @@ mod tests {
         let plan = plan(&cluster, |_, _| ());
         let text = plan.text("", true);
         for (_, task) in plan.steps.iter().flat_map(|(_, tasks)| tasks) {
-            for line in task.holds.text.lines().chain(task.change.text.lines()) {
+            for line in task.probe.text.lines().chain(task.change.text.lines()) {
                 assert!(text.contains(line), "{line:?} is not in {text}");
             }
         }

@@ -15,7 +15,7 @@ use crate::{
     cluster::{Cluster, Identity, Member, MemberName},
     event::Step,
     steps::{
-        Facts, Material, NodeContext, Task,
+        Facts, NodeContext, NodeFiles, Task,
         task::script::{Upload, fill, here_doc, quote},
         tasks,
     },
@@ -33,12 +33,13 @@ const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 #[must_use]
 pub fn as_sh(
     cluster: &Cluster,
-    node_files: &BTreeMap<MemberName, Material>,
+    node_files: &BTreeMap<MemberName, NodeFiles>,
     facts: &BTreeMap<MemberName, Facts>,
     basis: Basis,
 ) -> String {
     // The script itself checks the state of apt and dpkg when it runs.
-    let unchecked = |facts: &Facts| Facts { has_lists: false, dpkg_broken: true, ..facts.clone() };
+    let unchecked =
+        |facts: &Facts| Facts { has_apt_lists: false, dpkg_broken: true, ..facts.clone() };
     let facts = facts.iter().map(|(name, facts)| (name.clone(), unchecked(facts))).collect();
     let nodes: Vec<_> = NodeContext::all(cluster, node_files, &facts).collect();
     let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();
@@ -46,13 +47,14 @@ pub fn as_sh(
         function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))
     };
 
-    let mut script = head(cluster, basis, &names);
-    script += &for_all("preflight", &|node| proofs(&preflight::checks(node)));
+    let mut script = preamble(cluster, basis, &names);
+    script += &for_all("preflight", &|node| print_checks(&preflight::checks(node)));
     for step in [Step::Certificates, Step::Install, Step::Configure, Step::Start] {
-        script += &for_all(step.id(), &|node| changes(&tasks(step, node), |t| !waits(t)));
+        script +=
+            &for_all(step.id(), &|node| print_tasks(&tasks(step, node), |t| !waits_for_quorum(t)));
     }
-    script += &for_all("ready", &|node| changes(&tasks(Step::Start, node), waits));
-    let verify = proofs(&verify::checks(cluster)) + &sent(verify::TABLE);
+    script += &for_all("ready", &|node| print_tasks(&tasks(Step::Start, node), waits_for_quorum));
+    let verify = print_checks(&verify::checks(cluster)) + &print_text(verify::PRINT_MEMBER_TABLE);
     script += &function("verify", names.iter().take(1).map(|name| (*name, verify.clone())));
     let starts_first =
         |name: &&str| cluster.asked_first().is_some_and(|m| m.name.as_str() == *name);
@@ -63,11 +65,11 @@ pub fn as_sh(
 }
 
 /// The last task of a start waits for a quorum.
-fn waits(task: &Task) -> bool {
+fn waits_for_quorum(task: &Task) -> bool {
     task.id.step == Step::Start && task.id.name == "ready"
 }
 
-fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
+fn preamble(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
     let identity = Identity::predict(cluster);
     let id =
         |m: &Member| identity.members.get(&m.name).map(ToString::to_string).unwrap_or_default();
@@ -79,7 +81,7 @@ fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
     let logins: Vec<_> = cluster
         .members
         .iter()
-        .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh(cluster, m)))
+        .map(|m| format!("    {}) {} \"$sh\" ;;", m.name, ssh_command(cluster, m)))
         .collect();
     fill(
         WORKSTATION,
@@ -95,7 +97,7 @@ fn head(cluster: &Cluster, basis: Basis, names: &[&str]) -> String {
 }
 
 /// The `ssh` command with the cluster file's login options. `~/.ssh/config` supplies the rest.
-fn ssh(cluster: &Cluster, member: &Member) -> String {
+fn ssh_command(cluster: &Cluster, member: &Member) -> String {
     let login = member.login.or(&cluster.login);
     let mut args = vec!["-o".to_owned(), "BatchMode=yes".to_owned()];
     args.extend(["-o".to_owned(), "ConnectTimeout=10".to_owned()]);
@@ -132,17 +134,17 @@ fn function<'a>(name: &str, scripts: impl Iterator<Item = (&'a str, String)>) ->
 }
 
 /// A command that prints this text.
-fn sent(text: &str) -> String {
+fn print_text(text: &str) -> String {
     format!("cat {}\n", here_doc(text))
 }
 
-fn changes(tasks: &[Task], include: impl Fn(&Task) -> bool) -> String {
-    tasks.iter().filter(|t| include(t)).map(task).collect()
+fn print_tasks(tasks: &[Task], include: impl Fn(&Task) -> bool) -> String {
+    tasks.iter().filter(|t| include(t)).map(print_task).collect()
 }
 
 /// Commands that print a task.
-fn task(task: &Task) -> String {
-    let (probe, change) = (&task.holds.text, &task.change);
+fn print_task(task: &Task) -> String {
+    let (probe, change) = (&task.probe.text, &task.change);
     let mut before = format!("# {}\nholds() {{\n{probe}}}\nchange() {{\n", task.title);
     let mut uploaded = String::new();
     if let Some(Upload { file, to }) = &change.upload {
@@ -150,21 +152,25 @@ fn task(task: &Task) -> String {
         let (folder, to) = (quote(folder), quote(to));
         before = before + "mkdir -p " + &folder + "\nbase64 -d >" + &to + " <<'END OF FILE'\n";
         let content = format!("base64 {} || return 1\n", quote(&file.path.to_string_lossy()));
-        uploaded = sent(&std::mem::replace(&mut before, "END OF FILE\n".to_owned())) + &content;
+        uploaded =
+            print_text(&std::mem::replace(&mut before, "END OF FILE\n".to_owned())) + &content;
     }
     let after = format!("}}\ntask {}\n", task.id);
-    match (&change.needs, change.around_file()) {
+    match (&change.inline_file, change.split_at_placeholder()) {
         (Some(file), Some((head, tail))) => {
             let path = quote(&file.path.to_string_lossy()).into_owned();
             let key = format!("key {path} {} || return 1\n", file.bytes);
-            uploaded + &sent(&(before + head)) + &key + &sent(&(tail.to_owned() + &after))
+            uploaded
+                + &print_text(&(before + head))
+                + &key
+                + &print_text(&(tail.to_owned() + &after))
         }
-        _ => uploaded + &sent(&(before + &change.text + &after)),
+        _ => uploaded + &print_text(&(before + &change.text + &after)),
     }
 }
 
 /// Commands that print read-only checks.
-fn proofs(checks: &[(&'static str, String)]) -> String {
+fn print_checks(checks: &[(&'static str, String)]) -> String {
     let text = |(name, probe): &(_, String)| format!("holds() {{\n{probe}}}\nproof {name}\n");
-    sent(&checks.iter().map(text).collect::<String>())
+    print_text(&checks.iter().map(text).collect::<String>())
 }

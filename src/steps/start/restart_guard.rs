@@ -15,7 +15,7 @@ use crate::{
 /// How long to wait for healthy members, both before and after the restart.
 const HEALTH_TIMEOUT_SECS: u64 = 30;
 /// Covers both health checks and systemd's start timeout.
-pub const LIMIT: Duration = Duration::from_secs(2 * HEALTH_TIMEOUT_SECS + 120);
+pub const TIMEOUT: Duration = Duration::from_secs(2 * HEALTH_TIMEOUT_SECS + 120);
 
 /// How long etcd may take to stop before it is killed.
 const STOP_TIMEOUT_SECS: u64 = 20;
@@ -25,7 +25,7 @@ const STRANDED_STOP_TIMEOUT_SECS: u64 = 3;
 /// Waits for the old process, `$MainPID`, to exit after `systemctl restart --no-block etcd`.
 ///
 /// Kills the process after a timeout, because systemd would wait 90 s.
-pub(crate) fn old_one_ends(facts: &Facts) -> String {
+pub(crate) fn await_old_process(facts: &Facts) -> String {
     let timeout = if facts.is_stranded() { STRANDED_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS };
     format!(
         "\
@@ -69,12 +69,12 @@ pub(crate) fn quorum_check(node: &NodeContext<'_>) -> String {
 ///
 /// The members to check come from the live member list. Each must serve a linearizable read.
 #[must_use]
-pub fn if_serving(node: &NodeContext<'_>) -> String {
+pub fn restart_if_serving(node: &NodeContext<'_>) -> String {
     fill(
         include_str!("restart_guard/restart.sh"),
         &[
             ("FUNCTIONS", &quorum_check(node)),
-            ("HAS_LOG", &data_dir::has_log(node.cluster)),
+            ("HAS_LOG", &data_dir::has_wal(node.cluster)),
             ("TIMEOUT", &HEALTH_TIMEOUT_SECS),
             ("URLS", &endpoints(node)),
             // During an address change, the member list may have only one of the new URLs.
@@ -88,7 +88,7 @@ pub fn if_serving(node: &NodeContext<'_>) -> String {
             ),
             (
                 "AWAIT_OLD_PROCESS",
-                &old_one_ends(node.facts)
+                &await_old_process(node.facts)
                     .lines()
                     .map(|line| format!("  {line}\n"))
                     .collect::<String>(),

@@ -19,9 +19,9 @@ use crate::{
     steps::{
         Request,
         configure::env_file,
-        install::peer_copy::Donation,
-        preflight::obstacles::{Obstacles, OwnUnit},
-        reconcile::{Existing, FileVersion, Stage},
+        install::peer_copy::PeerCopy,
+        preflight::obstacles::{LocalUnit, Obstacles},
+        reconcile::{ExistingCluster, FileVersion, Stage},
     },
 };
 
@@ -38,7 +38,7 @@ pub struct Facts {
     /// The architecture, as printed by `uname -m`.
     pub arch: String,
     /// The machine-id(5), used to detect cloned machines.
-    pub machine: String,
+    pub machine_id: String,
     /// The public SSH host keys, used to detect cloned machines.
     pub host_keys: BTreeSet<String>,
     pub addresses: Vec<IpAddr>,
@@ -49,18 +49,18 @@ pub struct Facts {
     /// The data disk's flush count since boot, and the total time spent flushing, in milliseconds.
     pub flushes: Option<(u64, u64)>,
     /// The size of apt's package cache on the data disk, in KiB. Measured only if the disk is full.
-    pub apt_cache: u64,
+    pub apt_cache_kib: u64,
     /// The largest directories on the data disk, with sizes in KiB. Measured only if the disk is
     /// full and cleaning apt's cache would not be enough.
-    pub largest: Vec<(u64, String)>,
+    pub largest_dirs: Vec<(u64, String)>,
     /// The result of connecting from this node to each other member's peer port.
-    pub reach: BTreeMap<IpAddr, Reach>,
+    pub peer_ports: BTreeMap<IpAddr, PortState>,
     /// Whether apt has package lists.
-    pub has_lists: bool,
+    pub has_apt_lists: bool,
     /// Whether dpkg was interrupted.
     pub dpkg_broken: bool,
     /// The PID and name of the process that holds apt's lock.
-    pub lock: Option<(u32, String)>,
+    pub apt_lock: Option<(u32, String)>,
     /// The installed etcd version, if both server and client are installed.
     pub installed: Option<EtcdVersion>,
     /// The upstream release that quorate installed.
@@ -76,9 +76,9 @@ pub struct Facts {
     /// Files that quorate wrote or would replace: path and SHA-256.
     pub files: BTreeMap<String, String>,
     /// The paths in [`Self::files`] that some version of quorate wrote.
-    pub ours: BTreeSet<String>,
+    pub managed_files: BTreeSet<String>,
     /// Configuration that should match across nodes: apt's proxies and sources, and name servers.
-    pub alike: BTreeSet<String>,
+    pub shared_config: BTreeSet<String>,
     /// The sorted `KEY=value` lines of `/etc/default/etcd`.
     pub settings_lines: Vec<String>,
     /// The variables that came from `[etcd.settings]`, such as `ETCD_QUOTA_BACKEND_BYTES`.
@@ -101,23 +101,23 @@ pub struct Facts {
     /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
     pub drift: Option<BTreeMap<TaskId, Vec<String>>>,
     /// Data in another directory, where the node's own settings point.
-    pub elsewhere: Option<Elsewhere>,
+    pub elsewhere: Option<OtherDataDir>,
     /// The log in the data directory contains only members and elections, so no client has ever written to
     /// that cluster. Checked only if etcd is not running.
     pub never_written: bool,
     /// The status reported by the node's etcd, if it responds.
-    pub running: Option<Running>,
+    pub running: Option<RunningEtcd>,
     /// The members that an etcd without a quorum lists on its peer port.
     pub peer_members: Option<Vec<KnownMember>>,
     /// The status of members whose nodes are not surveyed, queried from this node.
-    pub others: Vec<Running>,
+    pub remote_members: Vec<RunningEtcd>,
     /// The existing cluster, once all nodes were surveyed.
-    pub existing: Option<Arc<Existing>>,
+    pub existing: Option<Arc<ExistingCluster>>,
     /// The user agreed to move aside what is in the way.
-    pub aside_agreed: bool,
+    pub may_move_aside: bool,
     pub request: Arc<Request>,
     /// Packages and files that the user agreed to copy from other nodes.
-    pub donated: Vec<Donation>,
+    pub peer_copies: Vec<PeerCopy>,
     /// The `[etcd]` section of the cluster file.
     pub etcd: Arc<Etcd>,
     /// `None`: the node has no data, or this computer has no certificates to compare.
@@ -125,7 +125,7 @@ pub struct Facts {
     /// The node's part in the current change to an existing cluster.
     pub stage: Option<Stage>,
     /// The error from checking that the node can download its upstream release.
-    pub release_fault: Option<String>,
+    pub download_error: Option<String>,
 }
 
 /// A node's certificates, compared with those on this computer.
@@ -143,7 +143,7 @@ pub struct Tls {
 
 /// The result of a TCP connection attempt from the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reach {
+pub enum PortState {
     Open,
     /// The machine is up but nothing is listening, as expected before etcd starts.
     Refused,
@@ -156,21 +156,21 @@ pub enum Reach {
 /// The owner of an etcd data directory, according to its WAL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Data {
-    Of(MemberId, ClusterId),
+    Member(MemberId, ClusterId),
     /// The first WAL file cannot be parsed.
     Unknown,
 }
 
 /// A data directory other than the one in the cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Elsewhere {
+pub struct OtherDataDir {
     pub dir: PathBuf,
     pub data: Data,
 }
 
 /// The status reported by a running etcd.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Running {
+pub struct RunningEtcd {
     pub cluster: ClusterId,
     pub id: MemberId,
     pub version: Option<EtcdVersion>,
@@ -190,10 +190,10 @@ pub struct Running {
     pub is_corrupt: bool,
     pub access: Access,
     /// Why the local certificates were rejected. If set, the node's own were used instead.
-    pub distrust: Option<String>,
+    pub tls_error: Option<String>,
 }
 
-impl Running {
+impl RunningEtcd {
     /// Whether this is the unused single-member cluster that Debian's package starts.
     #[must_use]
     pub fn is_fresh(&self) -> bool {
@@ -203,13 +203,13 @@ impl Running {
 
 /// Invalid survey output. The message continues a sentence such as "the survey of n3 ".
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BadAnswer {
+pub enum ParseFactsError {
     /// The header is missing. Contains the first line.
     #[error("was answered by something else than a shell: {0:?}")]
-    Foreign(String),
+    UnexpectedOutput(String),
     /// The end marker is missing. Contains the last line.
     #[error("breaks off after {0:?}")]
-    Cut(String),
+    Truncated(String),
 }
 
 impl Facts {
@@ -218,13 +218,17 @@ impl Facts {
     ///
     /// # Errors
     /// Fails if the header or the end marker is missing.
-    pub fn read(output: &str, arrived_ms: i64) -> Result<Self, BadAnswer> {
+    pub fn parse(output: &str, arrived_ms: i64) -> Result<Self, ParseFactsError> {
         let mut lines = output.lines();
         if lines.next() != Some("survey 1") {
-            return Err(BadAnswer::Foreign(output.lines().next().unwrap_or_default().to_owned()));
+            return Err(ParseFactsError::UnexpectedOutput(
+                output.lines().next().unwrap_or_default().to_owned(),
+            ));
         }
         if !output.lines().any(|line| line == "survey ends") {
-            return Err(BadAnswer::Cut(output.lines().last().unwrap_or_default().to_owned()));
+            return Err(ParseFactsError::Truncated(
+                output.lines().last().unwrap_or_default().to_owned(),
+            ));
         }
         let mut facts = Self::default();
         let mut packages = Vec::new();
@@ -236,7 +240,7 @@ impl Facts {
                 ("package", [name, "installed", version]) => packages.push((*name, *version)),
                 ("clock", [now]) => facts.ahead_ms = millis(now) - arrived_ms,
                 ("log", [part]) => log.extend(decode_block(part).unwrap_or_default()),
-                _ => facts.take(key, rest, &fields),
+                _ => facts.parse_line(key, rest, &fields),
             }
         }
         let version =
@@ -245,12 +249,12 @@ impl Facts {
             facts.installed = version("etcd-server").and_then(|v| v.parse().ok());
         }
         facts.installed = facts.upstream.or(facts.installed);
-        facts.process = Process::read(output);
-        facts.never_written = !log.is_empty() && wal::written_to(&log) == Some(false);
+        facts.process = Process::parse(output);
+        facts.never_written = !log.is_empty() && wal::has_client_writes(&log) == Some(false);
         Ok(facts)
     }
 
-    fn take(&mut self, key: &str, rest: &str, fields: &[&str]) {
+    fn parse_line(&mut self, key: &str, rest: &str, fields: &[&str]) {
         match (key, fields) {
             ("os", [id, version, ..]) => {
                 (self.os, self.os_version) = ((*id).to_owned(), (*version).to_owned());
@@ -259,30 +263,30 @@ impl Facts {
                 name.split('.').next().unwrap_or(name).clone_into(&mut self.hostname);
             }
             ("arch", [arch]) => (*arch).clone_into(&mut self.arch),
-            ("machine", [id]) => (*id).clone_into(&mut self.machine),
+            ("machine", [id]) => (*id).clone_into(&mut self.machine_id),
             ("hostkey", [_, key]) => drop(self.host_keys.insert((*key).to_owned())),
             ("address", [address]) => self.addresses.extend(address.parse::<IpAddr>()),
             ("disk", [free, kind]) => {
                 self.disk = free.parse().ok().map(|free| (free, (*kind).to_owned()));
             }
             ("flushes", [count, ms]) => self.flushes = count.parse().ok().zip(ms.parse().ok()),
-            ("cached", [kib]) => self.apt_cache = kib.parse().unwrap_or_default(),
+            ("cached", [kib]) => self.apt_cache_kib = kib.parse().unwrap_or_default(),
             ("large", [kib, path @ ..]) => {
-                self.largest.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
+                self.largest_dirs.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
             }
             ("reach", [to, result]) => {
                 let result = match *result {
-                    "open" => Reach::Open,
-                    "refused" => Reach::Refused,
-                    "timeout" => Reach::Timeout,
-                    _ => Reach::Unreachable,
+                    "open" => PortState::Open,
+                    "refused" => PortState::Refused,
+                    "timeout" => PortState::Timeout,
+                    _ => PortState::Unreachable,
                 };
-                self.reach.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
+                self.peer_ports.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
             }
-            ("lists", _) => self.has_lists = true,
+            ("lists", _) => self.has_apt_lists = true,
             ("dpkg", _) => self.dpkg_broken = true,
             ("lock", [pid, name @ ..]) => {
-                self.lock = pid.parse().ok().map(|pid| (pid, name.join(" ")));
+                self.apt_lock = pid.parse().ok().map(|pid| (pid, name.join(" ")));
             }
             ("offer", [name, version]) => match (*name, version.parse().ok()) {
                 ("etcd", Some(version)) => {
@@ -301,12 +305,12 @@ impl Facts {
             ("file", [sum, name]) => {
                 self.files.insert((*name).to_owned(), (*sum).to_owned());
             }
-            ("alike", _) => drop(self.alike.insert(rest.to_owned())),
+            ("alike", _) => drop(self.shared_config.insert(rest.to_owned())),
             ("setting", _) => self.settings_lines.push(rest.to_owned()),
-            ("#", _) => self.set_by_file = env_file::marked(rest),
+            ("#", _) => self.set_by_file = env_file::parse_key_list(rest),
             ("upstream", [version]) => self.upstream = version.parse().ok(),
-            ("ours", [path]) => drop(self.ours.insert((*path).to_owned())),
-            ("data", _) => self.data = Some(Data::in_log(rest)),
+            ("ours", [path]) => drop(self.managed_files.insert((*path).to_owned())),
+            ("data", _) => self.data = Some(Data::from_wal(rest)),
             ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
             ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
             ("state", ["there"]) => self.has_state_dir = true,
@@ -314,9 +318,9 @@ impl Facts {
             ("applied", _) => self.applied = FileVersion::parse(rest),
             ("elsewhere", [log, dir @ ..]) => {
                 let dir = PathBuf::from(dir.join(" "));
-                self.elsewhere = Some(Elsewhere { dir, data: Data::in_log(log) });
+                self.elsewhere = Some(OtherDataDir { dir, data: Data::from_wal(log) });
             }
-            _ => self.obstacles.take(key, fields),
+            _ => self.obstacles.parse_line(key, fields),
         }
     }
 
@@ -329,14 +333,14 @@ impl Facts {
             os_version: number.to_owned(),
             offered: Some(release.etcd()),
             offers_etcd: release == Release::Bullseye,
-            has_lists: true,
+            has_apt_lists: true,
             ..Self::default()
         }
     }
 
     /// Sets the desired etcd version and settings.
     #[must_use]
-    pub fn wanting(mut self, etcd: &Arc<Etcd>) -> Self {
+    pub fn with_etcd_config(mut self, etcd: &Arc<Etcd>) -> Self {
         self.etcd = Arc::clone(etcd);
         self.offered = etcd.version.or(self.offered);
         self.follow_renames(self.installed.or(etcd.version));
@@ -346,7 +350,8 @@ impl Facts {
     /// Renames the settings that quorate chose to their spelling in `version`. A member that
     /// already runs that version with the old names gets a warning instead of a restart.
     pub(crate) fn follow_renames(&mut self, version: Option<EtcdVersion>) {
-        let Some(renamed) = version.and_then(|version| kubeadm::renamed(&self.etcd, version))
+        let Some(renamed) =
+            version.and_then(|version| kubeadm::with_renamed_settings(&self.etcd, version))
         else {
             return;
         };
@@ -358,7 +363,7 @@ impl Facts {
     /// The peer address that the running etcd advertises. The machine or its settings may have
     /// changed since it started.
     #[must_use]
-    pub fn called_at(&self) -> Option<Address> {
+    pub fn advertised_address(&self) -> Option<Address> {
         Address::in_url(self.process.as_ref()?.setting("ETCD_INITIAL_ADVERTISE_PEER_URLS")?)
     }
 
@@ -366,13 +371,13 @@ impl Facts {
     #[must_use]
     pub fn is_stranded(&self) -> bool {
         let is_gone = |own: Address| !self.addresses.contains(&own.ip());
-        !self.addresses.is_empty() && self.called_at().is_some_and(is_gone)
+        !self.addresses.is_empty() && self.advertised_address().is_some_and(is_gone)
     }
 
     /// Whether etcd is started by someone else's unit, flags or configuration file.
     #[must_use]
     pub fn is_foreign(&self) -> bool {
-        self.obstacles.unit == Some(OwnUnit::Other)
+        self.obstacles.unit == Some(LocalUnit::Foreign)
             || self.process.as_ref().is_some_and(Process::is_foreign)
     }
 
@@ -398,7 +403,7 @@ impl Facts {
     pub fn owner(&self) -> Option<(MemberId, ClusterId)> {
         let running = self.running.as_ref().map(|running| (running.id, running.cluster));
         running.or(match self.data {
-            Some(Data::Of(member, cluster)) => Some((member, cluster)),
+            Some(Data::Member(member, cluster)) => Some((member, cluster)),
             _ => None,
         })
     }
@@ -426,7 +431,7 @@ impl Facts {
                 self.installed = self.upstream;
             }
             self.installed = self.installed.or(self.offered);
-            self.has_lists = true;
+            self.has_apt_lists = true;
             self.dpkg_broken = false;
         }
         self
@@ -464,7 +469,7 @@ impl Facts {
 
     /// Whether etcd is running but not responding: it is starting, hung, or has no quorum.
     #[must_use]
-    pub fn is_silent(&self) -> bool {
+    pub fn is_unresponsive(&self) -> bool {
         self.process.is_some() && self.running.is_none() && !self.is_stranded()
     }
 
@@ -478,7 +483,7 @@ impl Facts {
 
     /// The running etcd, if it belongs to another cluster and somebody has used it.
     #[must_use]
-    pub fn others_etcd(&self, cluster: &Cluster) -> Option<&Running> {
+    pub fn foreign_etcd(&self, cluster: &Cluster) -> Option<&RunningEtcd> {
         self.running
             .as_ref()
             .filter(|etcd| etcd.cluster != self.cluster(cluster) && !etcd.is_fresh())
@@ -489,7 +494,7 @@ impl Facts {
     pub fn foreign_data(&self, cluster: &Cluster) -> Option<Data> {
         let wanted = self.cluster(cluster);
         self.data.filter(|data| match data {
-            Data::Of(member, cluster) => *cluster != wanted || self.is_removed(*member),
+            Data::Member(member, cluster) => *cluster != wanted || self.is_removed(*member),
             Data::Unknown => true,
         })
     }
@@ -509,8 +514,8 @@ impl Facts {
 
 impl Data {
     /// Parses the owner from the hex-encoded start of the WAL.
-    fn in_log(hex: &str) -> Self {
-        wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Of(member, cluster))
+    fn from_wal(hex: &str) -> Self {
+        wal::owner(hex).map_or(Self::Unknown, |(member, cluster)| Self::Member(member, cluster))
     }
 }
 

@@ -60,7 +60,7 @@ pub fn script(
     timeout: Duration,
     reads_certificates: bool,
 ) -> Script {
-    let (dir, seconds) = (data_dir::dir(cluster), timeout.as_secs());
+    let (dir, seconds) = (data_dir::quoted_path(cluster), timeout.as_secs());
     let foreign = facts.process.as_ref().filter(|_| facts.is_foreign());
     let files =
         [PEER_CA, PEER_CERT, CLIENTS_CA, SERVER_CERT].into_iter().filter(|_| reads_certificates);
@@ -84,7 +84,7 @@ pub fn script(
         calls.push(format!("flags {program} {}", flags(facts.etcd.settings.iter())));
     }
     let text = format!("{FATAL}{}\n{}\n", include_str!("inspect.sh"), calls.join("\n"));
-    Script::new(text).within(4 * timeout)
+    Script::new(text).with_timeout(4 * timeout)
 }
 
 /// Settings as quoted command-line flags.
@@ -97,7 +97,7 @@ pub(crate) fn flags<'a>(settings: impl Iterator<Item = (&'a String, &'a String)>
 
 impl Inspection {
     #[must_use]
-    pub fn read(output: &str) -> Self {
+    pub fn parse(output: &str) -> Self {
         let mut inspection = Self::default();
         for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
             match (key, rest.split_once(' ')) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use super::{facts::Running, process::Process};
+use super::{facts::RunningEtcd, process::Process};
 use crate::{
     cluster::{Address, CLIENT_PORT},
     engine::etcd::response::{EndpointStatus, MemberListResponse, RangeResponse, StatusResponse},
@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The output label for the node's own etcd. Other members are labeled with their address.
-pub const OWN: &str = "own";
+pub const LOCAL_LABEL: &str = "own";
 
 fn script(facts: &Facts, calls: &str) -> Script {
     let etcdctl = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
@@ -33,12 +33,12 @@ fn script(facts: &Facts, calls: &str) -> Script {
         include_str!("local_etcd.sh"),
         quote(&etcdctl),
     );
-    Script::new(text).within(Duration::from_secs(30))
+    Script::new(text).with_timeout(Duration::from_secs(30))
 }
 
 /// Builds a script that queries the node's etcd, using that process's URLs and certificates.
 #[must_use]
-pub fn own(facts: &Facts, process: &Process) -> Script {
+pub fn query_local(facts: &Facts, process: &Process) -> Script {
     let urls = process.setting("ETCD_LISTEN_CLIENT_URLS");
     let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
     let url =
@@ -56,18 +56,21 @@ pub fn own(facts: &Facts, process: &Process) -> Script {
         None => "--insecure-skip-tls-verify".to_owned(),
     };
     let url = quote(&url);
-    script(facts, &format!("is_local {url} && ask {OWN} \"$etcdctl\" --endpoints {url} {tls}\n"))
+    script(
+        facts,
+        &format!("is_local {url} && ask {LOCAL_LABEL} \"$etcdctl\" --endpoints {url} {tls}\n"),
+    )
 }
 
 /// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH
 /// tunnel to an unresponsive host would block the connection.
 #[must_use]
-pub fn others(facts: &Facts, addresses: &[Address]) -> Script {
+pub fn query_remote(facts: &Facts, addresses: &[Address]) -> Script {
     let [cert, key] = client_pair(&facts.etcd);
     let ask = |address: &Address| {
         format!(
             "{} && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",
-            quorum_check::listens(*address, CLIENT_PORT),
+            quorum_check::is_listening(*address, CLIENT_PORT),
             address.client_url(),
         )
     };
@@ -76,7 +79,7 @@ pub fn others(facts: &Facts, addresses: &[Address]) -> Script {
 
 /// Parses the output lines with `label`. Returns `None` if that member did not respond.
 #[must_use]
-pub fn read(output: &str, label: &str) -> Option<Running> {
+pub fn parse(output: &str, label: &str) -> Option<RunningEtcd> {
     let line = |key: &str| {
         let prefix = format!("{label} {key} ");
         output.lines().find_map(|line| line.strip_prefix(&prefix))
@@ -86,21 +89,21 @@ pub fn read(output: &str, label: &str) -> Option<Running> {
     let list = line("members")
         .and_then(parse_json)
         .unwrap_or(MemberListResponse { members: Some(Vec::new()) });
-    let mut seen = status.observation(&OWN.parse().ok()?, list)?;
+    let mut seen = status.observation(&LOCAL_LABEL.parse().ok()?, list)?;
     let is_denied = line("read").is_some_and(verify::is_denial);
     seen.reads = is_denied
         || line("read")
             .and_then(parse_json::<RangeResponse>)
             .is_some_and(|range| range.header.is_some());
     let access = if is_denied { Access::Denied } else { Access::Open };
-    Some(Running::new(&seen, status, access))
+    Some(RunningEtcd::new(&seen, status, access))
 }
 
 fn parse_json<T: DeserializeOwned>(text: &str) -> Option<T> {
-    serde_json::from_value(sanitize::answer(serde_json::from_str(text).ok()?)).ok()
+    serde_json::from_value(sanitize::json_response(serde_json::from_str(text).ok()?)).ok()
 }
 
-impl Running {
+impl RunningEtcd {
     /// `status` is the response that `seen` was parsed from.
     #[must_use]
     pub(crate) fn new(seen: &MemberSeen, status: &StatusResponse, access: Access) -> Self {
@@ -117,7 +120,7 @@ impl Running {
             is_full: seen.has_alarm("NOSPACE"),
             is_corrupt: seen.has_alarm("CORRUPT"),
             access,
-            distrust: seen.errors.iter().find(|error| *error == verify::OLD_CA).cloned(),
+            tls_error: seen.errors.iter().find(|error| *error == verify::OLD_CA).cloned(),
         }
     }
 }

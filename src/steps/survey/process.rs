@@ -26,7 +26,7 @@ pub struct Process {
 
 impl Process {
     /// Reads the `process` lines of a survey.
-    pub(crate) fn read(output: &str) -> Option<Self> {
+    pub(crate) fn parse(output: &str) -> Option<Self> {
         let values = |key: &'static str| output.lines().filter_map(move |l| l.strip_prefix(key));
         let (pid, executable) = values("process ").next()?.split_once(' ')?;
         let flags = flags(values("process-arg "));
@@ -36,7 +36,7 @@ impl Process {
             pid: pid.parse().ok()?,
             executable: executable.trim_end_matches(" (deleted)").to_owned(),
             unit: values("process-unit ").next().map(str::to_owned),
-            ignores_env_file: flags.keys().any(|key| env_file::is_ours(key)),
+            ignores_env_file: flags.keys().any(|key| env_file::is_managed(key)),
             settings: variables.chain(flags).filter(|(_, value)| !value.is_empty()).collect(),
             unreadable: BTreeSet::new(),
         };
@@ -137,7 +137,7 @@ mod tests {
 
     fn process(args: &[&str], more: &str) -> Process {
         let args: String = args.iter().map(|arg| format!("process-arg {arg}\n")).collect();
-        Process::read(&format!("process 7 /usr/bin/etcd\nprocess-unit etcd.service\n{args}{more}"))
+        Process::parse(&format!("process 7 /usr/bin/etcd\nprocess-unit etcd.service\n{args}{more}"))
             .unwrap()
     }
 

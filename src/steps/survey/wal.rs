@@ -5,7 +5,7 @@ use crate::cluster::{ClusterId, MemberId};
 /// Returns a shell condition that is true if `dir` has no member's data. An etcd that was rejected
 /// at startup leaves no WAL, no snapshot and an empty four-page database. `dir` must be quoted.
 #[must_use]
-pub fn nobodys(dir: &str) -> String {
+pub fn no_data_condition(dir: &str) -> String {
     format!(
         "[ ! -e {dir}/member/wal ] && ! ls {dir}/member/snap/*.snap >/dev/null 2>&1 && \
          [ \"$(stat -c %s {dir}/member/snap/db 2>/dev/null || echo 0)\" -le 16384 ]"
@@ -17,10 +17,10 @@ pub fn nobodys(dir: &str) -> String {
 pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
     let digits = |offset: usize| u8::from_str_radix(hex.get(offset..offset + 2)?, 16).ok();
     let bytes: Vec<u8> = (0..hex.len() / 2).map_while(|i| digits(i * 2)).collect();
-    let mut log = Log(&bytes);
+    let mut log = Records(&bytes);
     let (_, data) = log.by_ref().find(|(kind, _)| *kind == METADATA)?;
-    let ids = protobuf(data);
-    Some((MemberId(number(&ids, 1)?), ClusterId(number(&ids, 2)?)))
+    let ids = decode_message(data);
+    Some((MemberId(number_field(&ids, 1)?), ClusterId(number_field(&ids, 2)?)))
 }
 
 /// Whether a client has ever written to the cluster, judging by the start of the WAL. Returns
@@ -28,9 +28,9 @@ pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
 ///
 /// The log of a cluster that was never ready contains only membership changes and elections.
 #[must_use]
-pub fn written_to(bytes: &[u8]) -> Option<bool> {
-    let mut log = Log(bytes);
-    if log.by_ref().filter(|(kind, _)| *kind == ENTRY).any(|(_, entry)| by_client(entry)) {
+pub fn has_client_writes(bytes: &[u8]) -> Option<bool> {
+    let mut log = Records(bytes);
+    if log.by_ref().filter(|(kind, _)| *kind == ENTRY).any(|(_, entry)| is_client_write(entry)) {
         return Some(true);
     }
     // WAL files are preallocated, so zeros follow the last record.
@@ -44,9 +44,9 @@ const ENTRY: u64 = 2;
 /// Iterates over WAL records, stopping at the first incomplete one. Each frame is an 8-byte
 /// little-endian length, whose top byte encodes the padding, and a protobuf record `{1: type, 3:
 /// data}` (etcd `server/storage/wal/{encoder,wal}.go`).
-struct Log<'a>(&'a [u8]);
+struct Records<'a>(&'a [u8]);
 
-impl<'a> Iterator for Log<'a> {
+impl<'a> Iterator for Records<'a> {
     type Item = (u64, &'a [u8]);
 
     fn next(&mut self) -> Option<Self::Item> {
@@ -54,40 +54,41 @@ impl<'a> Iterator for Log<'a> {
         let field = u64::from_le_bytes(*head);
         let len = usize::try_from(field & 0x00ff_ffff_ffff_ffff).ok().filter(|len| *len > 0)?;
         let padding = if field >> 63 == 1 { usize::try_from(field >> 56 & 0x7).ok()? } else { 0 };
-        let record = protobuf(tail.get(..len)?);
+        let record = decode_message(tail.get(..len)?);
         self.0 = tail.get(len + padding..)?;
-        Some((number(&record, 1)?, bytes_of(&record, 3).unwrap_or_default()))
+        Some((number_field(&record, 1)?, bytes_field(&record, 3).unwrap_or_default()))
     }
 }
 
 /// Whether an entry `{1: type, 4: data}` is a client write. Internal entries are membership
 /// changes, empty entries, or requests `{2: "PUT", 3: "/0/…"}`, which have dedicated fields since
 /// 3.6 (etcd `api/etcdserverpb/raft_internal.proto`).
-fn by_client(entry: &[u8]) -> bool {
+fn is_client_write(entry: &[u8]) -> bool {
     /// The request's ID and header, cluster version, member attributes, downgrade.
-    const OWN: [u64; 5] = [1, 100, 1300, 1301, 1302];
-    let entry = protobuf(entry);
+    const INTERNAL_FIELDS: [u64; 5] = [1, 100, 1300, 1301, 1302];
+    let entry = decode_message(entry);
     // Since 3.7, fields with the value 0 are omitted.
-    if number(&entry, 1).unwrap_or_default() != 0 {
+    if number_field(&entry, 1).unwrap_or_default() != 0 {
         return false;
     }
-    let request = protobuf(bytes_of(&entry, 4).unwrap_or_default());
-    let is_membership =
-        |request: &[(u64, Field<'_>)]| bytes_of(request, 3).is_some_and(|p| p.starts_with(b"/0/"));
-    let wrapped = bytes_of(&request, 2).map(protobuf).unwrap_or_default();
+    let request = decode_message(bytes_field(&entry, 4).unwrap_or_default());
+    let is_membership = |request: &[(u64, Field<'_>)]| {
+        bytes_field(request, 3).is_some_and(|p| p.starts_with(b"/0/"))
+    };
+    let wrapped = bytes_field(&request, 2).map(decode_message).unwrap_or_default();
     !is_membership(&request)
         && !is_membership(&wrapped)
-        && request.iter().any(|(tag, _)| !OWN.contains(tag))
+        && request.iter().any(|(tag, _)| !INTERNAL_FIELDS.contains(tag))
 }
 
-fn number(fields: &[(u64, Field<'_>)], tag: u64) -> Option<u64> {
+fn number_field(fields: &[(u64, Field<'_>)], tag: u64) -> Option<u64> {
     fields.iter().find_map(|field| match field {
         (t, Field::Number(n)) if *t == tag => Some(*n),
         _ => None,
     })
 }
 
-fn bytes_of<'a>(fields: &[(u64, Field<'a>)], tag: u64) -> Option<&'a [u8]> {
+fn bytes_field<'a>(fields: &[(u64, Field<'a>)], tag: u64) -> Option<&'a [u8]> {
     fields.iter().find_map(|field| match field {
         (t, Field::Bytes(bytes)) if *t == tag => Some(*bytes),
         _ => None,
@@ -97,17 +98,20 @@ fn bytes_of<'a>(fields: &[(u64, Field<'a>)], tag: u64) -> Option<&'a [u8]> {
 /// Hex-encodes the cluster ID as it appears in the first 256 bytes of every member's WAL.
 #[must_use]
 pub fn cluster_id_hex(cluster: ClusterId) -> String {
-    std::iter::once(2 << 3).chain(varint_of(cluster.0)).map(|byte| format!("{byte:02x}")).collect()
+    std::iter::once(2 << 3)
+        .chain(encode_varint(cluster.0))
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }
 
 /// Like [`cluster_id_hex`], preceded by the member ID.
 #[must_use]
 pub fn ids_hex(member: MemberId, cluster: ClusterId) -> String {
-    let id = std::iter::once(1 << 3).chain(varint_of(member.0));
+    let id = std::iter::once(1 << 3).chain(encode_varint(member.0));
     id.map(|byte| format!("{byte:02x}")).collect::<String>() + &cluster_id_hex(cluster)
 }
 
-fn varint_of(mut n: u64) -> Vec<u8> {
+fn encode_varint(mut n: u64) -> Vec<u8> {
     let mut bytes = Vec::new();
     loop {
         let low_bits = n.to_le_bytes()[0] & 0x7f;
@@ -126,12 +130,12 @@ enum Field<'a> {
 }
 
 /// Decodes a protobuf message, stopping at the first unreadable field (protobuf.dev, "Encoding").
-fn protobuf(mut bytes: &[u8]) -> Vec<(u64, Field<'_>)> {
+fn decode_message(mut bytes: &[u8]) -> Vec<(u64, Field<'_>)> {
     let mut fields = Vec::new();
-    while let Some(key) = varint(&mut bytes) {
+    while let Some(key) = decode_varint(&mut bytes) {
         let field = match key & 7 {
-            0 => varint(&mut bytes).map(Field::Number),
-            2 => varint(&mut bytes).and_then(|len| {
+            0 => decode_varint(&mut bytes).map(Field::Number),
+            2 => decode_varint(&mut bytes).and_then(|len| {
                 let (data, rest) = bytes.split_at_checked(usize::try_from(len).ok()?)?;
                 bytes = rest;
                 Some(Field::Bytes(data))
@@ -144,7 +148,7 @@ fn protobuf(mut bytes: &[u8]) -> Vec<(u64, Field<'_>)> {
     fields
 }
 
-fn varint(bytes: &mut &[u8]) -> Option<u64> {
+fn decode_varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0;
     for shift in (0..64).step_by(7) {
         let (byte, rest) = bytes.split_first()?;
@@ -168,7 +172,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let member = dir.path().join("member");
         let nobodys = || {
-            let text = nobodys(dir.path().to_str().unwrap());
+            let text = no_data_condition(dir.path().to_str().unwrap());
             Command::new("sh").arg("-c").arg(text).status().unwrap().success()
         };
         fs::create_dir_all(member.join("snap")).unwrap();
@@ -199,12 +203,12 @@ mod tests {
         for sample in samples {
             let logs: Vec<_> =
                 sample.lines().map(|log| openssl::base64::decode_block(log).unwrap()).collect();
-            let written: Vec<_> = logs.iter().map(|log| written_to(log)).collect();
+            let written: Vec<_> = logs.iter().map(|log| has_client_writes(log)).collect();
             assert_eq!(written, [Some(false), Some(false), Some(true)]);
             // A truncated log is inconclusive.
-            assert_eq!(written_to(&logs[0][..logs[0].len() - 60]), None);
+            assert_eq!(has_client_writes(&logs[0][..logs[0].len() - 60]), None);
         }
-        assert_eq!(written_to(b""), None);
+        assert_eq!(has_client_writes(b""), None);
     }
 
     /// The standalone etcd that Debian's package starts always has these two IDs.
@@ -212,9 +216,9 @@ mod tests {
     fn reads_the_ids_of_a_lone_member() {
         let crc = [4, 0, 0, 0, 0, 0, 0, 0x84, 0x08, 0x04, 0x10, 0x00, 0, 0, 0, 0];
         let mut ids = vec![0x08];
-        ids.extend(varint_of(0x8e9e_05c5_2164_694d));
+        ids.extend(encode_varint(0x8e9e_05c5_2164_694d));
         ids.push(0x10);
-        ids.extend(varint_of(0xcdf8_1819_4e3a_8c32));
+        ids.extend(encode_varint(0xcdf8_1819_4e3a_8c32));
         let mut record = vec![0x08, 0x01, 0x10, 0x05, 0x1a, u8::try_from(ids.len()).unwrap()];
         record.extend(ids);
         let mut bytes = crc.to_vec();

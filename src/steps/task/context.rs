@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::{
     cluster::{Cluster, Member, MemberName},
-    steps::{Facts, Material, reconcile::Role},
+    steps::{Facts, NodeFiles, reconcile::Role},
 };
 
 /// Everything that the tasks of a node depend on.
@@ -12,7 +12,7 @@ use crate::{
 pub struct NodeContext<'a> {
     pub cluster: &'a Cluster,
     pub member: &'a Member,
-    pub files: &'a Material,
+    pub files: &'a NodeFiles,
     pub facts: &'a Facts,
 }
 
@@ -27,7 +27,7 @@ impl<'a> NodeContext<'a> {
     /// The nodes that have both files and facts, in the order of the cluster file.
     pub fn all(
         cluster: &'a Cluster,
-        node_files: &'a BTreeMap<MemberName, Material>,
+        node_files: &'a BTreeMap<MemberName, NodeFiles>,
         facts: &'a BTreeMap<MemberName, Facts>,
     ) -> impl Iterator<Item = Self> {
         cluster.members.iter().filter_map(move |member| {

@@ -13,10 +13,10 @@ pub struct Script {
     /// The shell source, which may contain a [`LocalFile::placeholder`].
     pub text: String,
     /// The file whose content replaces the placeholder.
-    pub needs: Option<LocalFile>,
+    pub inline_file: Option<LocalFile>,
     /// A file to upload before the script runs.
     pub upload: Option<Upload>,
-    pub limit_s: u64,
+    pub timeout_secs: u64,
 }
 
 /// A file whose content is not shown.
@@ -54,19 +54,24 @@ impl Script {
     /// Creates a script with the default timeout.
     #[must_use]
     pub fn new(text: impl Into<String>) -> Self {
-        Self { text: text.into(), needs: None, upload: None, limit_s: DEFAULT_TIMEOUT_SECS }
+        Self {
+            text: text.into(),
+            inline_file: None,
+            upload: None,
+            timeout_secs: DEFAULT_TIMEOUT_SECS,
+        }
     }
 
     #[must_use]
-    pub fn within(mut self, timeout: Duration) -> Self {
-        self.limit_s = timeout.as_secs();
+    pub fn with_timeout(mut self, timeout: Duration) -> Self {
+        self.timeout_secs = timeout.as_secs();
         self
     }
 
     /// Attaches the file whose content replaces the placeholder.
     #[must_use]
-    pub fn with(mut self, file: LocalFile) -> Self {
-        self.needs = Some(file);
+    pub fn with_inline_file(mut self, file: LocalFile) -> Self {
+        self.inline_file = Some(file);
         self
     }
 
@@ -79,13 +84,13 @@ impl Script {
 
     /// Returns the source before and after the placeholder line.
     #[must_use]
-    pub fn around_file(&self) -> Option<(&str, &str)> {
-        self.text.split_once(&format!("{}\n", self.needs.as_ref()?.placeholder()))
+    pub fn split_at_placeholder(&self) -> Option<(&str, &str)> {
+        self.text.split_once(&format!("{}\n", self.inline_file.as_ref()?.placeholder()))
     }
 
     #[must_use]
-    pub fn limit(&self) -> Duration {
-        Duration::from_secs(self.limit_s)
+    pub fn timeout(&self) -> Duration {
+        Duration::from_secs(self.timeout_secs)
     }
 }
 

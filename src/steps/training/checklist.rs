@@ -6,13 +6,13 @@ use crate::event::{Step, TaskId, TaskPlan};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChecklistItem {
     /// The desired state, such as `starts at boot`.
-    pub so: &'static str,
+    pub goal: &'static str,
     /// A short description of the probe.
-    pub looks: &'static str,
+    pub check: &'static str,
     /// A hint that does not give away the whole command.
     pub hint: &'static str,
     /// The command to type. `None` if the task needs a whole script, which the `x` key shows.
-    pub line: Option<String>,
+    pub command: Option<String>,
 }
 
 /// Returns the task's checklist item, or `None` if the task cannot be done by hand.
@@ -27,7 +27,7 @@ pub fn checklist_item(task: &TaskPlan) -> Option<ChecklistItem> {
         }
         command => Some(command.to_owned()),
     };
-    Some(ChecklistItem { so: goal, looks: check, hint, line: command })
+    Some(ChecklistItem { goal, check, hint, command })
 }
 
 /// The goal, check, hint and command of a [`ChecklistItem`].

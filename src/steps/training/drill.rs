@@ -16,9 +16,9 @@ use crate::{
 /// The prefix of all drill keys. Each drill appends its own ID, and deletes only its own keys.
 pub const PREFIX: &str = "quorate/drill/";
 /// The timer restarts the member after this many seconds.
-pub const BACK_S: u64 = 60;
+pub const RESTART_AFTER_SECS: u64 = 60;
 /// How many keys are read at once.
-pub const PAGE: u64 = 1_000;
+pub const PAGE_SIZE: u64 = 1_000;
 
 /// Sets the restart timer and kills etcd.
 #[must_use]
@@ -31,7 +31,7 @@ systemctl is-active -q quorate-drill.timer || { echo 'there is no timer to resta
     let change = format!(
         "\
 systemctl stop quorate-drill.timer 2>/dev/null
-systemd-run --quiet --collect --unit=quorate-drill --on-active={BACK_S} \\
+systemd-run --quiet --collect --unit=quorate-drill --on-active={RESTART_AFTER_SECS} \\
   --timer-property=AccuracySec=1s systemctl start --no-block etcd || exit 1
 systemctl kill -s KILL etcd
 systemctl stop etcd
@@ -54,29 +54,29 @@ systemctl start --no-block etcd || exit 1
 systemctl stop quorate-drill.timer 2>/dev/null
 systemctl start etcd
 ";
-    let change = Script::new(change).within(Duration::from_secs(100));
+    let change = Script::new(change).with_timeout(Duration::from_secs(100));
     Task::new(Step::Drill, "start", "Start etcd, and remove the timer", Script::new(probe), change)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum May {
+pub enum StopPermission {
     /// A quorum remains.
     Safe,
     /// No quorum remains, but these are practice machines: the user has to type the member's name.
-    Typed,
-    Never,
+    NeedsConfirmation,
+    Forbidden,
 }
 
 /// Decides whether another of `total` members may be stopped while `stopped` are down.
 #[must_use]
-pub fn may_stop(total: usize, stopped: usize, practice: bool) -> May {
+pub fn may_stop(total: usize, stopped: usize, practice: bool) -> StopPermission {
     let (quorum, remaining) = (quorum(total), total.saturating_sub(stopped + 1));
     if remaining >= quorum {
-        May::Safe
+        StopPermission::Safe
     } else if practice && remaining + 1 == quorum {
-        May::Typed
+        StopPermission::NeedsConfirmation
     } else {
-        May::Never
+        StopPermission::Forbidden
     }
 }
 
@@ -104,14 +104,14 @@ pub fn read(version: EtcdVersion, prefix: &str, n: u64, serializable: bool) -> A
 /// Reads a page of writes from the `n`th on, through a quorum.
 #[must_use]
 pub fn page(version: EtcdVersion, prefix: &str, n: u64) -> ApiRequest {
-    let (from, end) = (encode(&key(prefix, n)), encode(&key(prefix, n + PAGE)));
+    let (from, end) = (encode(&key(prefix, n)), encode(&key(prefix, n + PAGE_SIZE)));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
     (format!("{}/kv/range", version.gateway()), body)
 }
 
 /// Deletes all writes with the prefix.
 #[must_use]
-pub fn take_away(version: EtcdVersion, prefix: &str) -> ApiRequest {
+pub fn delete_all(version: EtcdVersion, prefix: &str) -> ApiRequest {
     let (from, end) = (encode(prefix), encode(&format!("{prefix}:")));
     let body = format!(r#"{{"key":"{from}","range_end":"{end}"}}"#);
     (format!("{}/kv/deleterange", version.gateway()), body)
@@ -119,7 +119,7 @@ pub fn take_away(version: EtcdVersion, prefix: &str) -> ApiRequest {
 
 /// Returns the numbers of the writes in a [`read`] or [`page`] response whose key and value match.
 #[must_use]
-pub(crate) fn held(response: &RangeResponse, prefix: &str) -> Vec<u64> {
+pub(crate) fn stored_writes(response: &RangeResponse, prefix: &str) -> Vec<u64> {
     let number = |(stored_key, value): (String, String)| {
         value.parse().ok().filter(|number| stored_key == key(prefix, *number))
     };
@@ -136,13 +136,13 @@ mod tests {
 
     #[test]
     fn only_practice_clusters_may_lose_their_quorum() {
-        use May::{Never, Safe, Typed};
+        use StopPermission::{Forbidden, NeedsConfirmation, Safe};
         for (total, practice, want) in [
-            (5, false, [Safe, Safe, Never, Never]),
-            (5, true, [Safe, Safe, Typed, Never]),
-            (3, false, [Safe, Never, Never, Never]),
-            (3, true, [Safe, Typed, Never, Never]),
-            (1, false, [Never, Never, Never, Never]),
+            (5, false, [Safe, Safe, Forbidden, Forbidden]),
+            (5, true, [Safe, Safe, NeedsConfirmation, Forbidden]),
+            (3, false, [Safe, Forbidden, Forbidden, Forbidden]),
+            (3, true, [Safe, NeedsConfirmation, Forbidden, Forbidden]),
+            (1, false, [Forbidden, Forbidden, Forbidden, Forbidden]),
         ] {
             let got = [0, 1, 2, 3].map(|stopped| may_stop(total, stopped, practice));
             assert_eq!(got, want, "{total} {practice}");
@@ -154,8 +154,8 @@ mod tests {
         let kv = |k: &str, v: &str| serde_json::json!({"key": encode(k), "value": encode(v)});
         let kvs = [kv("p/00000001", "1"), kv("p/00000002", "3"), kv("q/00000004", "4")];
         let range = |json| serde_json::from_value(json).unwrap();
-        assert_eq!(held(&range(serde_json::json!({ "kvs": kvs })), "p/"), [1]);
-        assert_eq!(held(&range(serde_json::json!({})), "p/"), [0_u64; 0]);
+        assert_eq!(stored_writes(&range(serde_json::json!({ "kvs": kvs })), "p/"), [1]);
+        assert_eq!(stored_writes(&range(serde_json::json!({})), "p/"), [0_u64; 0]);
     }
 
     #[test]

@@ -14,21 +14,21 @@ use crate::{
 const FULL_DISK: &str = include_str!("faults/full_disk.sh");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mishap {
+pub enum InjectedFault {
     TwoStopped,
     NoData,
     WrongSetting,
-    CutOff,
+    Partition,
     FullDisk,
     ExpiredCertificate,
 }
 
-impl Mishap {
+impl InjectedFault {
     pub const ALL: [Self; 6] = [
         Self::TwoStopped,
         Self::NoData,
         Self::WrongSetting,
-        Self::CutOff,
+        Self::Partition,
         Self::FullDisk,
         Self::ExpiredCertificate,
     ];
@@ -40,7 +40,7 @@ impl Mishap {
             Self::TwoStopped => "Stop two members",
             Self::NoData => "Lose a member's data",
             Self::WrongSetting => "Mistype a setting",
-            Self::CutOff => "Cut a member off from the others",
+            Self::Partition => "Cut a member off from the others",
             Self::FullDisk => "Fill a disk",
             Self::ExpiredCertificate => "Let a certificate expire",
         }
@@ -48,7 +48,7 @@ impl Mishap {
 
     /// How many members the fault affects. The others keep a quorum.
     #[must_use]
-    pub fn members(self) -> usize {
+    pub fn affected_members(self) -> usize {
         if self == Self::TwoStopped { 2 } else { 1 }
     }
 
@@ -59,7 +59,7 @@ impl Mishap {
             Self::TwoStopped => format!("On {node}, `systemctl status etcd` says since when."),
             Self::NoData => format!("On {node}, compare /var/lib/etcd with another member's."),
             Self::WrongSetting => format!("On {node}, `journalctl -u etcd` names the setting."),
-            Self::CutOff => format!("On {node}, `ip route` shows the way to the others."),
+            Self::Partition => format!("On {node}, `ip route` shows the way to the others."),
             Self::FullDisk => format!("On {node}, `df -h` shows how full each disk is."),
             Self::ExpiredCertificate => {
                 format!("Copy this computer's kubernetes.pem to /etc/etcd on {node}.")
@@ -85,17 +85,17 @@ impl Mishap {
                 "systemctl stop etcd\n\
                  mv {}/member \"/root/etcd-data.$(date +%s)\" || exit 1\n\
                  systemctl start --no-block etcd\n",
-                data_dir::dir(cluster)
+                data_dir::quoted_path(cluster)
             ),
             Self::WrongSetting => format!(
                 "echo ETCD_HEARTBEAT_INTERVAL=fast >>{}\n\
                  systemctl restart --no-block etcd\n",
                 env_file::PATH
             ),
-            Self::CutOff => {
+            Self::Partition => {
                 others.map(|other| format!("ip route add blackhole {}\n", other.address)).collect()
             }
-            Self::FullDisk => fill(FULL_DISK, &[("DATA", &data_dir::dir(cluster))]),
+            Self::FullDisk => fill(FULL_DISK, &[("DATA", &data_dir::quoted_path(cluster))]),
             // The expired certificate uses the same key, and open connections are not affected.
             Self::ExpiredCertificate => {
                 let cert = issue_expired()?;

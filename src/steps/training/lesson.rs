@@ -11,17 +11,17 @@ use crate::event::Step;
 pub struct Lesson<'a> {
     pub title: &'a str,
     /// Why the step exists.
-    pub why: Vec<Block<'a>>,
+    pub purpose: Vec<Block<'a>>,
     /// The commands in the original lab exercise.
     pub lab: Vec<Block<'a>>,
     /// The commands that quorate runs instead; `…` stands for omitted words.
     pub commands: Vec<Block<'a>>,
     /// Why quorate's commands differ from the lab's.
-    pub because: Vec<Block<'a>>,
+    pub rationale: Vec<Block<'a>>,
     /// The command to type by hand, and what to know about it.
     pub by_hand: Vec<Block<'a>>,
     /// Background, for the side column.
-    pub more: Vec<Block<'a>>,
+    pub background: Vec<Block<'a>>,
     /// Something to try on a node.
     pub try_it: Vec<Block<'a>>,
     /// A question for the student's report.
@@ -33,7 +33,7 @@ pub struct Lesson<'a> {
 impl<'a> Lesson<'a> {
     /// The command to type by hand.
     #[must_use]
-    pub fn line(&self) -> Option<&'a str> {
+    pub fn manual_command(&self) -> Option<&'a str> {
         self.by_hand.iter().find_map(|block| match block {
             Block::Code(line) => Some(*line),
             Block::Text(_) => None,
@@ -56,14 +56,14 @@ pub struct Defect<'a> {
     /// A stable number from 1 to 13, used in cross-references.
     pub number: u8,
     /// The mistake and its effect. Line breaks count as spaces.
-    pub says: &'a str,
+    pub description: &'a str,
     /// What quorate does instead.
     pub handled_by: &'a str,
 }
 
 #[must_use]
 pub fn lesson(step: Step) -> Lesson<'static> {
-    read(match step {
+    parse(match step {
         Step::Preflight => include_str!("../../../assets/lessons/preflight.md"),
         Step::Members => include_str!("../../../assets/lessons/members.md"),
         Step::Certificates => include_str!("../../../assets/lessons/certificates.md"),
@@ -78,7 +78,7 @@ pub fn lesson(step: Step) -> Lesson<'static> {
 
 /// The glossary: ten terms and their meanings.
 #[must_use]
-pub fn words() -> &'static [(&'static str, &'static str)] {
+pub fn glossary() -> &'static [(&'static str, &'static str)] {
     static GLOSSARY: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
         let text = include_str!("../../../assets/lessons/words.md");
         text.lines().filter_map(|line| line.strip_prefix("- ")?.split_once(": ")).collect()
@@ -87,22 +87,24 @@ pub fn words() -> &'static [(&'static str, &'static str)] {
 }
 
 /// Splits a lesson into sections; unknown ones are ignored.
-fn read(text: &str) -> Lesson<'_> {
+fn parse(text: &str) -> Lesson<'_> {
     let mut lesson = Lesson::default();
     let mut sections = text.split("\n## ");
     lesson.title = sections.next().and_then(|head| head.strip_prefix("# ")).unwrap_or("").trim();
     for section in sections {
         let (name, body) = section.split_once('\n').unwrap_or((section, ""));
         match name {
-            "Why" => lesson.why = blocks(body),
+            "Why" => lesson.purpose = blocks(body),
             "The lab" => lesson.lab = blocks(body),
             "quorate" => lesson.commands = blocks(body),
-            "Because" => lesson.because = blocks(body),
+            "Because" => lesson.rationale = blocks(body),
             "By hand" => lesson.by_hand = blocks(body),
-            "More" => lesson.more = blocks(body),
+            "More" => lesson.background = blocks(body),
             "Try it" => lesson.try_it = blocks(body),
             "Question for your report" => lesson.question = blocks(body),
-            "Defects" => lesson.defects = body.split("- defect: ").filter_map(defect).collect(),
+            "Defects" => {
+                lesson.defects = body.split("- defect: ").filter_map(parse_defect).collect()
+            }
             _ => {}
         }
     }
@@ -123,11 +125,11 @@ fn blocks(body: &str) -> Vec<Block<'_>> {
         .collect()
 }
 
-fn defect(text: &str) -> Option<Defect<'_>> {
+fn parse_defect(text: &str) -> Option<Defect<'_>> {
     let (number, rest) = text.split_once("\n  - says: ")?;
     let (description, handled_by) = rest.split_once("\n  - handled by: ")?;
     let number = number.trim().parse().ok()?;
-    Some(Defect { number, says: description.trim(), handled_by: handled_by.trim() })
+    Some(Defect { number, description: description.trim(), handled_by: handled_by.trim() })
 }
 
 #[cfg(test)]

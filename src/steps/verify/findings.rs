@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{NO_GATEWAY, OLD_CA, USERS, membership, paths};
+use super::{AUTH_ENABLED, NO_GATEWAY, OLD_CA, membership, paths};
 use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen},
@@ -12,9 +12,9 @@ use crate::{
 };
 
 /// The 99th percentile of WAL fsyncs should stay below this (etcd's FAQ).
-const FSYNC_LOOK_US: u64 = 10_000;
+const MAX_FSYNC_P99_US: u64 = 10_000;
 /// A 99th percentile is meaningless with fewer samples. A new member has about a dozen.
-const FSYNC_ENOUGH: u64 = 100;
+const MIN_FSYNC_SAMPLES: u64 = 100;
 
 /// Returns the problems found by verification. It passed if none has [`Severity::Stop`].
 #[must_use]
@@ -26,19 +26,24 @@ pub fn findings(state: &RunState) -> Vec<Finding> {
     for node in members() {
         let name = &node.plan.name;
         if let Some(status) = &node.member {
-            found.extend(membership::identity(name, status, node.plan.id, started.cluster_id));
-            found.extend(membership::members(name, status, &planned_ids));
-            found.extend(service(name, status));
+            found.extend(membership::check_identity(
+                name,
+                status,
+                node.plan.id,
+                started.cluster_id,
+            ));
+            found.extend(membership::check_member_list(name, status, &planned_ids));
+            found.extend(check_read(name, status));
         } else if !is_explained(state, name) {
             found.push(findings::found("no-answer/unexplained", Some(name), &[]));
         }
     }
-    found.extend(paths::broken(state));
+    found.extend(paths::check_paths(state));
     found.extend(alarms(state));
     found.extend(slow_disks(state));
-    found.extend(leader(state));
-    found.extend(users(state, &found));
-    if says(state, OLD_CA) {
+    found.extend(check_leader(state));
+    found.extend(check_auth(state, &found));
+    if any_member_reports(state, OLD_CA) {
         found.push(findings::found("old-ca", None, &[("name", &started.cluster)]));
     }
     found
@@ -53,8 +58,8 @@ fn is_explained(state: &RunState, name: &MemberName) -> bool {
 /// Whether quorate can use the test key. With authentication enabled, a healthy cluster may deny
 /// that.
 #[must_use]
-pub fn sees_all(state: &RunState) -> bool {
-    !says(state, USERS)
+pub fn has_key_access(state: &RunState) -> bool {
+    !any_member_reports(state, AUTH_ENABLED)
 }
 
 /// Checks that a drill's clients can read and write.
@@ -62,17 +67,19 @@ pub fn sees_all(state: &RunState) -> bool {
 /// # Errors
 /// Returns a message for the user if they cannot.
 pub fn may_drill(state: &RunState) -> Result<(), String> {
-    let reason = [USERS, NO_GATEWAY, OLD_CA].into_iter().find(|reason| says(state, reason));
+    let reason = [AUTH_ENABLED, NO_GATEWAY, OLD_CA]
+        .into_iter()
+        .find(|reason| any_member_reports(state, reason));
     reason.map_or(Ok(()), |reason| Err(format!("A drill cannot read and write here: {reason}.")))
 }
 
-fn says(state: &RunState, marker: &str) -> bool {
+fn any_member_reports(state: &RunState, marker: &str) -> bool {
     let mut members = state.nodes.iter().filter_map(|n| n.member.as_ref());
     members.any(|member| member.errors.iter().any(|error| error == marker))
 }
 
-fn users(state: &RunState, found: &[Finding]) -> Option<Finding> {
-    if sees_all(state) {
+fn check_auth(state: &RunState, found: &[Finding]) -> Option<Finding> {
+    if has_key_access(state) {
         return None;
     }
     let is_healthy = found.iter().all(|f| f.severity != Severity::Stop);
@@ -80,7 +87,7 @@ fn users(state: &RunState, found: &[Finding]) -> Option<Finding> {
 }
 
 /// Reports a failed linearizable read. Learners are exempt, because they never serve one.
-fn service(name: &MemberName, status: &MemberSeen) -> Option<Finding> {
+fn check_read(name: &MemberName, status: &MemberSeen) -> Option<Finding> {
     let is_learner = status.knows.iter().any(|known| known.id == status.id && known.learner);
     (!status.reads && !is_learner).then(|| findings::found("no-read", Some(name), &[]))
 }
@@ -90,15 +97,15 @@ fn alarms(state: &RunState) -> Vec<Finding> {
     let members = state.nodes.iter().filter_map(|n| Some((&n.plan.name, n.member.as_ref()?)));
     let errors = members.flat_map(|(name, status)| status.errors.iter().map(move |e| (name, e)));
     let mut alarms: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-    for (node, kind) in errors.filter_map(|(name, e)| alarm(state, name, e)) {
+    for (node, kind) in errors.filter_map(|(name, e)| parse_alarm(state, name, e)) {
         alarms.entry(kind).or_default().extend(node);
     }
     let cluster = state.started.as_ref().map_or("", |started| started.cluster.as_str());
-    alarms.into_iter().map(|(kind, nodes)| raised(cluster, &nodes, &kind)).collect()
+    alarms.into_iter().map(|(kind, nodes)| alarm_finding(cluster, &nodes, &kind)).collect()
 }
 
 /// Parses the member and kind from an error such as `memberID:1240489986 alarm:NOSPACE`.
-fn alarm<'a>(
+fn parse_alarm<'a>(
     state: &'a RunState,
     reporter: &'a MemberName,
     error: &str,
@@ -106,8 +113,8 @@ fn alarm<'a>(
     let Some((id, kind)) = error.trim().strip_prefix("memberID:").and_then(|e| e.split_once(' '))
     else {
         // "etcdserver: no leader" is not an alarm, and has its own finding.
-        let other =
-            ![USERS, NO_GATEWAY, OLD_CA].contains(&error) && !error.starts_with("etcdserver: ");
+        let other = ![AUTH_ENABLED, NO_GATEWAY, OLD_CA].contains(&error)
+            && !error.starts_with("etcdserver: ");
         return other.then(|| (Some(reporter), error.to_owned()));
     };
     let id = MemberId(id.parse().ok()?);
@@ -117,7 +124,7 @@ fn alarm<'a>(
     Some((name.or_else(|| state.name_of(id)), kind))
 }
 
-fn raised(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Finding {
+fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Finding {
     let names: Vec<_> = nodes.iter().map(|name| name.as_str()).collect();
     let members = if names.is_empty() { "a member".to_owned() } else { names.join(", ") };
     let key = match kind {
@@ -136,7 +143,8 @@ fn slow_disks(state: &RunState) -> Option<Finding> {
         .iter()
         .filter_map(|n| {
             let (us, samples) = n.fsync?;
-            (us > FSYNC_LOOK_US && samples >= FSYNC_ENOUGH).then_some((n.plan.name.as_str(), us))
+            (us > MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
+                .then_some((n.plan.name.as_str(), us))
         })
         .collect();
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
@@ -146,7 +154,7 @@ fn slow_disks(state: &RunState) -> Option<Finding> {
     Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }
 
-fn leader(state: &RunState) -> Option<Finding> {
+fn check_leader(state: &RunState) -> Option<Finding> {
     let status = state.nodes.iter().filter_map(|n| n.member.as_ref());
     let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();
     (leaders.len() > 1 || leaders.contains(&None)).then(|| findings::found("no-leader", None, &[]))

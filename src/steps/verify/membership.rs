@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// Checks the member and cluster IDs.
-pub(super) fn identity(
+pub(super) fn check_identity(
     name: &MemberName,
     status: &MemberSeen,
     id: MemberId,
@@ -27,7 +27,7 @@ pub(super) fn identity(
 }
 
 /// Checks that the member lists every planned member. Extra ones may have been added since.
-pub(super) fn members(
+pub(super) fn check_member_list(
     name: &MemberName,
     status: &MemberSeen,
     planned_ids: &BTreeSet<MemberId>,

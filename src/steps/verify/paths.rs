@@ -14,7 +14,7 @@ pub enum PathFault {
     /// The connection was refused: nothing listens there, or a firewall rejects it.
     Refused(u16),
     /// The connection timed out.
-    Silent(u16),
+    Timeout(u16),
     /// Small packets get through, large ones do not.
     LargePackets(u16),
     /// Any other error, as a lowercase clause.
@@ -23,8 +23,8 @@ pub enum PathFault {
 
 impl PathFault {
     /// The inverse of `Display`.
-    fn read(text: &str) -> Self {
-        let kinds = [Self::Refused, Self::Silent, Self::LargePackets];
+    fn parse(text: &str) -> Self {
+        let kinds = [Self::Refused, Self::Timeout, Self::LargePackets];
         let known = [PEER_PORT, CLIENT_PORT].into_iter().flat_map(|port| kinds.map(|k| k(port)));
         known
             .into_iter()
@@ -43,7 +43,7 @@ impl PathFault {
         values.push(("fault", self));
         let (variant, port) = match self {
             Self::Refused(port) => ("refused", port),
-            Self::Silent(port) => ("timeout", port),
+            Self::Timeout(port) => ("timeout", port),
             Self::LargePackets(port) => ("mtu", port),
             Self::Other(_) => return findings::found(key, Some(node), &values),
         };
@@ -56,7 +56,7 @@ impl fmt::Display for PathFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Refused(port) => write!(f, "connection refused on port {port}"),
-            Self::Silent(port) => write!(f, "no answer on port {port}"),
+            Self::Timeout(port) => write!(f, "no answer on port {port}"),
             Self::LargePackets(port) => {
                 write!(f, "on port {port}, small packets get through, large ones do not")
             }
@@ -66,19 +66,19 @@ impl fmt::Display for PathFault {
 }
 
 /// Reports the failed connections to members that are up.
-pub(super) fn broken(state: &RunState) -> Vec<Finding> {
+pub(super) fn check_paths(state: &RunState) -> Vec<Finding> {
     let up = |name: &MemberName| state.node(name).is_some_and(|node| node.member.is_some());
     let paths: Vec<_> = state.nodes.iter().flat_map(|node| &node.paths).collect();
     let mut ungrouped: Vec<_> = paths
         .iter()
         .filter(|path| up(&path.to))
-        .filter_map(|path| Some((*path, PathFault::read(path.fault.as_ref()?))))
+        .filter_map(|path| Some((*path, PathFault::parse(path.fault.as_ref()?))))
         .collect();
     let mut found = Vec::new();
     for node in &state.nodes {
         let name = &node.plan.name;
-        let inbound = common(&ungrouped, name, |path| &path.to, &paths);
-        let outbound = common(&ungrouped, name, |path| &path.from, &paths);
+        let inbound = common_fault(&ungrouped, name, |path| &path.to, &paths);
+        let outbound = common_fault(&ungrouped, name, |path| &path.from, &paths);
         let (key, fault) = match (inbound, outbound) {
             (Some(fault), Some(same)) if fault == same => ("path/isolated", fault),
             (Some(fault), _) => ("path/inbound", fault),
@@ -89,12 +89,12 @@ pub(super) fn broken(state: &RunState) -> Vec<Finding> {
         ungrouped.retain(|(path, other)| !(concerns(path) && *other == fault));
         found.push(fault.finding(key, name, &[("target", name)]));
     }
-    found.extend(ungrouped.into_iter().map(|(path, fault)| one(path, &fault)));
+    found.extend(ungrouped.into_iter().map(|(path, fault)| single_path_finding(path, &fault)));
     found
 }
 
 /// Returns the fault shared by all paths whose `end` is `name`, if there are at least two.
-fn common(
+fn common_fault(
     broken: &[(&PathSeen, PathFault)],
     name: &MemberName,
     end: impl Fn(&PathSeen) -> &MemberName,
@@ -108,9 +108,9 @@ fn common(
         .then(|| faults.first().map(|fault| (*fault).clone()))?
 }
 
-fn one(path: &PathSeen, fault: &PathFault) -> Finding {
+fn single_path_finding(path: &PathSeen, fault: &PathFault) -> Finding {
     let PathSeen { from, to, address, .. } = path;
-    let client_port_faults = [PathFault::Refused, PathFault::Silent].map(|kind| kind(CLIENT_PORT));
+    let client_port_faults = [PathFault::Refused, PathFault::Timeout].map(|kind| kind(CLIENT_PORT));
     let key = if client_port_faults.contains(fault) { "path/client-port" } else { "path" };
     fault.finding(key, from, &[("target", to), ("address", address)])
 }

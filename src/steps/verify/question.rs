@@ -7,7 +7,7 @@ use crate::cluster::{Address, CLIENT_PORT, EtcdVersion};
 
 /// A verification query, independent of the transport.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Question<'a> {
+pub enum Query<'a> {
     Status,
     Members,
     /// A linearizable read of the test key.
@@ -17,7 +17,7 @@ pub enum Question<'a> {
     Alarms,
 }
 
-impl Question<'_> {
+impl Query<'_> {
     /// Builds the request for the JSON gateway.
     #[must_use]
     pub fn request(self, version: EtcdVersion) -> ApiRequest {
@@ -55,6 +55,6 @@ impl Question<'_> {
 
 /// Pads the test value beyond one packet, to detect networks that drop only large packets.
 #[must_use]
-pub fn larger_than_a_packet(value: &str) -> String {
+pub fn pad_beyond_mtu(value: &str) -> String {
     format!("{value} {}", "-".repeat(2_000))
 }

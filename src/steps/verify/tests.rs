@@ -20,30 +20,30 @@ fn member(node: &str, status: &str, members: &str) -> Option<MemberSeen> {
     json::<StatusResponse>(status).observation(&node.parse().unwrap(), json(members))
 }
 
-fn seen(node: &str, status: &str, members: &str) -> MemberSeen {
+fn parse_member(node: &str, status: &str, members: &str) -> MemberSeen {
     member(node, status, members).unwrap()
 }
 
-fn of_33() -> MemberSeen {
+fn sample_33() -> MemberSeen {
     let (status, members) =
         (include_str!("../samples/status-3.3.json"), include_str!("../samples/members-3.3.json"));
-    seen("icc-etcd-1", status, members)
+    parse_member("icc-etcd-1", status, members)
 }
 
 #[test]
 fn parses_member_status_in_each_version() {
-    let sample_34 = seen(
+    let sample_34 = parse_member(
         "icc-etcd-1",
         include_str!("../samples/status-3.4.json"),
         include_str!("../samples/members-3.4.json"),
     );
-    let sample_35 = seen(
+    let sample_35 = parse_member(
         "icc-etcd-1",
         include_str!("../samples/status-3.5.json"),
         include_str!("../samples/members-3.5.json"),
     );
     for (seen, version, leader, term) in [
-        (of_33(), EtcdVersion::new(3, 3, 25), 14_313_290_518_205_403_311, 3),
+        (sample_33(), EtcdVersion::new(3, 3, 25), 14_313_290_518_205_403_311, 3),
         (sample_34, EtcdVersion::new(3, 4, 23), 1_972_240_618_127_434_569, 3),
         (sample_35, EtcdVersion::new(3, 5, 16), 16_162_059_394_143_708_497, 2),
     ] {
@@ -63,7 +63,7 @@ fn parses_member_status_in_each_version() {
 fn omitted_fields_default_to_zero() {
     let status = r#"{"header":{"cluster_id":"1"},"version":"3.4.23","errors":["NOSPACE"]}"#;
     let members = r#"{"members":[{"peerURLs":["https://a:2380"],"isLearner":true}]}"#;
-    let seen = seen("n", status, members);
+    let seen = parse_member("n", status, members);
     assert_eq!((seen.leader, seen.term, seen.db_bytes, seen.id), (None, 0, 0, MemberId(0)));
     assert_eq!(seen.errors, ["NOSPACE"]);
     let known = seen.knows.first().unwrap();
@@ -92,19 +92,19 @@ fn uses_the_gateway_path_of_each_version() {
 fn parses_the_fsync_histogram() {
     // In the 3.3 sample, one of 12 fsyncs took 16 to 32 ms. In the 3.5 sample, all 11 took at most
     // 16.
-    assert_eq!(fsync(include_str!("../samples/metrics-3.3.txt")), Some((32_000, 12)));
-    assert_eq!(fsync(include_str!("../samples/metrics-3.5.txt")), Some((16_000, 11)));
+    assert_eq!(fsync_p99(include_str!("../samples/metrics-3.3.txt")), Some((32_000, 12)));
+    assert_eq!(fsync_p99(include_str!("../samples/metrics-3.5.txt")), Some((16_000, 11)));
     let bucket = |edge: &str, count: u32| {
         format!("etcd_disk_wal_fsync_duration_seconds_bucket{{le=\"{edge}\"}} {count}\n")
     };
     let rare = bucket("0.001", 990) + &bucket("0.002", 999) + &bucket("+Inf", 1000);
-    assert_eq!(fsync(&rare), Some((1_000, 1000)));
+    assert_eq!(fsync_p99(&rare), Some((1_000, 1000)));
     // Counts of a million or more have an exponent.
     let many = "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.016\"} 1.2e+06\n\
                 etcd_disk_wal_fsync_duration_seconds_bucket{le=\"+Inf\"} 1.234567e+06\n";
-    assert_eq!(fsync(&(bucket("0.001", 999_999) + many)), Some((3_600_000_000, 1_234_567)));
-    assert_eq!(fsync(&(bucket("0.001", 0) + &bucket("+Inf", 0))), None);
-    assert_eq!(fsync("404 page not found"), None);
+    assert_eq!(fsync_p99(&(bucket("0.001", 999_999) + many)), Some((3_600_000_000, 1_234_567)));
+    assert_eq!(fsync_p99(&(bucket("0.001", 0) + &bucket("+Inf", 0))), None);
+    assert_eq!(fsync_p99("404 page not found"), None);
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn parses_the_backend_quota() {
 
 /// Builds the run state from the five sample members, applying `change` to each response.
 fn state(change: impl Fn(usize, &mut MemberSeen)) -> RunState {
-    let sample = of_33();
+    let sample = sample_33();
     let mut plans = Vec::new();
     for known in &sample.knows {
         let address: Address = known.peer_urls[0]
@@ -190,10 +190,12 @@ const NOSPACE: &str = "memberID:1 alarm:NOSPACE ";
 #[test]
 fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
     let answer = json(r#"{"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
-    let alarms = |response: &crate::engine::etcd::response::AlarmResponse| response.status_errors().collect::<Vec<_>>();
+    let alarms = |response: &crate::engine::etcd::response::AlarmResponse| {
+        response.status_errors().collect::<Vec<_>>()
+    };
     assert_eq!(alarms(&answer), [NOSPACE.trim()]);
     assert_eq!(alarms(&json("{}")), [""; 0]);
-    assert_eq!(Question::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");
+    assert_eq!(Query::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");
     let alarmed = state(|index, seen| {
         let id = state(|_, _| ()).nodes[3].plan.id;
         seen.errors = vec![format!("memberID:{} alarm:NOSPACE ", id.0)];
@@ -208,7 +210,7 @@ fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
 
 #[test]
 fn authentication_is_only_a_warning_but_prevents_drills() {
-    let with_users = state(|_, seen| seen.errors.push(USERS.to_owned()));
+    let with_users = state(|_, seen| seen.errors.push(AUTH_ENABLED.to_owned()));
     assert!(may_drill(&with_users).is_err());
     let found = findings(&with_users);
     let found: Vec<_> = found.iter().map(|f| (f.id.as_str(), f.severity)).collect();
@@ -231,7 +233,7 @@ fn a_learner_needs_no_quorum_to_be_up() {
 }
 
 /// Returns the headlines when `broken(from, to)` gives the fault of each connection.
-fn said(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
+fn path_headlines(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
     let mut state = state(|_, _| ());
     let plans: Vec<_> = state.nodes.iter().map(|node| node.plan.clone()).collect();
     for (a, from) in plans.iter().enumerate() {
@@ -253,12 +255,12 @@ fn said(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<String> {
 fn every_path_fault_has_a_finding() {
     let faults = [
         PathFault::Refused(2380),
-        PathFault::Silent(2380),
+        PathFault::Timeout(2380),
         PathFault::LargePackets(2380),
         PathFault::Other("bad certificate".to_owned()),
     ];
     for fault in faults {
-        let messages = said(|_, to| (to == 0).then(|| fault.clone()));
+        let messages = path_headlines(|_, to| (to == 0).then(|| fault.clone()));
         assert!(messages[0].ends_with(&format!(": {fault}.")), "{messages:?}");
     }
 }
@@ -267,24 +269,24 @@ fn every_path_fault_has_a_finding() {
 fn paths_with_a_common_fault_are_grouped() {
     let names: Vec<_> = state(|_, _| ()).nodes.iter().map(|n| n.plan.name.to_string()).collect();
     let [first, second, third, ..] = names.as_slice() else { panic!("{names:?}") };
-    let silent = || Some(PathFault::Silent(2380));
+    let silent = || Some(PathFault::Timeout(2380));
     let reason = "no answer on port 2380";
-    assert_eq!(said(|_, _| None), [""; 0]);
+    assert_eq!(path_headlines(|_, _| None), [""; 0]);
     assert_eq!(
-        said(|_, to| if to == 0 { silent() } else { None }),
+        path_headlines(|_, to| if to == 0 { silent() } else { None }),
         [format!("No other member can reach {first}: {reason}.")]
     );
     assert_eq!(
-        said(|from, _| if from == 0 { silent() } else { None }),
+        path_headlines(|from, _| if from == 0 { silent() } else { None }),
         [format!("{first} cannot reach any other member: {reason}.")]
     );
     assert_eq!(
-        said(|from, to| if from == 0 || to == 0 { silent() } else { None }),
+        path_headlines(|from, to| if from == 0 || to == 0 { silent() } else { None }),
         [format!("{first} and the other members cannot reach each other: {reason}.")]
     );
-    let one = said(|from, to| if (from, to) == (0, 1) { silent() } else { None });
+    let one = path_headlines(|from, to| if (from, to) == (0, 1) { silent() } else { None });
     assert!(one[0].starts_with(&format!("{first} cannot reach {second} (")), "{one:?}");
-    let clients = |from, to| ((from, to) == (1, 2)).then_some(PathFault::Silent(2379));
+    let clients = |from, to| ((from, to) == (1, 2)).then_some(PathFault::Timeout(2379));
     let prefix = format!("{third} answers on port 2379 locally, but not from {second}: ");
-    assert!(said(clients)[0].starts_with(&prefix), "{:?}", said(clients));
+    assert!(path_headlines(clients)[0].starts_with(&prefix), "{:?}", path_headlines(clients));
 }

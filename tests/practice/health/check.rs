@@ -10,13 +10,14 @@ use quorate::{
 
 use crate::practice::support::{
     firewall::Firewall,
-    lab::{Lab, until},
-    run::tasks,
+    lab::{Lab, wait_until},
+    run::task_outcomes,
 };
 
 pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
-    lab.quorate(&["check", &lab.file(), "--plain"]).says("practice is up: all five members");
-    lab.on("icc-etcd-3", "systemctl stop etcd\n");
+    lab.quorate(&["check", &lab.file(), "--plain"])
+        .assert_prints("practice is up: all five members");
+    lab.run_on("icc-etcd-3", "systemctl stop etcd\n");
     // What the others list, and call healthy, still has five that are "started".
     let list = "bash -lc 'ETCDCTL_ENDPOINTS=https://localhost:2379 etcdctl member list'";
     let list = lab.ssh("icc-etcd-1").arg(list).output();
@@ -25,27 +26,31 @@ pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
 
     let check = lab.quorate(&["check", &lab.file(), "--plain"]);
     check
-        .exits(1)
-        .says("icc-etcd-3 does not answer")
-        .says("practice is degraded: 4 of 5 members answered. Writes still work.");
-    check.says("etcd is inactive");
-    lab.quorate(&["members", &lab.file()]).exits(1).says("icc-etcd-3 does not answer");
+        .assert_exit(1)
+        .assert_prints("icc-etcd-3 does not answer")
+        .assert_prints("practice is degraded: 4 of 5 members answered. Writes still work.");
+    check.assert_prints("etcd is inactive");
+    lab.quorate(&["members", &lab.file()])
+        .assert_exit(1)
+        .assert_prints("icc-etcd-3 does not answer");
     // Running again goes on.
-    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).exits(0).says("practice is healthy");
+    lab.quorate(&["up", &lab.file(), "--plain", "--yes"])
+        .assert_exit(0)
+        .assert_prints("practice is healthy");
 }
 
 pub(crate) fn check_says_what_holds_and_what_differs_and_changes_nothing(lab: &Lab) {
     // Half finished: one has a wrong settings file, one its certificates, one nothing but packages.
-    lab.on("icc-etcd-1", "echo 'ETCD_NAME=\"icc-etcd-9\"' >>/etc/default/etcd\n");
-    lab.on("icc-etcd-2", "cp -p $(ls -d /etc/etcd/ca.pem.2* | tail -1) /etc/etcd/ca.pem\n");
-    let before = lab.everything();
+    lab.run_on("icc-etcd-1", "echo 'ETCD_NAME=\"icc-etcd-9\"' >>/etc/default/etcd\n");
+    lab.run_on("icc-etcd-2", "cp -p $(ls -d /etc/etcd/ca.pem.2* | tail -1) /etc/etcd/ca.pem\n");
+    let before = lab.fingerprints();
     let check = lab.quorate(&["check", &lab.file(), "--json"]);
-    let after = lab.everything();
-    lab.on("icc-etcd-1", "sed -i '/^ETCD_NAME/d' /etc/default/etcd\n");
+    let after = lab.fingerprints();
+    lab.run_on("icc-etcd-1", "sed -i '/^ETCD_NAME/d' /etc/default/etcd\n");
     assert_eq!(after, before);
 
-    let events = check.exits(1).events();
-    let tasks = tasks(&events);
+    let events = check.assert_exit(1).events();
+    let tasks = task_outcomes(&events);
     let of = |name: &str| {
         let found = tasks.iter().find(|(task, _)| task == name);
         found.unwrap_or_else(|| panic!("{name}: {tasks:?}")).1.clone()
@@ -65,7 +70,7 @@ pub(crate) fn check_says_what_holds_and_what_differs_and_changes_nothing(lab: &L
 pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {
     let odd = "/usr/local/bin/odd-etcd";
     let drop_in = "/etc/systemd/system/etcd.service.d/odd.conf";
-    lab.on(
+    lab.run_on(
         "icc-etcd-5",
         &format!(
             "cat >{odd} <<'EOF'\n\
@@ -78,45 +83,51 @@ pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {
              systemctl daemon-reload; systemctl restart etcd\n"
         ),
     );
-    until("its new name", || lab.quorate(&["members", &lab.file()]).all().contains("odd"));
+    wait_until("its new name", || lab.quorate(&["members", &lab.file()]).output().contains("odd"));
     for arguments in [&["members", &lab.file()][..], &["check", &lab.file(), "--plain", "-v"]] {
-        let said = lab.quorate(arguments).all();
+        let said = lab.quorate(arguments).output();
         assert!(!said.contains(['\u{1b}', '\u{7}']) && !said.contains("aGk="), "{said:?}");
     }
-    lab.on(
+    lab.run_on(
         "icc-etcd-5",
         &format!("rm {odd} {drop_in}; systemctl daemon-reload; systemctl restart etcd\n"),
     );
-    until("its own name", || !lab.quorate(&["members", &lab.file()]).all().contains("odd"));
+    wait_until("its own name", || !lab.quorate(&["members", &lab.file()]).output().contains("odd"));
 }
 
 pub(crate) fn status_tells_degraded_from_no_quorum(lab: &Lab) {
     let status = || lab.quorate(&["status", &lab.file()]);
-    status().exits(0).says("All five members are up. You can lose two.").says("leader");
-    lab.on("icc-etcd-3", "systemctl stop etcd\n");
-    status().exits(4).says("icc-etcd-3 is down. Writes still work; you can lose one more");
+    status()
+        .assert_exit(0)
+        .assert_prints("All five members are up. You can lose two.")
+        .assert_prints("leader");
+    lab.run_on("icc-etcd-3", "systemctl stop etcd\n");
+    status()
+        .assert_exit(4)
+        .assert_prints("icc-etcd-3 is down. Writes still work; you can lose one more");
     for node in ["icc-etcd-4", "icc-etcd-5"] {
-        lab.on(node, "systemctl stop etcd\n");
+        lab.run_on(node, "systemctl stop etcd\n");
     }
     let quiet = lab.quorate(&["status", &lab.file(), "--quiet"]);
-    quiet.exits(1);
+    quiet.assert_exit(1);
     assert_eq!(
-        quiet.out,
+        quiet.stdout,
         "✗ practice: No writes: only two of five members are up, and three are needed.\n"
     );
     for node in ["icc-etcd-3", "icc-etcd-4", "icc-etcd-5"] {
-        lab.on(node, "systemctl start --no-block etcd\n");
+        lab.run_on(node, "systemctl start --no-block etcd\n");
     }
-    until("all are up again", || status().code == 0);
+    wait_until("all are up again", || status().code == 0);
     let told: serde_json::Value =
-        serde_json::from_str(&lab.quorate(&["status", &lab.file(), "--json"]).out).expect("JSON");
+        serde_json::from_str(&lab.quorate(&["status", &lab.file(), "--json"]).stdout)
+            .expect("JSON");
     assert_eq!((&told["health"], &told["can_lose"]), (&"healthy".into(), &2.into()));
 }
 
 /// Each of these once made quorate say that a healthy cluster does not answer.
 pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
     let members = || lab.quorate(&["members", &lab.file(), "--plain"]);
-    lab.on(
+    lab.run_on(
         "icc-etcd-3",
         "mkdir -p /etc/systemd/system/etcd.service.d\n\
          printf '[Service]\\nEnvironment=ETCD_ENABLE_GRPC_GATEWAY=false\\n' \
@@ -124,18 +135,18 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
          systemctl daemon-reload; systemctl restart etcd\n",
     );
     let sshd = |setting: &str| {
-        lab.on(
+        lab.run_on(
             "icc-etcd-4",
             &format!("echo '{setting}' >/etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh\n"),
         )
     };
     sshd("AllowTcpForwarding no");
-    members().exits(0);
+    members().assert_exit(0);
     sshd("DisableForwarding yes");
-    members().exits(0);
+    members().assert_exit(0);
     let left = "rm /etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh; pgrep -x cat || :\n";
-    assert_eq!(lab.on("icc-etcd-4", left), "", "nothing that carried a connection is left");
-    lab.on(
+    assert_eq!(lab.run_on("icc-etcd-4", left), "", "nothing that carried a connection is left");
+    lab.run_on(
         "icc-etcd-3",
         "rm -r /etc/systemd/system/etcd.service.d/gateway.conf\n\
          systemctl daemon-reload; systemctl restart etcd\n",
@@ -143,7 +154,7 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
 
     let etcdctl = |words: &str| {
         let address = lab.address("icc-etcd-1");
-        lab.on(
+        lab.run_on(
             "icc-etcd-1",
             &format!(
                 "ask() {{ env -i PATH=\"$PATH\" ETCDCTL_API=3 etcdctl --endpoints=https://{address}:2379 \
@@ -156,12 +167,12 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
     let (check, table) = (lab.quorate(&["check", &lab.file(), "--plain"]), members());
     let up = lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     etcdctl("ask --user root:pw auth disable && ask user delete root");
-    table.exits(0);
+    table.assert_exit(0);
     for run in [&check, &up] {
-        run.exits(0).says("The cluster is up. etcd authentication is enabled");
+        run.assert_exit(0).assert_prints("The cluster is up. etcd authentication is enabled");
     }
-    assert!(!up.all().contains("is healthy"), "nothing was written: {}", up.all());
-    members().exits(0);
+    assert!(!up.output().contains("is healthy"), "nothing was written: {}", up.output());
+    members().assert_exit(0);
 }
 
 /// An alarm is one member's, though each member lists those of all; up to 3.3 not even where 3.4 does.
@@ -176,9 +187,9 @@ pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
     alarm("ACTIVATE");
     let check = lab.quorate(&["check", &lab.file(), "--plain"]);
     alarm("DEACTIVATE");
-    check.exits(1).says("The database of icc-etcd-4 is full");
-    assert!(!check.all().contains("The database of icc-etcd-1"), "{}", check.all());
-    lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
+    check.assert_exit(1).assert_prints("The database of icc-etcd-4 is full");
+    assert!(!check.output().contains("The database of icc-etcd-1"), "{}", check.output());
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }
 
 /// Packets are dropped at one node, in three ways; what is common to the broken paths is said once.
@@ -187,20 +198,27 @@ pub(crate) fn a_broken_network_is_found_and_said_once(lab: &Lab) {
     let clients = Firewall::new(lab, "icc-etcd-3", &["tcp dport 2379 drop"]);
     let blocked = members();
     drop(clients);
-    blocked.exits(1).says("icc-etcd-3 answers on port 2379 locally, but not from icc-etcd-2");
+    blocked
+        .assert_exit(1)
+        .assert_prints("icc-etcd-3 answers on port 2379 locally, but not from icc-etcd-2");
 
     let peers = Firewall::new(lab, "icc-etcd-1", &["tcp dport 2380 ct state new drop"]);
     let blocked = members();
     drop(peers);
-    blocked.exits(1).says("No other member can reach icc-etcd-1: no answer on port 2380.");
-    assert_eq!(blocked.all().matches("cannot reach").count(), 0, "{}", blocked.all());
+    blocked
+        .assert_exit(1)
+        .assert_prints("No other member can reach icc-etcd-1: no answer on port 2380.");
+    assert_eq!(blocked.output().matches("cannot reach").count(), 0, "{}", blocked.output());
 
     let large = ["tcp dport { 2379, 2380 } meta length > 1400 drop"];
     let large = Firewall::new(lab, "icc-etcd-5", &large);
     let blocked = members();
     drop(large);
-    blocked.exits(1).says("small packets get through, large ones do not").says("MTU");
-    until("all is well again", || members().code == 0);
+    blocked
+        .assert_exit(1)
+        .assert_prints("small packets get through, large ones do not")
+        .assert_prints("MTU");
+    wait_until("all is well again", || members().code == 0);
 }
 
 /// What the gateway of that member says.

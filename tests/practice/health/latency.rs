@@ -15,8 +15,8 @@ const ROUND_TRIPS: u32 = 32;
 pub(crate) fn a_check_from_far_away_costs_few_round_trips(lab: &Lab) {
     let check = |file: &str| {
         let ran = lab.quorate(&["check", file, "--plain"]);
-        ran.exits(0);
-        ran.took
+        ran.assert_exit(0);
+        ran.elapsed
     };
     quickest(ROUND_TRIP * ROUND_TRIPS, || {
         let near = check(&lab.file());

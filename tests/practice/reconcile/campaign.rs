@@ -19,7 +19,7 @@ use crate::{
         lab::{Lab, NODES},
         pool::Test,
         releases::{PREVIOUS, VERSION},
-        run::Ran,
+        run::RunOutput,
         scenario::{PORT_IN_USE, SETTING, Scenario, VARIABLE, advised_options},
         unit_log::{self, HOLD, Outage, UnitLog},
     },
@@ -184,9 +184,9 @@ impl Round {
                 return None;
             }
             Fault::MemberKilled => {
-                lab.on(node, &format!(": >{HOLD}; systemctl kill -s KILL etcd || :\n"));
+                lab.run_on(node, &format!(": >{HOLD}; systemctl kill -s KILL etcd || :\n"));
                 time = endure();
-                lab.on(node, &format!("rm {HOLD}\n"));
+                lab.run_on(node, &format!("rm {HOLD}\n"));
             }
             Fault::MachineOff => {
                 lab.power_off(node);
@@ -206,13 +206,13 @@ impl Round {
     fn follow_advice(
         &self,
         cluster: &mut Scenario<'_>,
-        first: &Ran,
+        first: &RunOutput,
         options: &[&str],
         story: &mut Story,
     ) -> i32 {
         let was_killed = self.fault == Fault::QuorateKilled && first.code == 128 + 9;
         assert!(was_killed || [0, 1, 3].contains(&first.code), "exit code {}", first.code);
-        assert!(!first.all().contains("quorate recover"), "no disk was lost");
+        assert!(!first.output().contains("quorate recover"), "no disk was lost");
         if self.change == Change::BadSetting {
             assert_ne!(first.code, 0, "etcd cannot start with this setting");
             cluster.settings = "";
@@ -274,8 +274,8 @@ impl Story {
         now
     }
 
-    fn add_run(&mut self, run: &Ran) {
-        self.add(&format!("quorate up has exited with {}:\n{}", run.code, run.all()));
+    fn add_run(&mut self, run: &RunOutput) {
+        self.add(&format!("quorate up has exited with {}:\n{}", run.code, run.output()));
     }
 
     fn seconds(&self, at: SystemTime) -> f32 {

@@ -4,8 +4,8 @@ use std::{collections::BTreeSet, fs, path::Path, time::Duration};
 
 use crate::practice::support::{
     client::Client,
-    lab::{Lab, NODES, until},
-    members::{GO_BACK, Members},
+    lab::{Lab, NODES, wait_until},
+    members::{ACCEPT_OLDER_FILE, Members},
     releases::releases,
 };
 
@@ -23,7 +23,7 @@ fn five(lab: &Lab) -> Members {
          \x20   etcdctl txn >/dev/null || exit 1\n\
          done\n"
     );
-    lab.on("icc-etcd-1", &puts);
+    lab.run_on("icc-etcd-1", &puts);
     five
 }
 
@@ -45,20 +45,24 @@ fn resolves_for(
     happens: impl FnOnce(),
 ) {
     let nodes = ["icc-etcd-1", "icc-etcd-2"];
-    let client = Client::with(lab, &what.replace(' ', "-"), &nodes, folders);
+    let client = Client::with_certificates(lab, &what.replace(' ', "-"), &nodes, folders);
     happens();
     let up = file.up(lab, options);
-    let writes = client.end(lab, "icc-etcd-1");
-    up.exits(0);
-    println!("{what}: {:.1} s, longest gap {} ms", up.took.as_secs_f32(), writes.gap.as_millis());
+    let writes = client.finish(lab, "icc-etcd-1");
+    up.assert_exit(0);
+    println!(
+        "{what}: {:.1} s, longest gap {} ms",
+        up.elapsed.as_secs_f32(),
+        writes.gap.as_millis()
+    );
     assert!(writes.gap <= GAP, "{what}: no write for {:?}", writes.gap);
-    file.up(lab, &[]).exits(0).says("No changes");
-    file.check(lab).is_fine();
+    file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    file.check(lab).assert_healthy();
 }
 
 fn leader(lab: &Lab) -> String {
     let status = format!("{ETCDCTL} endpoint status --cluster 2>/dev/null\n");
-    let status = lab.on("icc-etcd-1", &status);
+    let status = lab.run_on("icc-etcd-1", &status);
     let leads = |line: &&str| line.split(", ").nth(4) == Some("true");
     let line = status.lines().find(leads).expect("a leader");
     let nodes = (1..=7).map(|n| format!("icc-etcd-{n}"));
@@ -73,17 +77,17 @@ fn follower(lab: &Lab) -> &'static str {
 pub(crate) fn a_member_comes_back_without_its_data_or_on_a_new_machine(lab: &Lab) {
     let five = five(lab);
     let gone = "systemctl stop etcd; rm -r /var/lib/etcd/member\n";
-    resolves(lab, "data deleted", &five, &[], || drop(lab.on("icc-etcd-4", gone)));
+    resolves(lab, "data deleted", &five, &[], || drop(lab.run_on("icc-etcd-4", gone)));
     resolves(lab, "data deleted under a running etcd", &five, &[], || {
-        drop(lab.on("icc-etcd-4", "rm -r /var/lib/etcd/member\n"));
+        drop(lab.run_on("icc-etcd-4", "rm -r /var/lib/etcd/member\n"));
     });
     let dies = follower(lab);
     resolves(lab, "a new machine", &five, &[], || {
-        lab.practice(&["new", dies, "--yes"]).exits(0);
+        lab.practice(&["new", dies, "--yes"]).assert_exit(0);
     });
     resolves(lab, "two are stopped", &five, &[], || {
         for node in ["icc-etcd-3", "icc-etcd-4"] {
-            lab.on(node, "systemctl stop etcd\n");
+            lab.run_on(node, "systemctl stop etcd\n");
         }
     });
 }
@@ -100,20 +104,20 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
     let fewer = Members::of(lab, &stay);
     fewer
         .up(lab, &[])
-        .exits(0)
-        .says("is not in the cluster file")
-        .says(&format!("--remove {other}"));
+        .assert_exit(0)
+        .assert_prints("is not in the cluster file")
+        .assert_prints(&format!("--remove {other}"));
     let options = ["--remove", &leaves, "--remove", other];
     let client = Client::start(lab, "fewer", &[&stay[0], &stay[1]]);
-    fewer.up(lab, &options).exits(0);
-    let writes = client.end(lab, &stay[0]);
+    fewer.up(lab, &options).assert_exit(0);
+    let writes = client.finish(lab, &stay[0]);
     println!("two leave, {leaves} led: longest gap {} ms", writes.gap.as_millis());
     assert!(writes.gap <= GAP, "{:?}", writes.gap);
-    fewer.up(lab, &[]).exits(0).says("No changes");
-    fewer.check(lab).is_fine();
+    fewer.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    fewer.check(lab).assert_healthy();
     // Those that left come back with the data of members that no longer exist.
-    resolves(lab, "seven again", &seven, &[GO_BACK], || ());
-    let six_and_seven = ["--remove", "icc-etcd-6", "--remove", "icc-etcd-7", GO_BACK];
+    resolves(lab, "seven again", &seven, &[ACCEPT_OLDER_FILE], || ());
+    let six_and_seven = ["--remove", "icc-etcd-6", "--remove", "icc-etcd-7", ACCEPT_OLDER_FILE];
     resolves(lab, "five again", &five, &six_and_seven, || ());
 }
 
@@ -121,7 +125,7 @@ pub(crate) fn members_join_and_leave_the_leader_included(lab: &Lab) {
 pub(crate) fn an_upgrade_costs_no_write(lab: &Lab) {
     let releases = releases();
     let five = five(lab);
-    let runs = lab.on("icc-etcd-1", "etcdctl version | sed -n 's/^etcdctl version: //p'\n");
+    let runs = lab.run_on("icc-etcd-1", "etcdctl version | sed -n 's/^etcdctl version: //p'\n");
     let versions = fs::read_dir(&releases).expect("releases").flatten();
     let versions = versions.filter_map(|entry| entry.file_name().into_string().ok());
     let newer = |version: &String| version.trim_start_matches('v') > runs.as_str();
@@ -129,34 +133,37 @@ pub(crate) fn an_upgrade_costs_no_write(lab: &Lab) {
     for version in &versions {
         let plain = version.trim_start_matches('v');
         let source = releases.join(version);
-        five.set(&format!("version = \"{plain}\"\nsource = \"{}\"\n", source.display()));
+        five.set_etcd_options(&format!(
+            "version = \"{plain}\"\nsource = \"{}\"\n",
+            source.display()
+        ));
         resolves(lab, &format!("to {version}"), &five, &[], || ());
-        five.check(lab).says(&format!("etcd {plain}"));
+        five.check(lab).assert_prints(&format!("etcd {plain}"));
     }
     assert!(!versions.is_empty(), "there is something newer than {runs}");
     // The package would delete the data if it were purged now.
-    lab.on(
+    lab.run_on(
         "icc-etcd-1",
         "DEBIAN_FRONTEND=noninteractive apt-get purge -y -q etcd-server etcd-client\n",
     );
-    five.up(lab, &[]).exits(0).says("No changes");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
 }
 
 pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
     let five = five(lab);
-    five.set("\n[etcd.settings]\nquota-backend-bytes = 4294967296\n");
+    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 4294967296\n");
     resolves(lab, "a setting", &five, &[], || ());
     five.rename();
-    five.up(lab, &[]).exits(0).says("| etcd-1 ");
-    five.up(lab, &[]).exits(0).says("No changes");
-    five.set("");
+    five.up(lab, &[]).assert_exit(0).assert_prints("| etcd-1 ");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    five.set_etcd_options("");
     resolves(lab, "the old setting", &five, &[], || ());
-    lab.quorate(&["plan", five.file(), "--live"]).exits(0).says("No changes");
+    lab.quorate(&["plan", five.file(), "--live"]).assert_exit(0).assert_prints("No changes");
     let process = "systemctl show etcd -p MainPID --value\n";
-    let before = lab.on_all(process);
+    let before = lab.run_on_all(process);
     resolves(lab, "a restart", &five, &[], || five.restart(lab));
     assert!(
-        lab.on_all(process).iter().all(|(node, pid)| before[node] != *pid),
+        lab.run_on_all(process).iter().all(|(node, pid)| before[node] != *pid),
         "all were restarted"
     );
 }
@@ -164,17 +171,17 @@ pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
 pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
     let five = five(lab);
     let own = lab.dir();
-    lab.quorate(&["certs", "renew", five.file()]).exits(0);
+    lab.quorate(&["certs", "renew", five.file()]).assert_exit(0);
     let process = "systemctl show etcd -p MainPID --value\n";
-    let before = lab.on_all(process);
+    let before = lab.run_on_all(process);
     resolves(lab, "certificates renewed", &five, &[], || ());
-    assert_eq!(lab.on_all(process), before, "that needs no restart");
+    assert_eq!(lab.run_on_all(process), before, "that needs no restart");
 
-    five.set("");
+    five.set_etcd_options("");
     let new = five.issue(lab, &["--new-ca"]);
-    five.certify(lab, new.path());
+    five.use_certificates(lab, new.path());
     resolves_for(&[own, new.path()], lab, "a new CA", &five, &[], || ());
-    five.set("");
+    five.set_etcd_options("");
     resolves_for(&[own, new.path()], lab, "the old CA again", &five, &[], || ());
 }
 
@@ -184,22 +191,27 @@ pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {
     let node = if leader(lab) == "icc-etcd-4" { "icc-etcd-3" } else { "icc-etcd-4" };
     let (old, new) = (lab.address(node), lab.other_address(node));
     let moved = Members::first(lab, 5);
-    moved.place(lab, node, &new);
+    moved.set_address(lab, node, &new);
     let certificates = moved.issue(lab, &[]);
-    moved.certify(lab, certificates.path());
+    moved.use_certificates(lab, certificates.path());
     resolves(lab, "a new address", &moved, &["--accept-new-host-keys"], || {
-        lab.moves(node, &old, &new);
+        lab.change_address(node, &old, &new);
     });
-    resolves(lab, "the old address", &five, &[GO_BACK], || lab.moves(node, &new, &old));
+    resolves(lab, "the old address", &five, &[ACCEPT_OLDER_FILE], || {
+        lab.change_address(node, &new, &old)
+    });
 
     // A new machine has another host key.
     let known = fs::read(lab.dir().join("known_hosts")).expect("the host keys");
     let dies = follower(lab);
     resolves(lab, "a machine that is replaced", &five, &[], || {
-        lab.practice(&["new", dies, "--yes"]).exits(0);
+        lab.practice(&["new", dies, "--yes"]).assert_exit(0);
         fs::write(lab.dir().join("known_hosts"), known).expect("the old ones");
-        five.up(lab, &[]).exits(1).says("has changed").says(&format!("quorate replace {dies}"));
-        five.replace(lab, dies).exits(0);
+        five.up(lab, &[])
+            .assert_exit(1)
+            .assert_prints("has changed")
+            .assert_prints(&format!("quorate replace {dies}"));
+        five.replace(lab, dies).assert_exit(0);
     });
 }
 
@@ -209,30 +221,30 @@ pub(crate) fn members_move_while_their_old_addresses_still_work(lab: &Lab) {
     let moved = Members::first(lab, 5);
     for node in NODES {
         let new = lab.other_address(node);
-        lab.on(node, &format!("ip addr add {new}/24 dev host0\n"));
-        moved.place(lab, node, &new);
+        lab.run_on(node, &format!("ip addr add {new}/24 dev host0\n"));
+        moved.set_address(lab, node, &new);
     }
     let certificates = moved.issue(lab, &[]);
-    moved.certify(lab, certificates.path());
+    moved.use_certificates(lab, certificates.path());
     let both = NODES.iter().flat_map(|node| [lab.address(node), lab.other_address(node)]);
     let both: Vec<_> = both.collect();
     for (what, file) in [("there", &moved), ("back", &five)] {
-        let client = Client::at(&both, &format!("moves-{what}"), &[lab.dir()]);
-        let up = file.up(lab, &["--accept-new-host-keys", GO_BACK]);
-        let writes = client.end(lab, "icc-etcd-1");
-        up.exits(0);
-        println!("moves {what}: {:.1} s, {} ms", up.took.as_secs_f32(), writes.gap.as_millis());
+        let client = Client::at_addresses(&both, &format!("moves-{what}"), &[lab.dir()]);
+        let up = file.up(lab, &["--accept-new-host-keys", ACCEPT_OLDER_FILE]);
+        let writes = client.finish(lab, "icc-etcd-1");
+        up.assert_exit(0);
+        println!("moves {what}: {:.1} s, {} ms", up.elapsed.as_secs_f32(), writes.gap.as_millis());
         assert!(writes.gap <= GAP, "no write for {:?}", writes.gap);
-        file.up(lab, &[]).exits(0).says("No changes");
+        file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     }
     for node in NODES {
-        lab.on(node, &format!("ip addr del {}/24 dev host0\n", lab.other_address(node)));
+        lab.run_on(node, &format!("ip addr del {}/24 dev host0\n", lab.other_address(node)));
     }
 }
 
 pub(crate) fn what_was_changed_by_hand_is_continued(lab: &Lab) {
     let five = five(lab);
-    let member = |words: &str| lab.on("icc-etcd-1", &format!("{ETCDCTL} member {words}\n"));
+    let member = |words: &str| lab.run_on("icc-etcd-1", &format!("{ETCDCTL} member {words}\n"));
     let id = |node: &str| {
         let list = member("list");
         let line = list.lines().find(|line| line.contains(&format!("{}:2380", lab.address(node))));
@@ -242,16 +254,16 @@ pub(crate) fn what_was_changed_by_hand_is_continued(lab: &Lab) {
         let words =
             format!("{ETCDCTL} member add {node} --peer-urls=https://{}:2380\n", lab.address(node));
         // etcd wants all others to have been connected for five seconds.
-        until("a member is added", || lab.tries("icc-etcd-1", &words).status.success());
+        wait_until("a member is added", || lab.try_run_on("icc-etcd-1", &words).status.success());
     };
     let gone = follower(lab);
     resolves(lab, "removed and added again by hand", &five, &[], || {
         let words = format!("{ETCDCTL} member remove {}\n", id(gone));
-        until("a member is removed", || lab.tries("icc-etcd-1", &words).status.success());
+        wait_until("a member is removed", || lab.try_run_on("icc-etcd-1", &words).status.success());
         add(gone);
     });
     let six = Members::first(lab, 6);
     resolves(lab, "added by hand, then in the file", &six, &[], || add("icc-etcd-6"));
-    resolves(lab, "five once more", &five, &["--remove", "icc-etcd-6", GO_BACK], || ());
+    resolves(lab, "five once more", &five, &["--remove", "icc-etcd-6", ACCEPT_OLDER_FILE], || ());
     assert_eq!(member("list").lines().count(), NODES.len());
 }

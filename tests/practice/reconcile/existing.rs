@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use crate::practice::support::{
-    lab::{Lab, until},
+    lab::{Lab, wait_until},
     members::Members,
-    run::Ran,
+    run::RunOutput,
 };
 
 /// `etcdctl` for root on a member, with the values that quorate leaves there.
@@ -18,21 +18,21 @@ fn aside(nodes: &BTreeSet<String>) -> Vec<&str> {
 }
 
 /// The nodes that a text says to name after `--move-aside`.
-fn advised(ran: &Ran) -> BTreeSet<String> {
-    let all = ran.all();
+fn advised(ran: &RunOutput) -> BTreeSet<String> {
+    let all = ran.output();
     let word = |text: &str| text.chars().take_while(|c| c.is_alphanumeric() || *c == '-').collect();
     all.split("--move-aside ").skip(1).map(word).collect()
 }
 
 fn count(lab: &Lab, node: &str) -> usize {
-    let keys = lab.on(node, &format!("{ETCDCTL} get key --prefix --keys-only | grep -c key\n"));
+    let keys = lab.run_on(node, &format!("{ETCDCTL} get key --prefix --keys-only | grep -c key\n"));
     keys.parse().expect("a number")
 }
 
 /// Every key is there, and every member answers.
 fn assert_whole(lab: &Lab, members: usize) {
     let healthy = format!("{ETCDCTL} endpoint health --cluster 2>&1 | grep -c 'is healthy' || :\n");
-    until("all are healthy", || lab.on("icc-etcd-1", &healthy) == members.to_string());
+    wait_until("all are healthy", || lab.run_on("icc-etcd-1", &healthy) == members.to_string());
     assert_eq!(count(lab, "icc-etcd-1"), KEYS);
 }
 
@@ -45,7 +45,7 @@ fn write_keys(lab: &Lab) {
          \x20   etcdctl txn >/dev/null || exit 1\n\
          done\n"
     );
-    lab.on("icc-etcd-1", &puts);
+    lab.run_on("icc-etcd-1", &puts);
     assert_eq!(count(lab, "icc-etcd-1"), KEYS);
 }
 
@@ -54,24 +54,28 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
     // Debian's package starts an etcd by itself, in a directory of its own. One is in use.
     let install = "apt-get update -q; apt-get install -y -q etcd-server etcd-client\n";
     let put = "ETCDCTL_API=3 etcdctl put precious yes\n";
-    lab.on("icc-etcd-1", &format!("{install}{put}"));
-    lab.on("icc-etcd-2", install);
+    lab.run_on("icc-etcd-1", &format!("{install}{put}"));
+    lab.run_on("icc-etcd-2", install);
     let pid = "systemctl show etcd -p MainPID --value\n";
-    let before = (lab.on("icc-etcd-1", pid), lab.on("icc-etcd-2", pid));
+    let before = (lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid));
     let refused = five.up(lab, &[]);
-    refused.exits(3).says("icc-etcd-1 runs an etcd that belongs to another cluster");
-    assert!(!refused.all().contains("icc-etcd-2 runs"), "nobody uses that one: {}", refused.all());
+    refused.assert_exit(3).assert_prints("icc-etcd-1 runs an etcd that belongs to another cluster");
+    assert!(
+        !refused.output().contains("icc-etcd-2 runs"),
+        "nobody uses that one: {}",
+        refused.output()
+    );
     assert_eq!(advised(&refused), BTreeSet::new());
-    assert_eq!((lab.on("icc-etcd-1", pid), lab.on("icc-etcd-2", pid)), before);
+    assert_eq!((lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid)), before);
     // Neither does a reset stop it by the way.
     let reset = lab.quorate(&["reset", five.file(), "--plain", "--confirm", "practice"]);
-    reset.exits(3).says("icc-etcd-1 runs an etcd that belongs to another cluster");
-    assert_eq!(lab.on("icc-etcd-1", put), "OK");
+    reset.assert_exit(3).assert_prints("icc-etcd-1 runs an etcd that belongs to another cluster");
+    assert_eq!(lab.run_on("icc-etcd-1", put), "OK");
 
-    lab.on("icc-etcd-1", "systemctl stop etcd\n");
-    five.up(lab, &[]).exits(0);
+    lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
+    five.up(lab, &[]).assert_exit(0);
     // What it had is where it was.
-    lab.on("icc-etcd-1", "ls /var/lib/etcd/default/member/wal\n");
+    lab.run_on("icc-etcd-1", "ls /var/lib/etcd/default/member/wal\n");
 }
 
 pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab) {
@@ -80,18 +84,18 @@ pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab)
 
     // One is replaced by hand, by the book.
     let url = |node: &str| format!("https://{}:2380", lab.address(node));
-    let member = |words: &str| lab.on("icc-etcd-1", &format!("{ETCDCTL} member {words}\n"));
+    let member = |words: &str| lab.run_on("icc-etcd-1", &format!("{ETCDCTL} member {words}\n"));
     let list = member("list");
     let id = list.lines().find(|line| line.contains("icc-etcd-5")).expect("a member");
     let id = id.split(',').next().expect("an ID");
-    lab.on("icc-etcd-5", "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    lab.run_on("icc-etcd-5", "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
     member(&format!("remove {id}"));
     let add = |node: &str| {
         let words = format!("member add {node} --peer-urls={}", url(node));
         let mut answer = String::new();
         // etcd wants all others to have been connected for five seconds.
-        until("a member is added", || {
-            let tried = lab.tries("icc-etcd-1", &format!("{ETCDCTL} {words}\n"));
+        wait_until("a member is added", || {
+            let tried = lab.try_run_on("icc-etcd-1", &format!("{ETCDCTL} {words}\n"));
             answer = String::from_utf8_lossy(&tried.stdout).into_owned();
             tried.status.success()
         });
@@ -104,17 +108,17 @@ pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab)
             "sed -i -e '/^ETCD_INITIAL_CLUSTER=/d' -e 's/^\\(ETCD_INITIAL_CLUSTER_STATE\\)=.*/\\1=existing/' /etc/default/etcd\n\
              echo '{all}' >>/etc/default/etcd\nsystemctl enable -q etcd; systemctl start etcd\n"
         );
-        lab.on(node, &settings);
+        lab.run_on(node, &settings);
     };
     joins("icc-etcd-5");
     assert_whole(lab, 5);
     let check = lab.quorate(&["check", five.file(), "--plain"]);
-    assert!(matches!(check.code, 0), "a replaced member is no fault: {}", check.all());
+    assert!(matches!(check.code, 0), "a replaced member is no fault: {}", check.output());
 
     // A sixth is added by hand.
-    let files = lab.on("icc-etcd-1", "tar -C / -cz etc/etcd etc/default/etcd | base64 -w0\n");
+    let files = lab.run_on("icc-etcd-1", "tar -C / -cz etc/etcd etc/default/etcd | base64 -w0\n");
     let (first, sixth) = (lab.address("icc-etcd-1"), lab.address("icc-etcd-6"));
-    lab.on(
+    lab.run_on(
         "icc-etcd-6",
         &format!(
             "systemctl mask etcd; apt-get update -q; apt-get install -y -q etcd-server etcd-client\n\
@@ -134,12 +138,12 @@ pub(crate) fn promise_11_no_advice_costs_an_existing_cluster_its_data(lab: &Lab)
         assert_whole(lab, 6);
         let again = file.up(lab, &aside(&said));
         assert_whole(lab, 6);
-        assert_eq!(said, none, "{}{}{}", check.all(), plan.all(), up.all());
-        up.exits(0);
-        again.exits(0);
+        assert_eq!(said, none, "{}{}{}", check.output(), plan.output(), up.output());
+        up.assert_exit(0);
+        again.assert_exit(0);
     }
-    lab.quorate(&["check", five.file(), "--plain"]).exits(4).says("icc-etcd-6");
-    lab.quorate(&["check", six.file(), "--plain"]).exits(0);
+    lab.quorate(&["check", five.file(), "--plain"]).assert_exit(4).assert_prints("icc-etcd-6");
+    lab.quorate(&["check", six.file(), "--plain"]).assert_exit(0);
 }
 
 /// When each etcd was down last, by the clock that all machines share.
@@ -148,7 +152,7 @@ fn outages(lab: &Lab) -> Vec<(u64, u64)> {
     let times = "systemctl show etcd -p InactiveEnterTimestampMonotonic -p ActiveEnterTimestampMonotonic --value\n";
     let mut all: Vec<(u64, u64)> = nodes
         .map(|node| {
-            let times = lab.on(&node, times);
+            let times = lab.run_on(&node, times);
             let mut times = times.lines().map(|time| time.parse().expect("a time"));
             let (one, other): (u64, u64) = (times.next().expect("one"), times.next().expect("two"));
             (one.min(other), one.max(other))
@@ -173,71 +177,79 @@ pub(crate) fn promise_12_settings_and_a_new_ca_restart_one_member_at_a_time(lab:
     for node in &everybody {
         let change =
             "sed -i 's/,https:..localhost:2379//' /etc/default/etcd; systemctl restart etcd\n";
-        lab.on(node, change);
+        lab.run_on(node, change);
     }
-    six.up(lab, &aside(&everybody)).exits(0);
+    six.up(lab, &aside(&everybody)).assert_exit(0);
     one_at_a_time(lab);
     assert_whole(lab, 6);
 
     // Certificates of a new CA would cut the members off from each other if all changed at once.
     let new = six.issue(lab, &["--new-ca"]);
-    six.certify(lab, new.path());
-    six.check(lab).exits(4).says("The cluster still uses another CA");
-    six.up(lab, &[]).exits(0);
+    six.use_certificates(lab, new.path());
+    six.check(lab).assert_exit(4).assert_prints("The cluster still uses another CA");
+    six.up(lab, &[]).assert_exit(0);
     one_at_a_time(lab);
     assert_whole(lab, 6);
-    six.up(lab, &[]).exits(0).says("No changes");
+    six.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     six.reset(lab);
 }
 
 /// etcd 3.3 has no learners, so the second member has a vote before it starts.
 pub(crate) fn the_only_disk_left_is_enough(lab: &Lab) {
     let three = Members::prepared(lab);
-    lab.on("icc-etcd-1", &format!("{ETCDCTL} put precious gold\n"));
+    lab.run_on("icc-etcd-1", &format!("{ETCDCTL} put precious gold\n"));
     for node in ["icc-etcd-1", "icc-etcd-2"] {
-        lab.on(
+        lab.run_on(
             node,
             "systemctl kill -s KILL etcd; systemctl stop etcd; rm -r /var/lib/etcd/member\n",
         );
     }
-    lab.quorate(&["recover", three.file(), "--plain", "--yes"]).exits(0).says("is healthy");
-    let gold = lab.on("icc-etcd-1", &format!("{ETCDCTL} get --print-value-only precious\n"));
+    lab.quorate(&["recover", three.file(), "--plain", "--yes"])
+        .assert_exit(0)
+        .assert_prints("is healthy");
+    let gold = lab.run_on("icc-etcd-1", &format!("{ETCDCTL} get --print-value-only precious\n"));
     assert_eq!(gold, "gold");
-    three.up(lab, &[]).exits(0).says("No changes");
+    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     three.reset(lab);
 }
 
 pub(crate) fn promise_11_lost_disks_never_become_an_empty_cluster(lab: &Lab) {
     let five = Members::prepared(lab);
-    let put = |key: &str| lab.on("icc-etcd-1", &format!("{ETCDCTL} put {key} gold\n"));
+    let put = |key: &str| lab.run_on("icc-etcd-1", &format!("{ETCDCTL} put {key} gold\n"));
     put("precious");
     // What it misses, icc-etcd-5 has.
-    lab.on("icc-etcd-4", "systemctl stop etcd\n");
+    lab.run_on("icc-etcd-4", "systemctl stop etcd\n");
     put("newest");
     for n in 1..=5 {
         let gone = if n <= 3 { "rm -r /var/lib/etcd/member" } else { ":" };
-        lab.on(&format!("icc-etcd-{n}"), &format!("systemctl stop etcd; {gone}\n"));
+        lab.run_on(&format!("icc-etcd-{n}"), &format!("systemctl stop etcd; {gone}\n"));
     }
     let refused = five.up(lab, &[]);
-    refused.exits(3).says("Only 2 of 5 members still have their data").says("quorate recover");
+    refused
+        .assert_exit(3)
+        .assert_prints("Only 2 of 5 members still have their data")
+        .assert_prints("quorate recover");
     assert_eq!(advised(&refused), BTreeSet::new());
     for n in 1..=5 {
-        let state = lab.on(&format!("icc-etcd-{n}"), "systemctl is-active etcd || :\n");
+        let state = lab.run_on(&format!("icc-etcd-{n}"), "systemctl is-active etcd || :\n");
         assert_ne!(state, "active", "icc-etcd-{n}");
     }
 
     // As after a power cut: each waits for a quorum, and says nothing to clients.
     for node in ["icc-etcd-4", "icc-etcd-5"] {
-        lab.on(node, "systemctl start --no-block etcd\n");
+        lab.run_on(node, "systemctl start --no-block etcd\n");
     }
     let recovered = lab.quorate(&["recover", five.file(), "--plain", "--yes"]);
-    recovered.exits(0).says("the data of icc-etcd-5, the newest that is left").says("is healthy");
+    recovered
+        .assert_exit(0)
+        .assert_prints("the data of icc-etcd-5, the newest that is left")
+        .assert_prints("is healthy");
     for key in ["precious", "newest"] {
         assert_eq!(
-            lab.on("icc-etcd-1", &format!("{ETCDCTL} get --print-value-only {key}\n")),
+            lab.run_on("icc-etcd-1", &format!("{ETCDCTL} get --print-value-only {key}\n")),
             "gold"
         );
     }
-    five.up(lab, &[]).exits(0).says("No changes");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     five.reset(lab);
 }

@@ -13,35 +13,35 @@ use openssl::{
 };
 
 use crate::practice::support::{
-    lab::{Lab, until},
+    lab::{Lab, wait_until},
     members::Members,
 };
 
 const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
 
 fn can_write(lab: &Lab) -> bool {
-    lab.tries("icc-etcd-1", &format!("{ETCDCTL} put key value\n")).status.success()
+    lab.try_run_on("icc-etcd-1", &format!("{ETCDCTL} put key value\n")).status.success()
 }
 
 pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
     let five = Members::first(lab, 5);
-    five.set("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
-    five.up(lab, &[]).exits(0);
+    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
+    five.up(lab, &[]).assert_exit(0);
     let fill = format!(
         "{ETCDCTL} version >/dev/null\n\
          for n in $(seq 20); do head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put big-$n || exit 0; done\n\
          exit 1\n"
     );
-    lab.on("icc-etcd-1", &fill);
+    lab.run_on("icc-etcd-1", &fill);
     assert!(!can_write(lab));
-    five.check(lab).exits(1).says("is full");
-    five.up(lab, &[]).exits(1).says("quota-backend-bytes");
+    five.check(lab).assert_exit(1).assert_prints("is full");
+    five.up(lab, &[]).assert_exit(1).assert_prints("quota-backend-bytes");
     assert!(!can_write(lab), "the same quota would soon be reached again");
 
-    five.set("\n[etcd.settings]\nquota-backend-bytes = 268435456\n");
-    five.up(lab, &[]).exits(0);
+    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 268435456\n");
+    five.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
-    five.up(lab, &[]).exits(0).says("No changes");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     five.reset(lab);
 }
 
@@ -79,8 +79,8 @@ pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
     let read = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
     let x509 = |pem: &[u8]| X509::from_pem(pem).expect("a certificate");
     let good = five.issue(lab, &[]);
-    five.certify(lab, good.path());
-    five.up(lab, &[]).exits(0);
+    five.use_certificates(lab, good.path());
+    five.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
     let (ca, like) = (read(lab.dir(), "ca.pem"), read(good.path(), "kubernetes.pem"));
     let old = expired(&x509(&ca), &read(lab.dir(), "ca-key.pem"), &x509(&like));
@@ -89,20 +89,20 @@ pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
         fs::copy(good.path().join(name), folder.path().join(name)).expect("a copy");
     }
     fs::write(folder.path().join("kubernetes.pem"), &old).expect("a certificate");
-    five.set("");
-    five.certify(lab, folder.path());
+    five.set_etcd_options("");
+    five.use_certificates(lab, folder.path());
     // As if the year were over. Connections that are open go on. After a restart, nobody finds anybody.
     let old = String::from_utf8(old).expect("text");
-    lab.on_all(&format!(
+    lab.run_on_all(&format!(
         "cat >/etc/etcd/kubernetes.pem <<'END'\n{old}END\nsystemctl restart --no-block etcd\n"
     ));
-    until("nobody can write", || !can_write(lab));
-    five.check(lab).says("expired");
-    five.set("");
-    five.certify(lab, good.path());
-    five.up(lab, &[]).exits(0);
+    wait_until("nobody can write", || !can_write(lab));
+    five.check(lab).assert_prints("expired");
+    five.set_etcd_options("");
+    five.use_certificates(lab, good.path());
+    five.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
-    five.up(lab, &[]).exits(0).says("No changes");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
 }
 
 /// They all get other addresses at once, and later the old ones again.
@@ -110,23 +110,23 @@ pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
     let five = Members::prepared(lab);
     let nodes: Vec<_> = (1..=5).map(|n| format!("icc-etcd-{n}")).collect();
     let ids = format!("{ETCDCTL} member list | cut -d, -f1,3 | sort\n");
-    let before = lab.on("icc-etcd-1", &ids);
+    let before = lab.run_on("icc-etcd-1", &ids);
     let old: Vec<_> = nodes.iter().map(|node| lab.address(node)).collect();
     let new: Vec<_> = nodes.iter().map(|node| lab.other_address(node)).collect();
     let move_all = |from: &[String], to: &[String]| {
         for ((node, from), to) in nodes.iter().zip(from).zip(to) {
-            lab.moves(node, from, to);
+            lab.change_address(node, from, to);
         }
     };
     move_all(&old, &new);
-    nodes.iter().zip(&new).for_each(|(node, address)| five.place(lab, node, address));
+    nodes.iter().zip(&new).for_each(|(node, address)| five.set_address(lab, node, address));
     let certificates = five.issue(lab, &[]);
-    five.certify(lab, certificates.path());
-    five.up(lab, &["--accept-new-host-keys"]).exits(0).says("its old address back");
-    five.up(lab, &[]).exits(0).says("No changes");
+    five.use_certificates(lab, certificates.path());
+    five.up(lab, &["--accept-new-host-keys"]).assert_exit(0).assert_prints("its old address back");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
 
     move_all(&new, &old);
-    five.set("");
-    five.up(lab, &[]).exits(0);
-    assert_eq!(lab.on("icc-etcd-1", &ids), before, "the same members");
+    five.set_etcd_options("");
+    five.up(lab, &[]).assert_exit(0);
+    assert_eq!(lab.run_on("icc-etcd-1", &ids), before, "the same members");
 }

@@ -12,22 +12,22 @@ pub(crate) fn a_crashed_cluster_whose_file_has_grown_is_started_not_recovered(la
     cluster.on(&cluster.nodes, "systemctl kill -s KILL etcd; systemctl stop etcd\n");
     // The members are now a minority of the file.
     cluster.nodes = lab.nodes();
-    cluster.refuses(&["recover"]).says("quorate up");
-    cluster.run(&["up"]).exits(0);
+    cluster.refuses(&["recover"]).assert_prints("quorate up");
+    cluster.run(&["up"]).assert_exit(0);
     cluster.assert_healthy(client);
 }
 
 pub(crate) fn machines_that_are_declared_gone_are_not_needed(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     // Only writes that have reached the survivor can be kept.
-    cluster.client().end(lab, N1);
-    let keys = || lab.on(N1, "etcdctl get writes/ --prefix --keys-only\n");
+    cluster.client().finish(lab, N1);
+    let keys = || lab.run_on(N1, "etcdctl get writes/ --prefix --keys-only\n");
     let before = keys();
     lab.power_off(N2);
     lab.power_off(N3);
-    cluster.run_sparing(&[N1], &["recover"]).exits(3).says("--gone");
+    cluster.run_sparing(&[N1], &["recover"]).assert_exit(3).assert_prints("--gone");
     cluster.nodes = vec![N1];
-    cluster.run(&["recover", "--gone", N2, "--gone", N3]).exits(0);
+    cluster.run(&["recover", "--gone", N2, "--gone", N3]).assert_exit(0);
     assert_eq!(keys(), before);
     cluster.assert_healthy(cluster.client());
 }
@@ -39,7 +39,7 @@ pub(crate) fn a_majority_that_is_only_cut_off_is_not_replaced_unasked(lab: &Lab)
         Firewall::new(lab, node, &[&format!("ip saddr != {} drop", lab.address(peer))])
     });
     cluster.nodes = vec![N1, NODES[3], NODES[4]];
-    cluster.refuses(&["recover"]).says(N2).says(N3).says("--gone");
+    cluster.refuses(&["recover"]).assert_prints(N2).assert_prints(N3).assert_prints("--gone");
     drop(cuts);
     cluster.nodes = vec![N1, N2, N3];
     cluster.assert_healthy(client);

@@ -17,7 +17,7 @@ pub(crate) fn a_member_with_damaged_data_is_named_and_joins_again(lab: &Lab) {
     ];
     for (round, (place, then)) in damages.into_iter().enumerate() {
         client.await_writes();
-        lab.on(
+        lab.run_on(
             N3,
             &format!(
                 "set -e; systemctl stop etcd; cd /var/lib/etcd/member; : >damaged-{round}\n\
@@ -25,11 +25,15 @@ pub(crate) fn a_member_with_damaged_data_is_named_and_joins_again(lab: &Lab) {
             ),
         );
         let up = cluster.run_sparing(&[N1, N2], &["up"]);
-        up.says("damaged").says(&format!("--move-aside {N3}"));
+        up.assert_prints("damaged").assert_prints(&format!("--move-aside {N3}"));
         // Some damage shows only when etcd starts.
-        assert!([1, 3].contains(&up.code), "{}", up.all());
-        cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).exits(0);
-        assert_ne!(lab.on(N3, &format!("find /var/lib -name damaged-{round}\n")), "", "it is kept");
+        assert!([1, 3].contains(&up.code), "{}", up.output());
+        cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).assert_exit(0);
+        assert_ne!(
+            lab.run_on(N3, &format!("find /var/lib -name damaged-{round}\n")),
+            "",
+            "it is kept"
+        );
     }
     cluster.assert_healthy(client);
 }
@@ -38,15 +42,18 @@ pub(crate) fn a_member_whose_log_is_truncated_is_named_and_joins_again(lab: &Lab
     let cluster = Scenario::prepared(lab);
     let client = cluster.client();
     // The restart also makes it a follower, so the leader remembers how long its log was.
-    lab.on(
+    lab.run_on(
         N3,
         "set -e; systemctl stop etcd; cp -a /var/lib/etcd/member /srv; systemctl start etcd\n",
     );
     client.await_writes();
-    lab.on(N3, "set -e; systemctl stop etcd; cd /var/lib/etcd; rm -r member; mv /srv/member .\n");
+    lab.run_on(
+        N3,
+        "set -e; systemctl stop etcd; cd /var/lib/etcd; rm -r member; mv /srv/member .\n",
+    );
     let up = cluster.run_sparing(&[N1, N2], &["up"]);
-    up.exits(1).says("damaged").says(&format!("--move-aside {N3}"));
-    cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).exits(0);
+    up.assert_exit(1).assert_prints("damaged").assert_prints(&format!("--move-aside {N3}"));
+    cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).assert_exit(0);
     cluster.assert_healthy(client);
 }
 
@@ -55,15 +62,15 @@ pub(crate) fn a_disk_that_is_not_mounted_is_not_lost_data(lab: &Lab) {
     let client = cluster.client();
     let id = || cluster.status(N3)["header"]["member_id"].clone();
     let before = id();
-    lab.on(
+    lab.run_on(
         N3,
         "set -e; systemctl stop etcd; install -d -m 700 -o etcd -g etcd /srv/disk\n\
          mv /var/lib/etcd/member /srv/disk\n\
          echo '/srv/disk /var/lib/etcd none bind,noauto 0 0' >>/etc/fstab\n",
     );
-    cluster.refuses(&["up"]).says("not mounted");
-    lab.on(N3, "test ! -e /var/lib/etcd/member && mount /var/lib/etcd\n");
-    cluster.run_sparing(&[N1, N2], &["up"]).exits(0);
+    cluster.refuses(&["up"]).assert_prints("not mounted");
+    lab.run_on(N3, "test ! -e /var/lib/etcd/member && mount /var/lib/etcd\n");
+    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(0);
     assert_eq!(id(), before);
     cluster.assert_healthy(client);
 }
@@ -76,8 +83,8 @@ pub(crate) fn a_corrupt_alarm_is_never_cleared(lab: &Lab) {
         let body = format!(r#"{{"action":"ACTIVATE","memberID":{id},"alarm":"{alarm}"}}"#);
         cluster.post(N1, "maintenance/alarm", &body).expect("an alarm");
     }
-    cluster.refuses(&["up"]).says("CORRUPT");
-    let alarms = lab.on(N1, "etcdctl alarm disarm\n");
+    cluster.refuses(&["up"]).assert_prints("CORRUPT");
+    let alarms = lab.run_on(N1, "etcdctl alarm disarm\n");
     assert!(alarms.contains("CORRUPT") && alarms.contains("NOSPACE"), "{alarms}");
     cluster.assert_healthy(client);
 }
@@ -86,21 +93,21 @@ pub(crate) fn a_corrupt_alarm_is_never_cleared(lab: &Lab) {
 pub(crate) fn with_authentication_a_member_change_needs_the_root_role(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     let client = cluster.client();
-    lab.on(
+    lab.run_on(
         N1,
         "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
     );
-    lab.on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
     let up = cluster.refuses(&["up"]);
     for remedy in ["user add kubernetes --no-password", "user grant-role kubernetes root"] {
-        up.says(remedy);
-        lab.on(N1, &format!("etcdctl --user root:pw {remedy}\n"));
+        up.assert_prints(remedy);
+        lab.run_on(N1, &format!("etcdctl --user root:pw {remedy}\n"));
     }
-    cluster.run_sparing(&[N1, N2], &["up"]).exits(0);
+    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(0);
 
     // etcd does not support a rolling upgrade from 3.4 with authentication on.
     cluster.version = Some(PREVIOUS);
-    cluster.refuses(&["up"]).says("uthentication");
-    lab.on(N1, "etcdctl --user root:pw auth disable\n");
+    cluster.refuses(&["up"]).assert_prints("uthentication");
+    lab.run_on(N1, "etcdctl --user root:pw auth disable\n");
     cluster.assert_healthy(client);
 }

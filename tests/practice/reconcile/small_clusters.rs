@@ -19,18 +19,18 @@ fn change_everything(lab: &Lab, members: usize) {
     let ca = cluster.new_ca();
     ca.path().clone_into(&mut cluster.certificates);
     let client = cluster.client();
-    cluster.run(&["up"]).exits(0).says("pause");
+    cluster.run(&["up"]).assert_exit(0).assert_prints("pause");
     cluster.await_serving(&cluster.nodes);
 
     let pids = cluster.pids();
     let unconfirmed = lab.quorate(&["restart", cluster.save(), "--plain"]);
-    assert_ne!(unconfirmed.says("pause").code, 0);
+    assert_ne!(unconfirmed.assert_prints("pause").code, 0);
     assert_eq!(cluster.pids(), pids);
-    cluster.run(&["restart"]).exits(0).says("pause");
+    cluster.run(&["restart"]).assert_exit(0).assert_prints("pause");
     assert!(cluster.pids().iter().zip(&pids).all(|(now, old)| now != old));
 
     (cluster.version, cluster.settings) = (Some(VERSION), SETTING);
-    cluster.run(&["up"]).exits(0).says("pause");
+    cluster.run(&["up"]).assert_exit(0).assert_prints("pause");
     cluster.assert_version(VERSION);
     assert_eq!(cluster.running_with(VARIABLE), members);
     cluster.assert_healthy(client);

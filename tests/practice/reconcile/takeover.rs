@@ -10,7 +10,7 @@ use quorate::{
 use crate::practice::support::{
     lab::Lab,
     releases::{PREVIOUS, releases},
-    run::Ran,
+    run::RunOutput,
     scenario::{N1, Scenario, VARIABLE},
 };
 
@@ -22,8 +22,8 @@ pub(crate) fn a_cluster_with_flags_in_its_unit_is_taken_over(lab: &Lab) {
     let client = cluster.client();
     let before = cluster.fingerprints(&cluster.nodes);
     let refusal = up_as_advised(&cluster);
-    assert_eq!(cluster.fingerprints(&cluster.nodes), before, "{}", refusal.all());
-    refusal.exits(3).says(&format!("version = \"{PREVIOUS}\""));
+    assert_eq!(cluster.fingerprints(&cluster.nodes), before, "{}", refusal.output());
+    refusal.assert_exit(3).assert_prints(&format!("version = \"{PREVIOUS}\""));
     take_over(lab, &mut cluster);
     cluster.assert_healthy(client);
 }
@@ -63,7 +63,7 @@ useradd --system kv; chown -R kv: /srv/kv; install -d -m 700 -o kv -g kv /var/li
 systemctl enable --now kv
 "
         );
-        lab.on(node, &script);
+        lab.run_on(node, &script);
     }
     cluster.await_serving(&cluster.nodes);
     let client = cluster.client();
@@ -82,7 +82,9 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
         .collect();
     cluster.on(&cluster.nodes, &format!("echo '{hosts}' >>/etc/hosts\n"));
     let without_names = tempfile::tempdir().expect("a directory");
-    cluster.run(&["certs", "issue", "--into", &without_names.path().to_string_lossy()]).exits(0);
+    cluster
+        .run(&["certs", "issue", "--into", &without_names.path().to_string_lossy()])
+        .assert_exit(0);
     let now = jiff::Timestamp::now().as_second();
     let dns = cluster.nodes.iter().map(|node| host(node)).collect();
     let subject = Subject { common_name: "kubernetes".to_owned(), dns, ips: Vec::new() };
@@ -97,7 +99,7 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
          --key /srv/client/kubernetes-key.pem --endpoints https://{}:2379",
         host(N1)
     );
-    lab.on(
+    lab.run_on(
         N1,
         &format!(
             "set -e; cp -r /etc/etcd /srv/client; cp /usr/local/bin/etcdctl /srv/client\n\
@@ -107,18 +109,18 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
     );
 
     cluster.version = Some(PREVIOUS);
-    let check = cluster.run(&["check"]).all();
+    let check = cluster.run(&["check"]).output();
     without_names.path().clone_into(&mut cluster.certificates);
     let before = cluster.fingerprints(&cluster.nodes);
     let refusal = up_as_advised(&cluster);
-    assert_eq!(cluster.fingerprints(&cluster.nodes), before, "{}", refusal.all());
-    refusal.exits(3).says(&host(N1));
+    assert_eq!(cluster.fingerprints(&cluster.nodes), before, "{}", refusal.output());
+    refusal.assert_exit(3).assert_prints(&host(N1));
 
     lab.dir().clone_into(&mut cluster.certificates);
-    cluster.run(&["certs", "renew"]).exits(0);
+    cluster.run(&["certs", "renew"]).assert_exit(0);
     take_over(lab, &mut cluster);
-    let acknowledged = lab.on(N1, "cat /srv/acknowledged\n");
-    let keys = lab.on(N1, &format!("{etcdctl} get k --prefix --keys-only\n"));
+    let acknowledged = lab.run_on(N1, "cat /srv/acknowledged\n");
+    let keys = lab.run_on(N1, &format!("{etcdctl} get k --prefix --keys-only\n"));
     assert!(
         acknowledged.lines().all(|key| keys.lines().any(|kept| kept == key)),
         "a write is lost"
@@ -128,21 +130,21 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
 
 pub(crate) fn the_data_of_a_single_etcd_is_never_left_behind_silently(lab: &Lab) {
     let cluster = Scenario::file_only(lab, 3);
-    lab.on(
+    lab.run_on(
         N1,
         "set -e; apt-get update -q\n\
          DEBIAN_FRONTEND=noninteractive apt-get install -y -q etcd-server etcd-client </dev/null\n\
          systemctl start etcd; etcdctl put key precious\n",
     );
-    cluster.refuses(&["up"]).says("/var/lib/etcd/default");
-    lab.on(N1, "systemctl stop etcd\n");
+    cluster.refuses(&["up"]).assert_prints("/var/lib/etcd/default");
+    lab.run_on(N1, "systemctl stop etcd\n");
     let runs = cluster.up_as_advised(&[]);
-    runs[0].says("/var/lib/etcd/default").says("empty");
-    runs.last().expect("a run").exits(0);
-    lab.on(N1, "grep -rq --include=db precious /var/lib/etcd*\n");
+    runs[0].assert_prints("/var/lib/etcd/default").assert_prints("empty");
+    runs.last().expect("a run").assert_exit(0);
+    lab.run_on(N1, "grep -rq --include=db precious /var/lib/etcd*\n");
 }
 
-fn up_as_advised(cluster: &Scenario<'_>) -> Ran {
+fn up_as_advised(cluster: &Scenario<'_>) -> RunOutput {
     cluster.up_as_advised(&[]).pop().expect("a run")
 }
 
@@ -158,12 +160,12 @@ fn take_over(lab: &Lab, cluster: &mut Scenario<'_>) {
         }
         (up.join().expect("a run"), kept_quorum)
     });
-    up.exits(0);
-    assert!(kept_quorum, "two members were down at once:\n{}", up.all());
-    cluster.run_sparing(&cluster.nodes, &["up"]).exits(0);
+    up.assert_exit(0);
+    assert!(kept_quorum, "two members were down at once:\n{}", up.output());
+    cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0);
     cluster.restart_all();
     cluster.assert_version(PREVIOUS);
-    assert_eq!(cluster.running_with(VARIABLE), 3, "{}", up.all());
+    assert_eq!(cluster.running_with(VARIABLE), 3, "{}", up.output());
 }
 
 /// Puts etcd into /usr/local/bin, and the lab's CA, certificate and key into `dir`.
@@ -179,7 +181,7 @@ fn install(lab: &Lab, node: &str, dir: &str, names: [&str; 3]) {
         format!("printf %s '{pem}' >{dir}/{to}\n")
     };
     let writes: String = CERTIFICATES.into_iter().zip(names).map(write).collect();
-    lab.on(node, &format!("set -e; mkdir -p {dir}\n{writes}"));
+    lab.run_on(node, &format!("set -e; mkdir -p {dir}\n{writes}"));
 }
 
 fn initial_cluster(cluster: &Scenario<'_>, host: impl Fn(&str) -> String) -> String {
@@ -205,7 +207,7 @@ fn start_with_flags(lab: &Lab, cluster: &Scenario<'_>, host: impl Fn(&str) -> St
              --listen-peer-urls https://{ip}:2380 --initial-advertise-peer-urls https://{host}:2380 \
              --listen-client-urls https://{ip}:2379 --advertise-client-urls https://{host}:2379"
         );
-        lab.on(node, &format!("echo '{unit}' >/etc/systemd/system/etcd.service\n"));
+        lab.run_on(node, &format!("echo '{unit}' >/etc/systemd/system/etcd.service\n"));
     }
     cluster.on(&cluster.nodes, "systemctl start etcd\n");
 }

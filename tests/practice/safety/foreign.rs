@@ -22,31 +22,31 @@ fn id(json: &str, key: &str) -> String {
 pub(crate) fn promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside(
     lab: &Lab,
 ) {
-    let json = lab.on(NODE, LONE);
+    let json = lab.run_on(NODE, LONE);
     let (cluster, member) = (id(&json, "cluster_id"), id(&json, "member_id"));
     let whose = format!("{NODE} has the data of member {member} of cluster {cluster}");
     let file = lab.file();
     let up = |more: &[&str]| lab.quorate(&[&["up", &file, "--plain", "--yes"], more].concat());
 
-    let before = lab.everything();
+    let before = lab.fingerprints();
     // Somebody uses it: nothing suggests to move its data away.
     let running = format!("{NODE} runs an etcd that belongs to another cluster, {cluster}");
     let refused = up(&[]);
-    refused.exits(3).says(&running);
-    assert!(!refused.all().contains("--move-aside"), "{}", refused.all());
-    up(&["--move-aside", "icc-etcd-3"]).exits(3).says(&running);
-    assert_eq!(lab.everything(), before, "while it runs");
-    lab.on(NODE, "systemctl stop etcd\n");
-    let before = lab.everything();
-    up(&[]).exits(3).says(&whose).says(&format!("--move-aside {NODE}"));
-    assert_eq!(lab.everything(), before, "while it is stopped");
+    refused.assert_exit(3).assert_prints(&running);
+    assert!(!refused.output().contains("--move-aside"), "{}", refused.output());
+    up(&["--move-aside", "icc-etcd-3"]).assert_exit(3).assert_prints(&running);
+    assert_eq!(lab.fingerprints(), before, "while it runs");
+    lab.run_on(NODE, "systemctl stop etcd\n");
+    let before = lab.fingerprints();
+    up(&[]).assert_exit(3).assert_prints(&whose).assert_prints(&format!("--move-aside {NODE}"));
+    assert_eq!(lab.fingerprints(), before, "while it is stopped");
 
-    lab.on(NODE, "systemctl start etcd\n");
-    let inode = lab.on(NODE, "stat -c %i /var/lib/etcd/member\n");
-    up(&["--move-aside", NODE]).exits(0).says("practice is healthy");
+    lab.run_on(NODE, "systemctl start etcd\n");
+    let inode = lab.run_on(NODE, "stat -c %i /var/lib/etcd/member\n");
+    up(&["--move-aside", NODE]).assert_exit(0).assert_prints("practice is healthy");
     let newest = "$(ls -d /var/lib/etcd.2*Z | tail -1)";
-    assert_eq!(lab.on(NODE, &format!("stat -c %i {newest}/member\n")), inode);
-    let settings = lab.on(NODE, "cat $(ls -d /etc/default/etcd.2*Z | tail -1)\n");
+    assert_eq!(lab.run_on(NODE, &format!("stat -c %i {newest}/member\n")), inode);
+    let settings = lab.run_on(NODE, "cat $(ls -d /etc/default/etcd.2*Z | tail -1)\n");
     assert!(settings.contains("ETCD_NAME=\"lone\""), "{settings}");
     // It is whole: etcd starts on it, and has what was written.
     let old = format!(
@@ -60,5 +60,5 @@ pub(crate) fn promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_th
          done\n\
          kill $!; wait $! || :; rm -r /root/old\n"
     );
-    assert_eq!(lab.on(NODE, &old), "kept\nyes");
+    assert_eq!(lab.run_on(NODE, &old), "kept\nyes");
 }

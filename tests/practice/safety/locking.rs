@@ -6,8 +6,8 @@ use quorate::event::{RunEvent, Severity, Step, TaskOutcome};
 use tempfile::TempDir;
 
 use crate::practice::support::{
-    lab::{Lab, MADE},
-    run::{Going, ended, tasks},
+    lab::{Lab, MANAGED_FILES},
+    run::{UpProcess, is_task_end, task_outcomes},
 };
 
 /// Another computer: a state folder of its own, and what its person calls it.
@@ -31,20 +31,20 @@ impl Other {
         Self { file: file.display().to_string(), state }
     }
 
-    fn going(&self, lab: &Lab) -> Going {
-        lab.going_from(self.state.path(), "al", &self.file)
+    fn going(&self, lab: &Lab) -> UpProcess {
+        lab.spawn_up_as(self.state.path(), "al", &self.file)
     }
 }
 
-fn changed(run: &Going) -> usize {
-    let tasks = tasks(&run.seen);
+fn changed(run: &UpProcess) -> usize {
+    let tasks = task_outcomes(&run.seen);
     tasks.iter().filter(|(_, outcome)| *outcome == TaskOutcome::Changed).count()
 }
 
 /// One of them set up the cluster. The other changed nothing: it said why it did not start, or waited
 /// and found all done. Which one that was.
-fn one_goes_on(mut runs: [Going; 2]) -> usize {
-    let codes = runs.each_mut().map(Going::end);
+fn one_goes_on(mut runs: [UpProcess; 2]) -> usize {
+    let codes = runs.each_mut().map(UpProcess::wait_for_exit);
     let number = usize::from(changed(&runs[0]) > 0);
     let second = &runs[number];
     let changes = runs.each_ref().map(changed);
@@ -65,8 +65,8 @@ fn finds(event: &RunEvent, id: &str) -> bool {
 
 pub(crate) fn two_runs_of_up_in_the_same_second_make_one_cluster(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
-    one_goes_on([lab.going(), other.going(lab)]);
-    lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
+    one_goes_on([lab.spawn_up(), other.going(lab)]);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }
 
 pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
@@ -78,13 +78,13 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
             head.replace("\"practice\"", "\"other\"").replace("token = \"", "token = \"other-");
         members.iter().rev().fold(head, |text, member| format!("{text}\n[[members]]{member}"))
     });
-    let second = one_goes_on([lab.going(), other.going(lab)]);
+    let second = one_goes_on([lab.spawn_up(), other.going(lab)]);
     // Nor does it join the first one's cluster later.
-    let mut again = if second == 0 { lab.going() } else { other.going(lab) };
-    assert_eq!((again.end(), changed(&again)), (3, 0));
+    let mut again = if second == 0 { lab.spawn_up() } else { other.going(lab) };
+    assert_eq!((again.wait_for_exit(), changed(&again)), (3, 0));
     let reason = again.seen.iter().any(|event| finds(event, "unknown-cluster"));
     assert!(reason, "{:?}", again.seen.last());
-    let tokens = lab.on_all("grep -h INITIAL_CLUSTER_TOKEN /etc/default/etcd || :\n");
+    let tokens = lab.run_on_all("grep -h INITIAL_CLUSTER_TOKEN /etc/default/etcd || :\n");
     let mut tokens: Vec<_> = tokens.into_values().filter(|token| !token.is_empty()).collect();
     tokens.dedup();
     assert_eq!(tokens.len(), 1, "one cluster's settings: {tokens:?}");
@@ -93,20 +93,20 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
     let other = (other.file.clone(), "other");
     let (first, second) = if second == 0 { (other, own) } else { (own, other) };
     let reset = |(file, name): &(String, &str)| lab.quorate(&["reset", file, "--confirm", name]);
-    reset(&second).exits(3).says("--adopt");
-    reset(&first).exits(0);
+    reset(&second).assert_exit(3).assert_prints("--adopt");
+    reset(&first).assert_exit(0);
 }
 
 pub(crate) fn whoever_comes_second_hears_who_is_at_work_and_may_look(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
-    let mut first = lab.going();
-    first.until("a change", |event| ended(event, Step::Certificates, "ca"));
+    let mut first = lab.spawn_up();
+    first.wait_for_event("a change", |event| is_task_end(event, Step::Certificates, "ca"));
     // It stays in the middle of its work, with its connections, for as long as the other one waits.
     first.signal("-STOP");
-    lab.quorate(&["members", &other.file]).says("does not answer");
-    lab.quorate(&["plan", "--live", &other.file]).exits(0);
+    lab.quorate(&["members", &other.file]).assert_prints("does not answer");
+    lab.quorate(&["plan", "--live", &other.file]).assert_exit(0);
     let mut second = other.going(lab);
-    assert_eq!(second.end(), 3);
+    assert_eq!(second.wait_for_exit(), 3);
     assert_eq!(changed(&second), 0);
     let told = second.seen.iter().find(|event| finds(event, "node-in-use")).expect("a reason");
     let RunEvent::Found { finding } = told else { unreachable!() };
@@ -115,20 +115,20 @@ pub(crate) fn whoever_comes_second_hears_who_is_at_work_and_may_look(lab: &Lab) 
         assert!(finding.says.contains(words), "{words:?}: {}", finding.says);
     }
     first.signal("-CONT");
-    assert_eq!(first.end(), 0);
-    lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
+    assert_eq!(first.wait_for_exit(), 0);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }
 
 pub(crate) fn a_killed_run_keeps_nobody_out(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
-    let mut first = lab.going();
-    first.until("a change", |event| ended(event, Step::Certificates, "ca"));
+    let mut first = lab.spawn_up();
+    first.wait_for_event("a change", |event| is_task_end(event, Step::Certificates, "ca"));
     first.kill();
     let mut second = other.going(lab);
-    assert_eq!(second.end(), 0, "{:?}", second.seen.last());
+    assert_eq!(second.wait_for_exit(), 0, "{:?}", second.seen.last());
     for node in lab.nodes() {
         let left = "ls -A /etc/etcd /etc/default /etc/profile.d | grep new || :\n";
-        assert_eq!(lab.on(node, left), "", "{node}");
-        lab.on(node, &format!("ls {MADE}\n"));
+        assert_eq!(lab.run_on(node, left), "", "{node}");
+        lab.run_on(node, &format!("ls {MANAGED_FILES}\n"));
     }
 }

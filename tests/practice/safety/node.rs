@@ -5,7 +5,7 @@ use std::fs;
 use quorate::event::RunEvent;
 use tempfile::TempDir;
 
-use crate::practice::support::lab::{Lab, NODES, until};
+use crate::practice::support::lab::{Lab, NODES, wait_until};
 
 /// The etcd that runs, and what it was started with.
 const PROCESS: &str = "systemctl show etcd -p MainPID --value\n";
@@ -29,12 +29,12 @@ END
 "#;
 
 pub(crate) fn a_cluster_of_release_0_1_is_fine_and_gets_what_is_new_without_a_restart(lab: &Lab) {
-    lab.on_all(AS_BEFORE);
-    let before = lab.on_all(PROCESS);
-    lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
-    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).exits(0);
-    assert_eq!(lab.on_all(PROCESS), before, "no etcd was restarted");
-    for (node, state) in lab.on_all("systemctl show etcd -p After; cat /etc/default/etcd\n") {
+    lab.run_on_all(AS_BEFORE);
+    let before = lab.run_on_all(PROCESS);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
+    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
+    assert_eq!(lab.run_on_all(PROCESS), before, "no etcd was restarted");
+    for (node, state) in lab.run_on_all("systemctl show etcd -p After; cat /etc/default/etcd\n") {
         assert!(state.contains("network-online.target"), "{node}: {state}");
         assert!(state.contains("ETCD_INITIAL_CLUSTER_STATE=\"existing\""), "{node}: {state}");
     }
@@ -66,29 +66,31 @@ fn etcdctl_works_as_every_guide_writes_it(lab: &Lab) {
 
 pub(crate) fn a_persons_own_settings_survive_and_restart_nothing(lab: &Lab) {
     let node = "icc-etcd-2";
-    lab.on(
+    lab.run_on(
         node,
         "echo ETCD_QUOTA_BACKEND_BYTES=4294967296 >>/etc/default/etcd\n\
          printf '[Service]\\nEnvironment=ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381\\n' \\\n\
          \x20 >/etc/systemd/system/etcd.service.d/metrics.conf\n\
          systemctl daemon-reload; systemctl restart etcd\n",
     );
-    let before = lab.on_all(PROCESS);
-    lab.quorate(&["check", &lab.file(), "--plain"]).exits(0);
-    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).exits(0);
-    assert_eq!(lab.on_all(PROCESS), before);
+    let before = lab.run_on_all(PROCESS);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
+    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
+    assert_eq!(lab.run_on_all(PROCESS), before);
 
     // One of ours is wrong: it is written again, beside theirs.
-    lab.on(
+    lab.run_on(
         node,
         "sed -i 's/^ETCD_CLIENT_CERT_AUTH=.*/ETCD_CLIENT_CERT_AUTH=false/' /etc/default/etcd\n",
     );
     let up = ["up", &lab.file(), "--plain", "--yes"];
-    lab.quorate(&up).exits(3).says("/etc/default/etcd");
-    lab.quorate(&[&up[..], &["--move-aside", node]].concat()).exits(0);
-    assert_eq!(lab.on_all(PROCESS), before, "what runs had the right one");
-    let settings =
-        lab.on(node, "cat /etc/default/etcd; rm /etc/systemd/system/etcd.service.d/metrics.conf\n");
+    lab.quorate(&up).assert_exit(3).assert_prints("/etc/default/etcd");
+    lab.quorate(&[&up[..], &["--move-aside", node]].concat()).assert_exit(0);
+    assert_eq!(lab.run_on_all(PROCESS), before, "what runs had the right one");
+    let settings = lab.run_on(
+        node,
+        "cat /etc/default/etcd; rm /etc/systemd/system/etcd.service.d/metrics.conf\n",
+    );
     for line in [
         "ETCD_QUOTA_BACKEND_BYTES=4294967296",
         "ETCD_CLIENT_CERT_AUTH=\"true\"",
@@ -105,10 +107,10 @@ pub(crate) fn a_member_without_its_disk_does_not_start_and_one_without_its_addre
     let node = "icc-etcd-3";
     let without = "systemctl stop etcd; mv /var/lib/etcd/member /root/; systemctl start etcd\n\
                    systemctl is-failed etcd; rm -rf /var/lib/etcd/member; mv /root/member /var/lib/etcd/\n";
-    assert_eq!(lab.on(node, without), "failed");
+    assert_eq!(lab.run_on(node, without), "failed");
 
     // Its address comes 5 s after everything else.
-    let boot = lab.on(
+    let boot = lab.run_on(
         node,
         "cat >/etc/systemd/system/late.service <<'END'\n\
          [Unit]\nAfter=network.target practice-address.service systemd-networkd.service\n\
@@ -120,16 +122,16 @@ pub(crate) fn a_member_without_its_disk_does_not_start_and_one_without_its_addre
          systemctl enable late.service 2>/dev/null; cat /proc/sys/kernel/random/boot_id >/dev/null\n\
          systemctl show -p UserspaceTimestampMonotonic --value\n",
     );
-    lab.tries(node, "systemctl reboot\n");
-    until("it boots, and its etcd is up", || {
-        let now = lab.tries(
+    lab.try_run_on(node, "systemctl reboot\n");
+    wait_until("it boots, and its etcd is up", || {
+        let now = lab.try_run_on(
             node,
             "systemctl show -p UserspaceTimestampMonotonic --value; systemctl is-active etcd\n",
         );
         let now = String::from_utf8_lossy(&now.stdout).into_owned();
         !now.starts_with(&boot) && now.trim_end().ends_with("\nactive")
     });
-    lab.on(node, "systemctl disable late.service; rm /etc/systemd/system/late.service\n");
+    lab.run_on(node, "systemctl disable late.service; rm /etc/systemd/system/late.service\n");
 }
 
 /// The text of a task, as a run shows it.
@@ -143,28 +145,28 @@ fn change(events: &[RunEvent], node: &str, name: &str) -> String {
 
 pub(crate) fn a_member_that_serves_is_restarted_only_while_the_others_have_a_quorum(lab: &Lab) {
     let node = "icc-etcd-4";
-    let before = lab.on_all(PROCESS);
+    let before = lab.run_on_all(PROCESS);
     // etcd reads the CA file at its start, and never again.
-    lab.on(node, "sleep 1; touch /etc/etcd/ca.pem\n");
+    lab.run_on(node, "sleep 1; touch /etc/etcd/ca.pem\n");
     let up = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
-    let text = change(&up.exits(0).events(), node, "started");
-    let after = lab.on_all(PROCESS);
+    let text = change(&up.assert_exit(0).events(), node, "started");
+    let after = lab.run_on_all(PROCESS);
     for name in NODES {
         assert_eq!(after[name] == before[name], name != node, "{name}");
     }
 
     for other in ["icc-etcd-3", "icc-etcd-5"] {
-        lab.on(other, "systemctl stop etcd\n");
+        lab.run_on(other, "systemctl stop etcd\n");
     }
     // The same text with less patience.
-    let refused = lab.tries(node, &text.replace("+ 30))", "+ 1))"));
+    let refused = lab.try_run_on(node, &text.replace("+ 30))", "+ 1))"));
     for other in ["icc-etcd-3", "icc-etcd-5"] {
-        lab.on(other, "systemctl start etcd\n");
+        lab.run_on(other, "systemctl start etcd\n");
     }
     let said = String::from_utf8_lossy(&refused.stdout).into_owned();
     assert_eq!(refused.status.code(), Some(1), "{refused:?}");
     assert!(said.contains("no answer from icc-etcd-"), "{said}");
-    assert_eq!(lab.on(node, PROCESS), after[node]);
+    assert_eq!(lab.run_on(node, PROCESS), after[node]);
 }
 
 pub(crate) fn what_others_keep_on_a_node_is_theirs(lab: &Lab) {
@@ -179,31 +181,34 @@ pub(crate) fn what_others_keep_on_a_node_is_theirs(lab: &Lab) {
         lab.quorate(&[&["up", file, "--plain", "--yes"], more].concat())
     };
     // A web server's folder, a disk with a folder of somebody's, a link, and an old unit.
-    lab.on_all("mkdir -p /srv/www; echo hello >/srv/www/index.html\n");
-    lab.on("icc-etcd-1", "printf '[Service]\\nExecStart=/usr/local/bin/etcd\\n' >/etc/systemd/system/etcd.service; systemctl daemon-reload\n");
-    lab.on("icc-etcd-2", "chmod -x /usr/bin/etcd\n");
-    let before = lab.on_all("stat -c '%U %a' /srv /srv/www\n");
+    lab.run_on_all("mkdir -p /srv/www; echo hello >/srv/www/index.html\n");
+    lab.run_on("icc-etcd-1", "printf '[Service]\\nExecStart=/usr/local/bin/etcd\\n' >/etc/systemd/system/etcd.service; systemctl daemon-reload\n");
+    lab.run_on("icc-etcd-2", "chmod -x /usr/bin/etcd\n");
+    let before = lab.run_on_all("stat -c '%U %a' /srv /srv/www\n");
     let refused = up(&file("/srv"), &[]);
-    refused.exits(3).says("/srv contains other files (quorate, www)").says("Use /srv/etcd");
-    refused.says("not from the package: /etc/systemd/system/etcd.service");
-    refused.says("not executable (mode 644)");
-    assert_eq!(lab.on_all("stat -c '%U %a' /srv /srv/www\n"), before);
+    refused
+        .assert_exit(3)
+        .assert_prints("/srv contains other files (quorate, www)")
+        .assert_prints("Use /srv/etcd");
+    refused.assert_prints("not from the package: /etc/systemd/system/etcd.service");
+    refused.assert_prints("not executable (mode 644)");
+    assert_eq!(lab.run_on_all("stat -c '%U %a' /srv /srv/www\n"), before);
 
-    lab.on("icc-etcd-2", "chmod 755 /usr/bin/etcd\n");
-    lab.on("icc-etcd-3", "mkdir -p /srv/disk; ln -s /srv/disk /srv/etcd\n");
-    lab.on(
+    lab.run_on("icc-etcd-2", "chmod 755 /usr/bin/etcd\n");
+    lab.run_on("icc-etcd-3", "mkdir -p /srv/disk; ln -s /srv/disk /srv/etcd\n");
+    lab.run_on(
         "icc-etcd-4",
         "mkdir /srv/etcd; mount -t tmpfs none /srv/etcd; mkdir /srv/etcd/lost+found\n",
     );
     let own = file("/srv/etcd");
-    up(&own, &["--move-aside", "icc-etcd-1"]).exits(0);
-    lab.quorate(&["check", &own, "--plain"]).exits(0);
-    lab.on("icc-etcd-1", "grep -q /usr/local/bin/etcd /etc/systemd/system/etcd.service.2*\n");
+    up(&own, &["--move-aside", "icc-etcd-1"]).assert_exit(0);
+    lab.quorate(&["check", &own, "--plain"]).assert_exit(0);
+    lab.run_on("icc-etcd-1", "grep -q /usr/local/bin/etcd /etc/systemd/system/etcd.service.2*\n");
 
-    lab.quorate(&["reset", &own, "--plain", "--confirm", "practice"]).exits(0);
-    assert_eq!(lab.on("icc-etcd-3", "ls -d /srv/disk.2*/member | wc -l\n"), "1");
-    assert_eq!(lab.on("icc-etcd-4", "ls -d /srv/etcd/aside.2*/member | wc -l\n"), "1");
-    lab.on("icc-etcd-4", "umount /srv/etcd\n");
-    lab.on_all("cat /srv/www/index.html; rm -r /srv/etcd* /srv/www\n");
-    up(&lab.file(), &[]).exits(0);
+    lab.quorate(&["reset", &own, "--plain", "--confirm", "practice"]).assert_exit(0);
+    assert_eq!(lab.run_on("icc-etcd-3", "ls -d /srv/disk.2*/member | wc -l\n"), "1");
+    assert_eq!(lab.run_on("icc-etcd-4", "ls -d /srv/etcd/aside.2*/member | wc -l\n"), "1");
+    lab.run_on("icc-etcd-4", "umount /srv/etcd\n");
+    lab.run_on_all("cat /srv/www/index.html; rm -r /srv/etcd* /srv/www\n");
+    up(&lab.file(), &[]).assert_exit(0);
 }

@@ -5,16 +5,16 @@ use std::{fs, process::Command};
 use tempfile::TempDir;
 
 use crate::practice::support::{
-    lab::{Lab, NODES, until},
-    run::Ran,
+    lab::{Lab, NODES, wait_until},
+    run::RunOutput,
 };
 
 /// `up` must refuse, and leave every machine as it is.
-fn refused(lab: &Lab, args: &[&str]) -> Ran {
-    let before = lab.everything();
+fn refused(lab: &Lab, args: &[&str]) -> RunOutput {
+    let before = lab.fingerprints();
     let ran = lab.quorate(args);
-    ran.exits(3);
-    assert_eq!(lab.everything(), before);
+    ran.assert_exit(3);
+    assert_eq!(lab.fingerprints(), before);
     ran
 }
 
@@ -33,7 +33,9 @@ fn other_file(lab: &Lab, changes: &[(&str, &str)]) -> (TempDir, String) {
 }
 
 pub(crate) fn promise_3_nothing_before_go(lab: &Lab) {
-    refused(lab, &["up", &lab.file(), "--plain"]).says("nothing was changed").says("--yes");
+    refused(lab, &["up", &lab.file(), "--plain"])
+        .assert_prints("nothing was changed")
+        .assert_prints("--yes");
     refused(lab, &["up", &lab.file(), "--json"]);
 }
 
@@ -46,7 +48,7 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
     let and_new = [&up[..], &["--accept-new-host-keys"]].concat();
 
     fs::write(&path, "").expect("a file");
-    refused(lab, &up).says("SHA256:").says("--accept-new-host-keys");
+    refused(lab, &up).assert_prints("SHA256:").assert_prints("--accept-new-host-keys");
     assert_eq!(fs::read_to_string(&path).expect("a file"), "", "nobody said yes");
 
     // The first two have each other's keys.
@@ -60,7 +62,7 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
     assert_ne!(swapped, own);
     fs::write(&path, swapped).expect("a file");
     for args in [&up[..], &and_new] {
-        refused(lab, args).says("icc-etcd-1 cannot be used").says("has changed:");
+        refused(lab, args).assert_prints("icc-etcd-1 cannot be used").assert_prints("has changed:");
     }
 
     // A known machine that shows a key of another type has a changed key, as for ssh.
@@ -75,20 +77,20 @@ pub(crate) fn promise_7_host_keys_are_checked(lab: &Lab) {
     });
     fs::write(&path, other_type.collect::<String>()).expect("a file");
     for args in [&up[..], &and_new] {
-        refused(lab, args).says("icc-etcd-1 cannot be used").says("has changed:");
+        refused(lab, args).assert_prints("icc-etcd-1 cannot be used").assert_prints("has changed:");
     }
 
     fs::remove_file(&path).expect("gone");
     fs::create_dir(&path).expect("a directory in its place");
     for args in [&up[..], &and_new] {
-        refused(lab, args).says("known_hosts");
+        refused(lab, args).assert_prints("known_hosts");
     }
 }
 
 pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab) {
     let others = TempDir::new().expect("a directory");
     let into = others.path().display().to_string();
-    lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).exits(0);
+    lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).assert_exit(0);
     // The new CA's key must not get into a repository.
     let ignored = fs::read_to_string(others.path().join(".gitignore")).expect("a list");
     assert!(ignored.contains("ca-key.pem"), "{ignored}");
@@ -96,48 +98,54 @@ pub(crate) fn a_key_that_does_not_belong_to_its_certificate_is_refused(lab: &Lab
     let own = |name: &str| lab.dir().join(name).display().to_string();
     let (_dir, file) =
         other_file(lab, &[("ca", &own("ca.pem")), ("cert", &own("kubernetes.pem")), ("key", &key)]);
-    refused(lab, &["up", &file, "--plain", "--yes"]).says("key").says("certificate");
+    refused(lab, &["up", &file, "--plain", "--yes"])
+        .assert_prints("key")
+        .assert_prints("certificate");
 }
 
 pub(crate) fn a_port_that_is_taken_is_refused(lab: &Lab) {
-    lab.on(
+    lab.run_on(
         "icc-etcd-3",
         // No variable in it: systemd would expand it.
         "systemd-run -q --unit squatter perl -MSocket -e 'socket(S, PF_INET, SOCK_STREAM, 0) && \
          bind(S, sockaddr_in(2380, INADDR_ANY)) && listen(S, 1) or die; sleep'\n",
     );
-    until("the squatter", || {
-        lab.tries("icc-etcd-3", "grep -q ':094C 00000000:0000 0A' /proc/net/tcp\n").status.success()
+    wait_until("the squatter", || {
+        lab.try_run_on("icc-etcd-3", "grep -q ':094C 00000000:0000 0A' /proc/net/tcp\n")
+            .status
+            .success()
     });
     refused(lab, &["up", &lab.file(), "--plain", "--yes"])
-        .says("etcd's port 2379 or 2380: perl (process ");
-    lab.on("icc-etcd-3", "systemctl stop squatter\n");
+        .assert_prints("etcd's port 2379 or 2380: perl (process ");
+    lab.run_on("icc-etcd-3", "systemctl stop squatter\n");
 }
 
 pub(crate) fn a_machine_without_etcd_in_apt_is_refused(lab: &Lab) {
     let repo = "cd /srv/quorate/repo; cp -a Packages /root/Packages\n";
-    lab.on(
+    lab.run_on(
         "icc-etcd-4",
         &format!("{repo}sed -i '/^Package: etcd/,/^$/d' Packages; apt-get update\n"),
     );
     let ran = refused(lab, &["up", &lab.file(), "--plain", "--yes"]);
-    ran.says("icc-etcd-4 has no etcd packages in apt");
-    lab.on("icc-etcd-4", "mv /root/Packages /srv/quorate/repo/Packages; apt-get update\n");
+    ran.assert_prints("icc-etcd-4 has no etcd packages in apt");
+    lab.run_on("icc-etcd-4", "mv /root/Packages /srv/quorate/repo/Packages; apt-get update\n");
 }
 
 pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {
     let off = "icc-etcd-5";
     let on = |lab: &Lab| {
         let all = NODES.iter().filter(|n| **n != off);
-        all.map(|n| lab.on(n, "ls -lR /etc/etcd; systemctl is-active etcd || :\n"))
+        all.map(|n| lab.run_on(n, "ls -lR /etc/etcd; systemctl is-active etcd || :\n"))
             .collect::<Vec<_>>()
     };
     let before = on(lab);
-    lab.tries(off, "systemctl poweroff\n");
-    until("the end of it", || !lab.tries(off, "true\n").status.success());
+    lab.try_run_on(off, "systemctl poweroff\n");
+    wait_until("the end of it", || !lab.try_run_on(off, "true\n").status.success());
     let ran = lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
-    ran.exits(3).says("icc-etcd-5 cannot be used").says("Nothing was changed on any machine");
+    ran.assert_exit(3)
+        .assert_prints("icc-etcd-5 cannot be used")
+        .assert_prints("Nothing was changed on any machine");
     assert_eq!(on(lab), before);
     lab.up();
-    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).exits(0);
+    lab.quorate(&["up", &lab.file(), "--plain", "--yes"]).assert_exit(0);
 }

@@ -6,7 +6,7 @@ use std::{
     process::{Child, Stdio},
 };
 
-use crate::practice::support::lab::{Lab, until};
+use crate::practice::support::lab::{Lab, wait_until};
 
 /// Looks again and again until told to stop, and says all that is wrong. Its own needles are in a
 /// file, so that it does not find itself.
@@ -44,11 +44,11 @@ fn watcher(lab: &Lab, node: &str) -> Child {
 pub(crate) fn promise_6_no_key_is_seen_by_others_at_any_moment(lab: &Lab) {
     const NODE: &str = "icc-etcd-1";
     let watcher = watcher(lab, NODE);
-    until("the watcher", || lab.tries(NODE, "pgrep -f /run/watch\n").status.success());
+    wait_until("the watcher", || lab.try_run_on(NODE, "pgrep -f /run/watch\n").status.success());
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let reset = lab.quorate(&["reset", &lab.file(), "--json", "--confirm", "practice"]);
     let again = lab.quorate(&["up", &lab.file(), "--plain", "-v", "--yes"]);
-    lab.on(NODE, "touch /run/watched\n");
+    lab.run_on(NODE, "touch /run/watched\n");
     let said = watcher.wait_with_output().expect("its end");
     let said = String::from_utf8_lossy(&said.stdout);
     assert!(!said.contains("wrong"), "{said}");
@@ -59,9 +59,9 @@ pub(crate) fn promise_6_no_key_is_seen_by_others_at_any_moment(lab: &Lab) {
     assert!(counts.len() == 2 && counts.iter().all(|n| *n > 10), "{said}");
 
     for ran in [&ran, &reset, &again] {
-        ran.exits(0);
+        ran.assert_exit(0);
     }
-    let mut told = vec![ran.all(), reset.all(), again.all()];
+    let mut told = vec![ran.output(), reset.output(), again.output()];
     told.extend(files_under(lab.state()));
     assert!(told.iter().any(|t| t.contains("<kubernetes-key.pem: ")), "its place is shown");
     for line in lab.key_lines() {

@@ -49,7 +49,7 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
 }
 
 pub(crate) fn its_cluster_needs_no_restart(lab: &Lab) {
-    let invocations = || lab.on_all("systemctl show etcd -p InvocationID\n");
+    let invocations = || lab.run_on_all("systemctl show etcd -p InvocationID\n");
     timed_up(lab, &program().expect("a baseline"));
     let before = invocations();
     timed_up(lab, &lab::program());

@@ -32,11 +32,11 @@ pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
             println!("{}", line.text);
             let done = lab.quorate(&words);
             if words[0] == "recover" {
-                done.exits(3).says("a quorum still has its data");
+                done.assert_exit(3).assert_prints("a quorum still has its data");
             } else {
-                done.exits(0);
+                done.assert_exit(0);
             }
-            let plan = done.out.lines().find_map(|line| line.strip_prefix("Plan "));
+            let plan = done.stdout.lines().find_map(|line| line.strip_prefix("Plan "));
             if let Some(told) = plan.and_then(|rest| rest.split(' ').next()) {
                 told.clone_into(&mut number);
             }

@@ -25,7 +25,7 @@ fn addresses(lab: &Lab) {
     ip(&format!("addr add {}1/64 dev {bridge} nodad", prefix(lab)));
     for node in lab.nodes() {
         let address = six(&lab.address(node), lab);
-        lab.on(node, &format!("ip addr add {address}/64 dev host0 nodad\n"));
+        lab.run_on(node, &format!("ip addr add {address}/64 dev host0 nodad\n"));
     }
 }
 
@@ -54,13 +54,13 @@ pub(crate) fn members_with_ipv6_addresses_are_a_cluster(lab: &Lab) {
     let dir = TempDir::new().expect("a folder");
     let file = cluster(lab, dir.path());
     let into = dir.path().display().to_string();
-    lab.quorate(&["certs", "issue", &file, "--into", &into]).exits(0);
+    lab.quorate(&["certs", "issue", &file, "--into", &into]).assert_exit(0);
     let up = ["up", &file, "--plain", "--yes"];
     lab.quorate(&up)
-        .exits(0)
-        .says(&format!("https://[{}32]:2380", prefix(lab)))
-        .says("six is healthy");
-    lab.quorate(&up).exits(0).says("six is healthy");
-    lab.quorate(&["check", &file, "--plain"]).exits(0).says("six is up");
-    lab.quorate(&["reset", &file, "--plain", "--confirm", "six"]).exits(0);
+        .assert_exit(0)
+        .assert_prints(&format!("https://[{}32]:2380", prefix(lab)))
+        .assert_prints("six is healthy");
+    lab.quorate(&up).assert_exit(0).assert_prints("six is healthy");
+    lab.quorate(&["check", &file, "--plain"]).assert_exit(0).assert_prints("six is up");
+    lab.quorate(&["reset", &file, "--plain", "--confirm", "six"]).assert_exit(0);
 }

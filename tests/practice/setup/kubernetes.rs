@@ -9,7 +9,7 @@ use std::{
 
 use quorate::{
     cluster::Secret,
-    ssh::https::{PathError, Request, Response, TlsClient},
+    ssh::https::{HttpsError, Request, Response, TlsClient},
 };
 use tempfile::TempDir;
 
@@ -17,12 +17,12 @@ use crate::practice::support::lab::Lab;
 
 /// What kubeadm's preflight asks: `/version` at each endpoint of its configuration, with the client
 /// certificate (`ExternalEtcdVersionCheck` in its `checks.go`).
-fn asked(folder: &Path, endpoint: &str) -> Result<Response, PathError> {
+fn asked(folder: &Path, endpoint: &str) -> Result<Response, HttpsError> {
     let files = ["ca.crt", "apiserver-etcd-client.crt", "apiserver-etcd-client.key"];
     asked_with(files.map(|name| folder.join(name)), endpoint)
 }
 
-fn asked_with(files: [PathBuf; 3], endpoint: &str) -> Result<Response, PathError> {
+fn asked_with(files: [PathBuf; 3], endpoint: &str) -> Result<Response, HttpsError> {
     let [ca, cert, key] = files.map(|file| fs::read(file).expect("a CA, certificate and key"));
     let tls = TlsClient::new(&ca, &cert, &Secret::new(key));
     let address = endpoint.strip_prefix("https://").expect("HTTPS");
@@ -44,9 +44,9 @@ pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &L
     let into = folder.display().to_string();
     let hand_over = ["kubernetes", &lab.file(), "--into", &into];
     // No Debian release has an etcd that kubeadm accepts. The version comes from the last run's log.
-    lab.quorate(&["check", &lab.file(), "--plain"]).is_fine();
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
     let version = lab.release().etcd();
-    lab.quorate(&hand_over).exits(4).says(&format!(
+    lab.quorate(&hand_over).assert_exit(4).assert_prints(&format!(
         "this version of kubeadm only supports external etcd version >= 3.5.24-0. Current version: \
          {version}"
     ));
@@ -90,11 +90,11 @@ pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &L
         flag("--etcd-certfile"),
         flag("--etcd-keyfile"),
     );
-    assert_eq!(lab.on("icc-etcd-1", &script), "kept");
+    assert_eq!(lab.run_on("icc-etcd-1", &script), "kept");
 
     // A second run changes nothing, and never gives the API server another certificate.
     let before = fs::read(&key).expect("a key");
-    lab.quorate(&hand_over).exits(4);
+    lab.quorate(&hand_over).assert_exit(4);
     assert_eq!(fs::read(&key).expect("a key"), before);
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &L
 pub(crate) fn etcd_refuses_clients_with_a_certificate_of_the_companys_ca(lab: &Lab) {
     let dir = TempDir::new().expect("a directory");
     let (path, into) = (|name: &str| dir.path().join(name), dir.path().display().to_string());
-    lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).exits(0);
+    lab.quorate(&["certs", "issue", &lab.file(), "--new-ca", "--into", &into]).assert_exit(0);
     fs::remove_file(path("ca-key.pem")).expect("the CA's key");
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
     let text: String = text
@@ -116,15 +116,17 @@ pub(crate) fn etcd_refuses_clients_with_a_certificate_of_the_companys_ca(lab: &L
         .collect();
     fs::write(path("cluster.toml"), text).expect("a file");
     let file = path("cluster.toml").display().to_string();
-    lab.quorate(&["certs", "issue", &file, "--into", &into]).exits(0).says("client-ca-key.pem");
+    lab.quorate(&["certs", "issue", &file, "--into", &into])
+        .assert_exit(0)
+        .assert_prints("client-ca-key.pem");
 
     let up = ["up", &file, "--plain", "--yes"];
-    lab.quorate(&up).exits(0).says("practice is healthy");
-    let pids = lab.on_all("systemctl show etcd -p MainPID\n");
-    lab.quorate(&up).exits(0);
-    assert_eq!(lab.on_all("systemctl show etcd -p MainPID\n"), pids, "nothing was restarted");
-    lab.quorate(&["check", &file, "--plain"]).exits(0);
-    lab.on("icc-etcd-2", "bash -lc 'etcdctl member list'\n");
+    lab.quorate(&up).assert_exit(0).assert_prints("practice is healthy");
+    let pids = lab.run_on_all("systemctl show etcd -p MainPID\n");
+    lab.quorate(&up).assert_exit(0);
+    assert_eq!(lab.run_on_all("systemctl show etcd -p MainPID\n"), pids, "nothing was restarted");
+    lab.quorate(&["check", &file, "--plain"]).assert_exit(0);
+    lab.run_on("icc-etcd-2", "bash -lc 'etcdctl member list'\n");
 
     let folder = path("kubernetes");
     lab.quorate(&["kubernetes", &file, "--into", &folder.display().to_string()]);
@@ -133,8 +135,8 @@ pub(crate) fn etcd_refuses_clients_with_a_certificate_of_the_companys_ca(lab: &L
         assert_eq!(asked(&folder, &endpoint).expect("an answer").status, 200);
         // It works between members, and opens nothing else.
         let refused = asked_with(members.map(path), &endpoint);
-        assert!(matches!(refused, Err(PathError::Tls { from_peer: true, .. })), "{refused:?}");
+        assert!(matches!(refused, Err(HttpsError::Tls { from_peer: true, .. })), "{refused:?}");
     }
-    lab.quorate(&["reset", &file, "--plain", "--confirm", "practice"]).exits(0);
-    assert_eq!(lab.on("icc-etcd-2", "ls /etc/etcd | grep -c '^[a-z-]*.pem$' || true\n"), "0");
+    lab.quorate(&["reset", &file, "--plain", "--confirm", "practice"]).assert_exit(0);
+    assert_eq!(lab.run_on("icc-etcd-2", "ls /etc/etcd | grep -c '^[a-z-]*.pem$' || true\n"), "0");
 }

@@ -11,7 +11,7 @@ use std::{
 use tempfile::TempDir;
 
 use crate::practice::support::{
-    lab::{Lab, NODES, until},
+    lab::{Lab, NODES, wait_until},
     releases::{VERSION, releases},
 };
 
@@ -70,51 +70,56 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
     let up = || lab.quorate(&["up", &file, "--plain", "--yes"]);
     let check = || lab.quorate(&["check", &file, "--plain"]);
 
-    let bare = lab.everything();
+    let bare = lab.fingerprints();
     write("3.6.0");
-    up().exits(3).says("The source has no such release");
+    up().assert_exit(3).assert_prints("The source has no such release");
     write_from(&format!("http://{mirror}/{CUT}v{{version}}"), VERSION);
-    up().exits(3).says("damaged, or is not the original");
-    assert_eq!(lab.everything(), bare, "nothing was changed");
+    up().assert_exit(3).assert_prints("damaged, or is not the original");
+    assert_eq!(lab.fingerprints(), bare, "nothing was changed");
 
     write(VERSION);
-    up().exits(0).says(&format!("etcd {VERSION}")).says("practice is healthy");
-    let before = lab.everything();
-    up().exits(0);
-    assert_eq!(lab.everything(), before, "a second run changes nothing");
-    check().is_fine();
+    up().assert_exit(0)
+        .assert_prints(&format!("etcd {VERSION}"))
+        .assert_prints("practice is healthy");
+    let before = lab.fingerprints();
+    up().assert_exit(0);
+    assert_eq!(lab.fingerprints(), before, "a second run changes nothing");
+    check().assert_healthy();
 
-    let active = |node| lab.tries(node, "systemctl is-active -q etcd\n").status.success();
-    lab.on(NODES[0], "kill -9 $(pidof etcd)\n");
-    until("etcd is back", || active(NODES[0]) && matches!(check().code, 0 | 4));
+    let active = |node| lab.try_run_on(node, "systemctl is-active -q etcd\n").status.success();
+    lab.run_on(NODES[0], "kill -9 $(pidof etcd)\n");
+    wait_until("etcd is back", || active(NODES[0]) && matches!(check().code, 0 | 4));
     let booted = "systemctl show -p UserspaceTimestampMonotonic --value\n";
-    let boots = lab.on_all(booted);
+    let boots = lab.run_on_all(booted);
     for node in NODES {
-        lab.tries(node, "systemctl reboot\n");
+        lab.try_run_on(node, "systemctl reboot\n");
     }
     let rebooted = |node| {
-        let out = lab.tries(node, booted);
+        let out = lab.try_run_on(node, booted);
         out.status.success() && String::from_utf8_lossy(&out.stdout).trim() != boots[node]
     };
-    until("all machines are back", || NODES.iter().all(|node| rebooted(*node) && active(*node)));
-    check().is_fine();
+    wait_until("all machines are back", || {
+        NODES.iter().all(|node| rebooted(*node) && active(*node))
+    });
+    check().assert_healthy();
 
     write("3.8.0");
-    up().exits(3).says(&format!("The cluster has etcd {VERSION}, but the cluster file says 3.8.0"));
-    check().exits(4);
+    up().assert_exit(3)
+        .assert_prints(&format!("The cluster has etcd {VERSION}, but the cluster file says 3.8.0"));
+    check().assert_exit(4);
     write("3.7.0");
-    up().exits(3).says("The source has no such release");
+    up().assert_exit(3).assert_prints("The source has no such release");
 
     write(VERSION);
     let reset = || lab.quorate(&["reset", &file, "--plain", "--confirm", "practice"]);
-    reset().exits(0);
+    reset().assert_exit(0);
     let left = "ls -d /opt/etcd /etc/systemd/system/etcd.service /usr/local/bin/etcd* \\\n\
                 \x20 /etc/apt/preferences.d/*etcd* 2>/dev/null || :\n";
-    assert!(lab.on_all(left).values().all(String::is_empty), "all of it is undone");
+    assert!(lab.run_on_all(left).values().all(String::is_empty), "all of it is undone");
 
     // The same from a folder on this computer.
     write_from(&format!("{}/v{VERSION}", releases.display()), VERSION);
-    up().exits(0).says(&format!("etcd {VERSION}"));
-    check().is_fine();
-    reset().exits(0);
+    up().assert_exit(0).assert_prints(&format!("etcd {VERSION}"));
+    check().assert_healthy();
+    reset().assert_exit(0);
 }

@@ -8,10 +8,10 @@ use crate::practice::support::lab::Lab;
 pub(crate) fn a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines(lab: &Lab) {
     let file = lab.file();
     let ran = lab.quorate(&["plan", &file, "--live", "--save"]);
-    ran.exits(0).says("saved as ");
-    let number = ran.out.lines().find_map(|line| line.strip_prefix("Plan "));
+    ran.assert_exit(0).assert_prints("saved as ");
+    let number = ran.stdout.lines().find_map(|line| line.strip_prefix("Plan "));
     let number = number.and_then(|rest| rest.split(' ').next()).expect("the plan's number");
-    let said = ran.err.lines().find_map(|line| line.split_once("saved as "));
+    let said = ran.stderr.lines().find_map(|line| line.split_once("saved as "));
     let (saved, _) = said.and_then(|(_, rest)| rest.split_once(';')).expect("a path");
     let text = fs::read_to_string(saved).expect("the saved plan");
     for words in [
@@ -27,21 +27,23 @@ pub(crate) fn a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines(lab
         assert!(!text.contains(&line), "a line of the key");
     }
     // The same again is as good; nothing is overwritten.
-    lab.quorate(&["plan", &file, "--live", "--save"]).exits(0);
+    lab.quorate(&["plan", &file, "--live", "--save"]).assert_exit(0);
 
     // Somebody was there meanwhile.
-    lab.on("icc-etcd-3", "echo 'ETCD_NAME=\"default\"' >/etc/default/etcd");
-    let before = lab.everything();
+    lab.run_on("icc-etcd-3", "echo 'ETCD_NAME=\"default\"' >/etc/default/etcd");
+    let before = lab.fingerprints();
     let up = ["up", &file, "--plain", "--yes", "--plan", number];
     lab.quorate(&up)
-        .exits(3)
-        .says("Nothing was changed")
-        .says("now       Nothing is deleted. Moved aside: /etc/default/etcd on icc-etcd-3;")
-        .says("now       - ETCD_NAME=default");
-    assert_eq!(lab.everything(), before);
+        .assert_exit(3)
+        .assert_prints("Nothing was changed")
+        .assert_prints(
+            "now       Nothing is deleted. Moved aside: /etc/default/etcd on icc-etcd-3;",
+        )
+        .assert_prints("now       - ETCD_NAME=default");
+    assert_eq!(lab.fingerprints(), before);
 
     // As reviewed again: it goes.
-    lab.on("icc-etcd-3", "rm /etc/default/etcd");
-    lab.quorate(&up).exits(0).says("healthy");
+    lab.run_on("icc-etcd-3", "rm /etc/default/etcd");
+    lab.quorate(&up).assert_exit(0).assert_prints("healthy");
     fs::remove_file(saved).expect("the saved plan");
 }

@@ -12,7 +12,7 @@ use quorate::event::{RunEvent, Stamped};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
-use super::{lab::Lab, run::Ran};
+use super::{lab::Lab, run::RunOutput};
 
 /// The task that guards, switches, proves and rolls back.
 pub(crate) const SWITCH: &str = "start.started";
@@ -89,10 +89,10 @@ impl BackgroundRun {
         let _ = self.child.wait();
     }
 
-    pub(crate) fn finish(&mut self) -> Ran {
+    pub(crate) fn finish(&mut self) -> RunOutput {
         self.wait_until(|_| false);
         let status = self.child.wait().expect("a status");
-        Ran::new(
+        RunOutput::new(
             &Output { status, stdout: self.output().into(), stderr: Vec::new() },
             self.elapsed(),
         )

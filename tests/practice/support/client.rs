@@ -19,12 +19,12 @@ use quorate::{
     ssh::https::{Connection, Request, TlsClient},
 };
 
-use super::lab::{Lab, until};
+use super::lab::{Lab, wait_until};
 
 /// The time after which the client tries the next member. etcd silently drops requests during a
 /// leadership transfer, which must not count as a loss of quorum.
-const PATIENCE: Duration = Duration::from_millis(400);
-const FAST: Pace = Pace { pause: Duration::from_millis(25), timeout: PATIENCE };
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(400);
+const FAST: Pace = Pace { pause: Duration::from_millis(25), timeout: REQUEST_TIMEOUT };
 const SLOW: Pace = Pace { pause: Duration::from_millis(100), timeout: Duration::from_secs(2) };
 
 #[derive(Clone, Copy)]
@@ -50,17 +50,22 @@ pub(crate) struct Writes {
 impl Client {
     /// Writes through these members, one at a time.
     pub(crate) fn start(lab: &Lab, prefix: &str, nodes: &[&str]) -> Self {
-        Self::with(lab, prefix, nodes, &[lab.dir()])
+        Self::with_certificates(lab, prefix, nodes, &[lab.dir()])
     }
 
     /// Uses one certificate from each folder, and trusts all their CAs.
-    pub(crate) fn with(lab: &Lab, prefix: &str, nodes: &[&str], folders: &[&Path]) -> Self {
+    pub(crate) fn with_certificates(
+        lab: &Lab,
+        prefix: &str,
+        nodes: &[&str],
+        folders: &[&Path],
+    ) -> Self {
         let members: Vec<_> = nodes.iter().map(|node| lab.address(node)).collect();
-        Self::at(&members, prefix, folders)
+        Self::at_addresses(&members, prefix, folders)
     }
 
     /// Takes the members' IP addresses instead of their names.
-    pub(crate) fn at(members: &[String], prefix: &str, folders: &[&Path]) -> Self {
+    pub(crate) fn at_addresses(members: &[String], prefix: &str, folders: &[&Path]) -> Self {
         Self::paced(members, prefix, folders, FAST)
     }
 
@@ -87,19 +92,19 @@ impl Client {
     /// Waits until more than ten further writes are acknowledged.
     pub(crate) fn await_writes(&self) {
         let before = self.count.load(Ordering::Relaxed);
-        until("the client writes", || self.count.load(Ordering::Relaxed) > before + 10);
+        wait_until("the client writes", || self.count.load(Ordering::Relaxed) > before + 10);
     }
 
     /// Stops writing, and asserts that `node` has every acknowledged write.
     #[track_caller]
-    pub(crate) fn end(self, lab: &Lab, node: &str) -> Writes {
+    pub(crate) fn finish(self, lab: &Lab, node: &str) -> Writes {
         drop(self.count);
         let writes = self.thread.join().expect("its writes");
         let command = format!(
             ". /etc/profile.d/etcdctl.sh; etcdctl get {}/ --prefix --keys-only\n",
             writes.prefix
         );
-        let stored = lab.on(node, &command);
+        let stored = lab.run_on(node, &command);
         let number = |key: &str| key.rsplit('/').next()?.parse().ok();
         let stored: BTreeSet<u32> = stored.lines().filter_map(number).collect();
         let lost: Vec<_> = writes.acknowledged.difference(&stored).collect();

@@ -16,7 +16,7 @@ use tempfile::TempDir;
 
 use super::{
     fixture::Fixture,
-    run::{Going, Ran},
+    run::{RunOutput, UpProcess},
 };
 
 const MACHINES: [&str; 7] = [
@@ -39,7 +39,7 @@ pub(crate) fn program() -> PathBuf {
 }
 
 /// The files that `up` creates and `reset` moves aside.
-pub(crate) const MADE: &str = "/etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
+pub(crate) const MANAGED_FILES: &str = "/etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
      /etc/etcd/kubernetes-key.pem /etc/profile.d/etcdctl.sh /etc/default/etcd";
 
 /// Machines, and a state directory for the runs on them.
@@ -104,13 +104,13 @@ impl Lab {
         let deleted = self.practice(&["delete"]);
         // A second panic would abort the whole run.
         if !thread::panicking() {
-            deleted.exits(0);
+            deleted.assert_exit(0);
         }
     }
 
     /// Boots the machines that are off.
     pub(crate) fn up(&self) {
-        self.practice(&["up", "--yes"]).exits(0);
+        self.practice(&["up", "--yes"]).assert_exit(0);
     }
 
     /// Runs `quorate reset`, optionally with `--packages`.
@@ -118,12 +118,12 @@ impl Lab {
         let file = self.file();
         let mut args = vec!["reset", &file, "--plain", "--confirm", "practice"];
         args.extend(packages.then_some("--packages"));
-        self.quorate(&args).exits(0);
+        self.quorate(&args).assert_exit(0);
     }
 
     /// Runs `quorate practice` on this lab.
-    pub(crate) fn practice(&self, args: &[&str]) -> Ran {
-        let lab_args = self.which();
+    pub(crate) fn practice(&self, args: &[&str]) -> RunOutput {
+        let lab_args = self.lab_args();
         let lab_args = lab_args.iter().map(String::as_str);
         self.quorate(
             &["practice"]
@@ -135,7 +135,7 @@ impl Lab {
     }
 
     /// The options of `quorate practice` that select this lab.
-    fn which(&self) -> [String; 8] {
+    fn lab_args(&self) -> [String; 8] {
         let dir = self.dir().display().to_string();
         let machines = self.fixture.machines.to_string();
         let (release, subnet) = (self.release().to_string(), self.subnet());
@@ -144,34 +144,34 @@ impl Lab {
     }
 
     /// Runs `quorate practice` in an empty network namespace, and then stops the machines.
-    pub(crate) fn cut_off(&self) -> Ran {
+    pub(crate) fn practice_offline(&self) -> RunOutput {
         let script = "ip link set lo up; trap '\"$0\" practice stop \"$@\" >&2' EXIT\n\
                       \"$0\" practice --plain --yes \"$@\"";
         let mut program = Command::new("setsid");
         program.args(["unshare", "--net", "sh", "-c", script]).arg(self::program());
-        program.args(self.which()).env("QUORATE_STATE", self.state()).stdin(Stdio::null());
+        program.args(self.lab_args()).env("QUORATE_STATE", self.state()).stdin(Stdio::null());
         let started_at = Instant::now();
-        Ran::new(&program.output().expect("unshare starts"), started_at.elapsed())
+        RunOutput::new(&program.output().expect("unshare starts"), started_at.elapsed())
     }
 
     /// Runs quorate to completion, without a terminal.
-    pub(crate) fn quorate(&self, args: &[&str]) -> Ran {
+    pub(crate) fn quorate(&self, args: &[&str]) -> RunOutput {
         let started_at = Instant::now();
         let output = self.program(args).output().expect("quorate starts");
-        Ran::new(&output, started_at.elapsed())
+        RunOutput::new(&output, started_at.elapsed())
     }
 
     /// Starts `up --json` in the background.
-    pub(crate) fn going(&self) -> Going {
+    pub(crate) fn spawn_up(&self) -> UpProcess {
         let mut program = self.program(&["up", &self.file(), "--json", "--yes"]);
-        Going::new(program.stdout(Stdio::piped()).spawn().expect("quorate starts"))
+        UpProcess::new(program.stdout(Stdio::piped()).spawn().expect("quorate starts"))
     }
 
     /// Starts `up --json` as if on another computer, with its own state, user and cluster file.
-    pub(crate) fn going_from(&self, state: &Path, user: &str, file: &str) -> Going {
+    pub(crate) fn spawn_up_as(&self, state: &Path, user: &str, file: &str) -> UpProcess {
         let mut program = self.program(&["up", file, "--json", "--yes"]);
         program.env("QUORATE_STATE", state).env("USER", user).stdout(Stdio::piped());
-        Going::new(program.spawn().expect("quorate starts"))
+        UpProcess::new(program.spawn().expect("quorate starts"))
     }
 
     pub(super) fn program(&self, args: &[&str]) -> Command {
@@ -214,21 +214,21 @@ impl Lab {
     }
 
     /// Runs a script on `node`. The script may fail.
-    pub(crate) fn tries(&self, node: &str, script: &str) -> Output {
-        runs(self.ssh(node), script)
+    pub(crate) fn try_run_on(&self, node: &str, script: &str) -> Output {
+        pipe_script(self.ssh(node), script)
     }
 
     /// Runs a script on `node`, asserts that it succeeds, and returns its trimmed stdout.
-    pub(crate) fn on(&self, node: &str, script: &str) -> String {
-        let output = self.tries(node, script);
+    pub(crate) fn run_on(&self, node: &str, script: &str) -> String {
+        let output = self.try_run_on(node, script);
         assert!(output.status.success(), "{node}: {script}: {output:?}");
         String::from_utf8_lossy(&output.stdout).trim().to_owned()
     }
 
     /// Runs a script on all machines in parallel, and returns the stdout of each.
-    pub(crate) fn on_all(&self, script: &str) -> BTreeMap<&'static str, String> {
+    pub(crate) fn run_on_all(&self, script: &str) -> BTreeMap<&'static str, String> {
         thread::scope(|scope| {
-            let spawn = |node| (node, scope.spawn(move || self.on(node, script)));
+            let spawn = |node| (node, scope.spawn(move || self.run_on(node, script)));
             let threads: Vec<_> = self.nodes().into_iter().map(spawn).collect();
             threads
                 .into_iter()
@@ -238,10 +238,10 @@ impl Lab {
     }
 
     /// Runs a script on all machines in parallel, ignoring failures.
-    pub(crate) fn everywhere(&self, script: &str) {
+    pub(crate) fn try_run_on_all(&self, script: &str) {
         thread::scope(|scope| {
             for node in self.nodes() {
-                scope.spawn(move || self.tries(node, script));
+                scope.spawn(move || self.try_run_on(node, script));
             }
         });
     }
@@ -258,7 +258,7 @@ impl Lab {
     pub(crate) fn power_off(&self, node: &str) {
         let pid = self.init_pid(node);
         assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill").success());
-        until("the machine is off", || !Path::new("/proc").join(&pid).exists());
+        wait_until("the machine is off", || !Path::new("/proc").join(&pid).exists());
     }
 
     /// Runs a local program in the network namespace of `node`.
@@ -270,18 +270,18 @@ impl Lab {
     }
 
     /// Changes the IP address of `node`, and waits until sshd answers at the new one.
-    pub(crate) fn moves(&self, node: &str, from: &str, to: &str) {
+    pub(crate) fn change_address(&self, node: &str, from: &str, to: &str) {
         for (verb, address) in [("del", from), ("add", to)] {
             let address = format!("{address}/24");
             self.in_network_of(node, &["ip", "addr", verb, &address, "dev", "host0"]);
         }
-        until("it has moved", || TcpStream::connect((to, 22)).is_ok());
+        wait_until("it has moved", || TcpStream::connect((to, 22)).is_ok());
     }
 
     /// Captures each machine's files (owner, mode, content), packages and units, to detect changes.
     /// Skips the content of etcd's data while etcd is running.
-    pub(crate) fn everything(&self) -> BTreeMap<&'static str, String> {
-        self.on_all(
+    pub(crate) fn fingerprints(&self) -> BTreeMap<&'static str, String> {
+        self.run_on_all(
             "find /etc /root /var/lib/etcd* /tmp -xdev ! -type f -printf '%y %m %u:%g %p %l\\n' | sort\n\
              find /etc /root /var/lib/etcd* /tmp -xdev -type f -printf '%m %u:%g %p\\n' | sort\n\
              find /etc /root -xdev -type f -print0 | sort -z | xargs -0r sha256sum\n\
@@ -300,7 +300,7 @@ impl Lab {
     }
 }
 
-fn runs(mut ssh: Command, script: &str) -> Output {
+fn pipe_script(mut ssh: Command, script: &str) -> Output {
     let ssh = ssh.arg("sh -s").stdin(Stdio::piped());
     let mut child = ssh.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("ssh");
     // A machine that is off reads nothing.
@@ -309,7 +309,7 @@ fn runs(mut ssh: Command, script: &str) -> Output {
 }
 
 /// Polls `condition`, and panics if it is still false after a minute.
-pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) {
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_mins(1);
     while !condition() {
         assert!(Instant::now() < deadline, "{what}: not within a minute");

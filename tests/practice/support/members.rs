@@ -7,10 +7,10 @@ use std::{
 
 use tempfile::TempDir;
 
-use super::{fixture::Stage, lab::Lab, run::Ran};
+use super::{fixture::Stage, lab::Lab, run::RunOutput};
 
 /// Lets a file undo what another one has changed since.
-pub(crate) const GO_BACK: &str = "--accept-older-file";
+pub(crate) const ACCEPT_OLDER_FILE: &str = "--accept-older-file";
 
 /// A cluster file with some of the machines.
 pub(crate) struct Members {
@@ -51,7 +51,7 @@ impl Members {
     }
 
     /// Rewrites the file with these members.
-    pub(crate) fn change_to(&self, lab: &Lab, nodes: &[&str]) {
+    pub(crate) fn set_members(&self, lab: &Lab, nodes: &[&str]) {
         self.write(lab, &nodes.iter().map(|&node| node.to_owned()).collect::<Vec<_>>(), "");
     }
 
@@ -71,14 +71,14 @@ impl Members {
     }
 
     /// Replaces the extra lines in the `[etcd]` table.
-    pub(crate) fn set(&self, lines: &str) {
+    pub(crate) fn set_etcd_options(&self, lines: &str) {
         let data_dir = self.text.lines().find(|line| line.starts_with("data_dir")).expect("a line");
         let text = self.text.replace(data_dir, &format!("{data_dir}\n{lines}"));
         fs::write(&self.file, text).expect("a file");
     }
 
     /// Points the file at the certificates in `folder`.
-    pub(crate) fn certify(&self, lab: &Lab, folder: &Path) {
+    pub(crate) fn use_certificates(&self, lab: &Lab, folder: &Path) {
         let text = fs::read_to_string(&self.file).expect("the file");
         let old = |name: &str| lab.dir().join(name).display().to_string();
         let new = |name: &str| folder.join(name).display().to_string();
@@ -94,7 +94,7 @@ impl Members {
     }
 
     /// Changes a member's address in the file.
-    pub(crate) fn place(&self, lab: &Lab, node: &str, address: &str) {
+    pub(crate) fn set_address(&self, lab: &Lab, node: &str, address: &str) {
         let text = fs::read_to_string(&self.file).expect("the file");
         let text = text.replace(&format!("\"{}\"", lab.address(node)), &format!("\"{address}\""));
         fs::write(&self.file, text).expect("a file");
@@ -104,29 +104,30 @@ impl Members {
     pub(crate) fn issue(&self, lab: &Lab, options: &[&str]) -> TempDir {
         let folder = TempDir::new().expect("a directory");
         let into = folder.path().display().to_string();
-        lab.quorate(&[&["certs", "issue", &self.file, "--into", &into], options].concat()).exits(0);
+        lab.quorate(&[&["certs", "issue", &self.file, "--into", &into], options].concat())
+            .assert_exit(0);
         folder
     }
 
-    pub(crate) fn replace(&self, lab: &Lab, node: &str) -> Ran {
+    pub(crate) fn replace(&self, lab: &Lab, node: &str) -> RunOutput {
         let args = ["replace", node, &self.file, "--plain", "--yes", "--accept-new-host-keys"];
         lab.quorate(&args)
     }
 
-    pub(crate) fn up(&self, lab: &Lab, options: &[&str]) -> Ran {
+    pub(crate) fn up(&self, lab: &Lab, options: &[&str]) -> RunOutput {
         lab.quorate(&[&["up", &self.file, "--plain", "--yes"], options].concat())
     }
 
     pub(crate) fn restart(&self, lab: &Lab) {
-        lab.quorate(&["restart", &self.file, "--plain", "--yes"]).exits(0);
+        lab.quorate(&["restart", &self.file, "--plain", "--yes"]).assert_exit(0);
     }
 
     /// Stops the members, and moves their data aside.
     pub(crate) fn reset(&self, lab: &Lab) {
-        lab.quorate(&["reset", &self.file, "--plain", "--confirm", "practice"]).exits(0);
+        lab.quorate(&["reset", &self.file, "--plain", "--confirm", "practice"]).assert_exit(0);
     }
 
-    pub(crate) fn check(&self, lab: &Lab) -> Ran {
+    pub(crate) fn check(&self, lab: &Lab) -> RunOutput {
         lab.quorate(&["check", &self.file, "--plain"])
     }
 }

@@ -21,7 +21,7 @@ pub(crate) const MIRROR: &str = "mirror.practice.test";
 pub(crate) struct Proxy {
     pub(crate) address: SocketAddr,
     served: Arc<Mutex<Vec<String>>>,
-    over: Arc<AtomicBool>,
+    stopped: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -46,7 +46,7 @@ impl Proxy {
                 });
             }
         });
-        Self { address, served, over: stopped, thread: Some(thread) }
+        Self { address, served, stopped, thread: Some(thread) }
     }
 
     /// The successful requests, each as client address and file name.
@@ -57,7 +57,7 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        self.over.store(true, Ordering::SeqCst);
+        self.stopped.store(true, Ordering::SeqCst);
         drop(TcpStream::connect(self.address));
         drop(self.thread.take().map(JoinHandle::join));
     }

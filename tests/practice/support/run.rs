@@ -14,73 +14,77 @@ use std::{
 use quorate::event::{RunEvent, Stamped, Step, TaskOutcome};
 
 /// Longer than any run takes on a busy computer.
-const LIMIT: Duration = Duration::from_mins(4);
+const EVENT_TIMEOUT: Duration = Duration::from_mins(4);
 
 /// The result of a finished quorate process.
-pub(crate) struct Ran {
+pub(crate) struct RunOutput {
     /// The exit code, or 128 plus the signal number if the process was killed.
     pub(crate) code: i32,
-    pub(crate) out: String,
-    pub(crate) err: String,
-    pub(crate) took: Duration,
+    pub(crate) stdout: String,
+    pub(crate) stderr: String,
+    pub(crate) elapsed: Duration,
 }
 
-impl Ran {
+impl RunOutput {
     pub(crate) fn new(output: &Output, took: Duration) -> Self {
         let signal = || 128 + output.status.signal().unwrap_or_default();
         Self {
             code: output.status.code().unwrap_or_else(signal),
-            out: String::from_utf8_lossy(&output.stdout).into_owned(),
-            err: String::from_utf8_lossy(&output.stderr).into_owned(),
-            took,
+            stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
+            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+            elapsed: took,
         }
     }
 
     #[track_caller]
-    pub(crate) fn exits(&self, code: i32) -> &Self {
-        assert_eq!(self.code, code, "{}\n{}", self.out, self.err);
+    pub(crate) fn assert_exit(&self, code: i32) -> &Self {
+        assert_eq!(self.code, code, "{}\n{}", self.stdout, self.stderr);
         self
     }
 
     /// Asserts that `check` found nothing but a slow disk, which is normal when machines share one.
     #[track_caller]
-    pub(crate) fn is_fine(&self) {
-        let slow = self.all().contains("writes to the log takes longer than");
-        self.exits(if slow { 4 } else { 0 });
-        assert!(!self.all().contains("differs"), "{}", self.all());
+    pub(crate) fn assert_healthy(&self) {
+        let slow = self.output().contains("writes to the log takes longer than");
+        self.assert_exit(if slow { 4 } else { 0 });
+        assert!(!self.output().contains("differs"), "{}", self.output());
     }
 
     /// Asserts that stdout or stderr contains `text`.
     #[track_caller]
-    pub(crate) fn says(&self, text: &str) -> &Self {
-        assert!(self.out.contains(text) || self.err.contains(text), "{text}: {}", self.all());
+    pub(crate) fn assert_prints(&self, text: &str) -> &Self {
+        assert!(
+            self.stdout.contains(text) || self.stderr.contains(text),
+            "{text}: {}",
+            self.output()
+        );
         self
     }
 
     /// Returns stdout followed by stderr.
-    pub(crate) fn all(&self) -> String {
-        format!("{}\n{}", self.out, self.err)
+    pub(crate) fn output(&self) -> String {
+        format!("{}\n{}", self.stdout, self.stderr)
     }
 
     /// Parses the output of a run with `--json`.
     pub(crate) fn events(&self) -> Vec<RunEvent> {
-        events(&self.out)
+        events(&self.stdout)
     }
 }
 
 /// Parses a run log.
-pub(crate) fn stamped(log: &str) -> Vec<Stamped> {
+pub(crate) fn parse_log(log: &str) -> Vec<Stamped> {
     log.lines().map(|line| serde_json::from_str(line).expect("an event")).collect()
 }
 
 /// Parses a run log, and drops the timestamps.
 pub(crate) fn events(log: &str) -> Vec<RunEvent> {
-    stamped(log).into_iter().map(|stamped| stamped.event).collect()
+    parse_log(log).into_iter().map(|stamped| stamped.event).collect()
 }
 
 /// Reads the only run log in a state directory.
 #[track_caller]
-pub(crate) fn log(state: &Path) -> String {
+pub(crate) fn read_run_log(state: &Path) -> String {
     let runs = fs::read_dir(state.join("runs/practice")).expect("runs").flatten().map(|e| e.path());
     let logs: Vec<_> = runs.filter(|p| p.extension().is_some_and(|e| e == "ndjson")).collect();
     let [log] = logs.as_slice() else { panic!("one log: {logs:?}") };
@@ -88,7 +92,7 @@ pub(crate) fn log(state: &Path) -> String {
 }
 
 /// Returns each task's outcome, labeled with its node and task ID.
-pub(crate) fn tasks(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
+pub(crate) fn task_outcomes(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
     let ended = |event: &RunEvent| match event {
         RunEvent::TaskEnded { node, task, outcome, .. } => {
             Some((format!("{node} {task}"), outcome.clone()))
@@ -99,18 +103,18 @@ pub(crate) fn tasks(events: &[RunEvent]) -> Vec<(String, TaskOutcome)> {
 }
 
 /// Whether `event` is the end of the given task, on any node.
-pub(crate) fn ended(event: &RunEvent, step: Step, name: &str) -> bool {
+pub(crate) fn is_task_end(event: &RunEvent, step: Step, name: &str) -> bool {
     matches!(event, RunEvent::TaskEnded { task, .. } if task.step == step && task.name == name)
 }
 
 /// A running `up --json`. Killed when dropped.
-pub(crate) struct Going {
+pub(crate) struct UpProcess {
     child: Child,
     events: Receiver<String>,
     pub(crate) seen: Vec<RunEvent>,
 }
 
-impl Drop for Going {
+impl Drop for UpProcess {
     fn drop(&mut self) {
         // It may have ended long ago.
         let _ = self.child.kill();
@@ -118,7 +122,7 @@ impl Drop for Going {
     }
 }
 
-impl Going {
+impl UpProcess {
     pub(crate) fn new(mut child: Child) -> Self {
         let out = BufReader::new(child.stdout.take().expect("its output"));
         let (tx, events) = mpsc::channel();
@@ -128,9 +132,9 @@ impl Going {
 
     /// Reads events until one matches. Panics if the run ends first.
     #[track_caller]
-    pub(crate) fn until(&mut self, what: &str, predicate: impl Fn(&RunEvent) -> bool) {
+    pub(crate) fn wait_for_event(&mut self, what: &str, predicate: impl Fn(&RunEvent) -> bool) {
         loop {
-            let line = self.events.recv_timeout(LIMIT);
+            let line = self.events.recv_timeout(EVENT_TIMEOUT);
             let Ok(line) = line else { panic!("{what}: {line:?}, after {:?}", self.seen.last()) };
             let stamped: Stamped = serde_json::from_str(&line).expect("an event");
             let found = predicate(&stamped.event);
@@ -158,14 +162,14 @@ impl Going {
     }
 
     /// Reads the remaining events, and returns the exit code.
-    pub(crate) fn end(&mut self) -> i32 {
-        self.until("its end", |event| matches!(event, RunEvent::RunEnded { .. }));
+    pub(crate) fn wait_for_exit(&mut self) -> i32 {
+        self.wait_for_event("its end", |event| matches!(event, RunEvent::RunEnded { .. }));
         let status = self.child.wait().expect("its end");
         status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or_default())
     }
 
     /// The last 20 events, for failure messages.
-    pub(crate) fn last(&self) -> &[RunEvent] {
+    pub(crate) fn recent_events(&self) -> &[RunEvent] {
         &self.seen[self.seen.len().saturating_sub(20)..]
     }
 }

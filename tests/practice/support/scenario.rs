@@ -18,10 +18,10 @@ use tempfile::TempDir;
 use super::{
     client::Client,
     fixture::Stage,
-    lab::{Lab, until},
+    lab::{Lab, wait_until},
     members::Members,
     releases::releases,
-    run::Ran,
+    run::RunOutput,
 };
 
 pub(crate) const N1: &str = "icc-etcd-1";
@@ -63,7 +63,7 @@ impl<'a> Scenario<'a> {
     /// Sets up a release on bare machines.
     pub(crate) fn release(lab: &'a Lab, members: usize, version: &'static str) -> Self {
         let cluster = Self { version: Some(version), ..Self::file_only(lab, members) };
-        cluster.run(&["up"]).exits(0);
+        cluster.run(&["up"]).assert_exit(0);
         cluster
     }
 
@@ -87,32 +87,32 @@ impl<'a> Scenario<'a> {
         let lines = format!("{}[etcd.settings]\n{}\n", release.unwrap_or_default(), self.settings);
         let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
         self.file.write(self.lab, &nodes, &lines);
-        self.file.certify(self.lab, &self.certificates);
+        self.file.use_certificates(self.lab, &self.certificates);
         self.file.file()
     }
 
-    pub(crate) fn run(&self, args: &[&str]) -> Ran {
+    pub(crate) fn run(&self, args: &[&str]) -> RunOutput {
         self.lab.quorate(&[args, &[self.save(), "--plain", "--yes"]].concat())
     }
 
     /// The command must leave etcd's process and files alone on these nodes.
     #[track_caller]
-    pub(crate) fn run_sparing(&self, nodes: &[&str], args: &[&str]) -> Ran {
+    pub(crate) fn run_sparing(&self, nodes: &[&str], args: &[&str]) -> RunOutput {
         let before = self.fingerprints(nodes);
         let run = self.run(args);
-        assert_eq!(self.fingerprints(nodes), before, "a member was changed:\n{}", run.all());
+        assert_eq!(self.fingerprints(nodes), before, "a member was changed:\n{}", run.output());
         run
     }
 
     #[track_caller]
-    pub(crate) fn refuses(&self, args: &[&str]) -> Ran {
+    pub(crate) fn refuses(&self, args: &[&str]) -> RunOutput {
         let run = self.run_sparing(&self.nodes, args);
-        run.exits(3);
+        run.assert_exit(3);
         run
     }
 
     /// Runs `up`, and again for as long as it advises further options. Returns all runs.
-    pub(crate) fn up_as_advised(&self, options: &[&str]) -> Vec<Ran> {
+    pub(crate) fn up_as_advised(&self, options: &[&str]) -> Vec<RunOutput> {
         let mut args: Vec<_> = ["up"].iter().chain(options).map(|&word| word.to_owned()).collect();
         let mut runs = Vec::new();
         loop {
@@ -156,14 +156,14 @@ impl<'a> Scenario<'a> {
         assert_eq!(members.len(), self.nodes.len(), "{list}");
         assert!(members.iter().all(|member| member["isLearner"] != true), "{list}");
         client.await_writes();
-        client.end(self.lab, self.nodes[0]);
+        client.finish(self.lab, self.nodes[0]);
     }
 
     /// Waits for a consistent read from each, which may take an election.
     pub(crate) fn await_serving(&self, nodes: &[&str]) {
         for node in nodes {
             let read = || self.post(node, "kv/range", r#"{"key":"aw=="}"#).is_some();
-            until(&format!("{node} serves"), read);
+            wait_until(&format!("{node} serves"), read);
         }
     }
 
@@ -186,7 +186,7 @@ impl<'a> Scenario<'a> {
             status["leader"] == status["header"]["member_id"]
         };
         let mut leader = None;
-        until("there is a leader", || {
+        wait_until("there is a leader", || {
             leader = self.nodes.iter().copied().find(leads);
             leader.is_some()
         });
@@ -218,7 +218,7 @@ impl<'a> Scenario<'a> {
     pub(crate) fn on(&self, nodes: &[&str], script: &str) -> Vec<String> {
         thread::scope(|scope| {
             let threads: Vec<_> =
-                nodes.iter().map(|node| scope.spawn(|| self.lab.on(node, script))).collect();
+                nodes.iter().map(|node| scope.spawn(|| self.lab.run_on(node, script))).collect();
             threads.into_iter().map(|thread| thread.join().expect("the script")).collect()
         })
     }
@@ -246,8 +246,8 @@ impl<'a> Scenario<'a> {
 }
 
 /// The options of `up` that a run's output suggests, with their values.
-pub(crate) fn advised_options(run: &Ran) -> Vec<[String; 2]> {
-    let output = run.all();
+pub(crate) fn advised_options(run: &RunOutput) -> Vec<[String; 2]> {
+    let output = run.output();
     let words = output.split_whitespace().map(|word| word.trim_matches(['`', '.', ',', ';']));
     let words: Vec<_> = words.collect();
     let is_advice = |pair: &&[&str]| match pair[0] {

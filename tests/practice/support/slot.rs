@@ -13,7 +13,7 @@ use std::{
 use super::{
     fixture::{Fixture, Stage, nothing},
     image::{self, Content},
-    lab::{Lab, until},
+    lab::{Lab, wait_until},
     members::Members,
 };
 
@@ -78,7 +78,7 @@ impl Slot {
         }
         if matches!(fixture.stage, Stage::Cluster { .. }) {
             let members = Members::prepared(&lab);
-            until("the prepared cluster is healthy", || {
+            wait_until("the prepared cluster is healthy", || {
                 lab.quorate(&["status", members.file()]).code == 0
             });
         }
@@ -103,10 +103,10 @@ impl Slot {
             image::link(release, Content::DebianWithEtcd, lab.dir());
             lab.up();
             let file = Members::first(&lab, members);
-            file.up(&lab, &[]).exits(0);
+            file.up(&lab, &[]).assert_exit(0);
             fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
         }
-        lab.practice(&["stop"]).exits(0);
+        lab.practice(&["stop"]).assert_exit(0);
         copy(lab.dir(), &snapshot);
         snapshot
     }

@@ -16,22 +16,22 @@ use quorate::{
 use tempfile::TempDir;
 
 use crate::{
-    practice::support::{lab::Lab, run::log},
+    practice::support::{lab::Lab, run::read_run_log},
     support::session::{Session, TIMEOUT},
 };
 
 /// The timeout factor for a whole step on a busy computer.
-pub(super) const STEP: u32 = 12;
+pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
 const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
-pub(super) fn screen(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
+pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
     let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
     let state = state.display().to_string();
     let args = ["up", &lab.file()];
     let mut session = Session::start_with_env(program, &args, size, &[("QUORATE_STATE", &state)]);
-    session.wait_longer("Enter guided", STEP);
+    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_for("▸ Next: Certificates");
     session.press("\r");
@@ -39,18 +39,18 @@ pub(super) fn screen(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
 }
 
 /// Runs the current step on the remaining nodes, and opens the lesson of step `next`.
-pub(super) fn by_enter(session: &mut Session, next: &str) {
-    session.wait_longer("▸ Run it on ", STEP);
+pub(super) fn run_step(session: &mut Session, next: &str) {
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer(&format!("▸ Next: {next}"), STEP);
+    session.wait_longer(&format!("▸ Next: {next}"), STEP_TIMEOUT_FACTOR);
     session.press("\r");
 }
 
 /// Runs the last step, checks the result, and quits.
-pub(super) fn to_the_table(mut session: Session) {
-    session.wait_longer("▸ Run it on ", STEP);
+pub(super) fn finish_run(mut session: Session) {
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer("Your cluster is up.", STEP);
+    session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
     assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
     session.press("q");
     let (code, screen) = session.wait_for_exit();
@@ -60,15 +60,15 @@ pub(super) fn to_the_table(mut session: Session) {
 }
 
 /// Opens the shell pane from the guided page.
-pub(super) fn type_it_myself(session: &mut Session) {
-    session.wait_longer("Do it by hand on ", STEP);
+pub(super) fn open_shell(session: &mut Session) {
+    session.wait_longer("Do it by hand on ", STEP_TIMEOUT_FACTOR);
     session.choose(DOWN, "Enter open a shell");
     session.press("\r");
-    session.wait_longer("root@icc-etcd-1:~#", STEP);
+    session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
 }
 
 /// Waits until the shell reads input again. Earlier type-ahead may be discarded.
-pub(super) fn at_the_prompt(session: &mut Session) {
+pub(super) fn wait_for_prompt(session: &mut Session) {
     let deadline = Instant::now() + TIMEOUT;
     while !session.text().contains("at-prompt") {
         assert!(Instant::now() < deadline, "no prompt on\n{}", session.text());
@@ -81,25 +81,25 @@ pub(super) fn at_the_prompt(session: &mut Session) {
     }
 }
 
-pub(super) fn back_to_the_lesson(session: &mut Session) {
+pub(super) fn leave_shell(session: &mut Session) {
     session.press(F2);
     session.wait_for("Enter continue");
     session.press("\r");
 }
 
 /// Joins the hint commands of the named tasks into one line.
-pub(super) fn lines(lab: &Lab, step: Step, names: &[&str]) -> String {
+pub(super) fn hint_commands(lab: &Lab, step: Step, names: &[&str]) -> String {
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
     let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
     let vault = Vault::open(&cluster, &std::sync::Arc::default()).expect("its certificates");
     let member = cluster.members.first().expect("a member");
-    let files = vault.material(&member.name).expect("its own");
+    let files = vault.files_for(&member.name).expect("its own");
     // As on a fresh disk: apt has no lists yet.
-    let facts = &Facts { has_lists: false, ..Facts::assumed(lab.release()) };
+    let facts = &Facts { has_apt_lists: false, ..Facts::assumed(lab.release()) };
     let all = tasks(step, &NodeContext { cluster: &cluster, member, files, facts });
     let line = |name: &&str| {
         let task = all.iter().find(|task| task.id.name == *name).expect("a task of that name");
-        checklist_item(&task.plan()).and_then(|tick| tick.line).expect("a line")
+        checklist_item(&task.plan()).and_then(|tick| tick.command).expect("a line")
     };
     names.iter().map(line).collect::<Vec<_>>().join("; ")
 }
@@ -107,7 +107,7 @@ pub(super) fn lines(lab: &Lab, step: Step, names: &[&str]) -> String {
 /// Returns the planned content of `path`, as `x` shows it.
 fn file(lab: &Lab, path: &str) -> String {
     let run = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
-    let text = run.exits(0).out.clone();
+    let text = run.assert_exit(0).stdout.clone();
     let name = Path::new(path).file_name().expect("a name").to_string_lossy().into_owned();
     let offset = text.find(&format!(".{name}.new")).expect("the file is written");
     let doc =
@@ -122,58 +122,58 @@ fn paste(session: &mut Session, path: &str, content: &str) {
 
 pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
-    let mut session = screen(lab, state.path(), (80, 24));
-    type_it_myself(&mut session);
-    session.wait_longer("✗ key copied, private", STEP);
-    helped_and_taken_back(&mut session);
+    let mut session = start_guided(lab, state.path(), (80, 24));
+    open_shell(&mut session);
+    session.wait_longer("✗ key copied, private", STEP_TIMEOUT_FACTOR);
+    use_hints_and_undo(&mut session);
     // Input at a password prompt must not be logged.
     session.press("stty -echo; echo go''on; read secret; stty echo\r");
     session.wait_for("goon");
     session.press("hunter2-is-typed\r");
-    at_the_prompt(&mut session);
-    let certificates = |names: &[&str]| lines(lab, Step::Certificates, names) + "\r";
+    wait_for_prompt(&mut session);
+    let certificates = |names: &[&str]| hint_commands(lab, Step::Certificates, names) + "\r";
     session.press(&certificates(&["directory", "ca", "certificate"]));
-    session.wait_longer("✓ kubernetes.pem copied", STEP);
+    session.wait_longer("✓ kubernetes.pem copied", STEP_TIMEOUT_FACTOR);
     session.press(&certificates(&["key"]));
-    session.wait_longer("All done.", STEP);
-    back_to_the_lesson(&mut session);
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
     session.wait_for("✓ by you");
     assert!(session.text().contains("as you did on icc-etcd-1"), "{}", session.text());
-    by_enter(&mut session, "Install");
+    run_step(&mut session, "Install");
 
-    let install = |names: &[&str]| format!("clear; {}\r", lines(lab, Step::Install, names));
-    type_it_myself(&mut session);
-    session.wait_longer("✗ etcd is installed", STEP);
+    let install = |names: &[&str]| format!("clear; {}\r", hint_commands(lab, Step::Install, names));
+    open_shell(&mut session);
+    session.wait_longer("✗ etcd is installed", STEP_TIMEOUT_FACTOR);
     session.press(&install(&["lists", "hold-back"]));
-    session.wait_longer("✓ apt has package lists", STEP);
+    session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
     session.press(&install(&["packages"]));
-    session.wait_longer("✓ etcd is installed", STEP);
+    session.wait_longer("✓ etcd is installed", STEP_TIMEOUT_FACTOR);
     session.press(&install(&["release"]));
-    session.wait_longer("All done.", STEP);
-    back_to_the_lesson(&mut session);
-    by_enter(&mut session, "Configure");
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    run_step(&mut session, "Configure");
 
-    type_it_myself(&mut session);
-    session.wait_longer("✗ settings as planned", STEP);
-    configured(lab, &mut session);
-    back_to_the_lesson(&mut session);
-    by_enter(&mut session, "Start");
+    open_shell(&mut session);
+    session.wait_longer("✗ settings as planned", STEP_TIMEOUT_FACTOR);
+    configure_by_hand(lab, &mut session);
+    leave_shell(&mut session);
+    run_step(&mut session, "Start");
 
-    type_it_myself(&mut session);
-    session.wait_longer("· has a leader", STEP);
-    session.press(&(lines(lab, Step::Start, &["loaded", "enabled", "ready"]) + "\r"));
-    session.wait_longer("Not stuck: waiting for the others", STEP);
+    open_shell(&mut session);
+    session.wait_longer("· has a leader", STEP_TIMEOUT_FACTOR);
+    session.press(&(hint_commands(lab, Step::Start, &["loaded", "enabled", "ready"]) + "\r"));
+    session.wait_longer("Not stuck: waiting for the others", STEP_TIMEOUT_FACTOR);
     session.press(F2);
-    session.wait_longer("Enter start the other four", STEP);
+    session.wait_longer("Enter start the other four", STEP_TIMEOUT_FACTOR);
     session.press("\r");
-    session.wait_longer("All done.", STEP);
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
     session.wait_for("Enter continue");
     session.press("\r");
-    session.wait_longer("▸ Next: Verify", STEP);
+    session.wait_longer("▸ Next: Verify", STEP_TIMEOUT_FACTOR);
     assert!(session.text().contains("✓ by you"), "{}", session.text());
     session.press("\r");
-    to_the_table(session);
-    let log = log(state.path());
+    finish_run(session);
+    let log = read_run_log(state.path());
     let node = "icc-etcd-1";
     for step in ["certificates", "install", "configure", "start"] {
         let by = |line: &&str| {
@@ -193,7 +193,7 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
 }
 
 /// Uses each of the three hint levels once, undoes the step, and inspects the checks.
-fn helped_and_taken_back(session: &mut Session) {
+fn use_hints_and_undo(session: &mut Session) {
     session.press(F2);
     for (offered, expected) in [
         ("h hint", "Hint: mkdir creates a directory"),
@@ -202,7 +202,7 @@ fn helped_and_taken_back(session: &mut Session) {
     ] {
         session.wait_for(offered);
         session.press("h");
-        session.wait_longer(expected, STEP);
+        session.wait_longer(expected, STEP_TIMEOUT_FACTOR);
     }
     session.wait_for("All done.");
     session.press("v");
@@ -214,7 +214,7 @@ fn helped_and_taken_back(session: &mut Session) {
     session.press(&format!("{DOWN}\r"));
     // During the undo, the key's row already shows this message, left over from the first check.
     // The checklist is then empty until the next check, and `v` is ignored. So wait for that check.
-    session.wait_until("the first check after the undo", STEP, |screen| {
+    session.wait_until("the first check after the undo", STEP_TIMEOUT_FACTOR, |screen| {
         screen.contains("kubernetes-key.pem does not exist")
             && screen.contains("done on icc-etcd-1. Checked every 2 s.")
     });
@@ -224,18 +224,19 @@ fn helped_and_taken_back(session: &mut Session) {
     session.press("\x1b");
     session.wait_for("h hint");
     session.press(F2);
-    at_the_prompt(session);
+    wait_for_prompt(session);
 }
 
 /// Does the Configure step by hand, pasting the two files as `x` shows them.
-pub(super) fn configured(lab: &Lab, session: &mut Session) {
-    session.press(&format!("clear; {}\r", lines(lab, Step::Configure, &["key", "data-dir"])));
-    session.wait_longer("2 of 4 done", STEP);
+pub(super) fn configure_by_hand(lab: &Lab, session: &mut Session) {
+    session
+        .press(&format!("clear; {}\r", hint_commands(lab, Step::Configure, &["key", "data-dir"])));
+    session.wait_longer("2 of 4 done", STEP_TIMEOUT_FACTOR);
     for path in ["/etc/profile.d/etcdctl.sh", "/etc/default/etcd"] {
         let content = file(lab, path);
         paste(session, path, &content);
     }
-    session.wait_longer("All done.", STEP);
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
 }
 
 /// Returns the index of the first row that contains `text`.
@@ -248,13 +249,13 @@ fn row(session: &Session, text: &str) -> usize {
 pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let line = "mkdir -p /etc/etcd; cp *.pem /etc/etcd/";
-    let mut session = screen(lab, state.path(), (60, 16));
-    type_it_myself(&mut session);
-    session.wait_longer("✗ /etc/etcd exists", STEP);
+    let mut session = start_guided(lab, state.path(), (60, 16));
+    open_shell(&mut session);
+    session.wait_longer("✗ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
     assert!(row(&session, line) < row(&session, "root@icc-etcd-1:~#"));
     session.press(&format!("{line}\r"));
-    session.wait_longer("All done.", STEP);
-    back_to_the_lesson(&mut session);
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
     session.wait_for("✓ by you");
 
     // Plain mode: first on a node that still needs the step, then on one that has finished it.
@@ -265,7 +266,7 @@ pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab:
     ] {
         let args = ["shell", node, &lab.file(), "--plain"];
         let mut shell = Session::start(program, &args, (80, 24));
-        shell.wait_longer(&format!("root@{node}:~#"), STEP);
+        shell.wait_longer(&format!("root@{node}:~#"), STEP_TIMEOUT_FACTOR);
         assert!(row(&shell, title) < row(&shell, tick));
         assert!(row(&shell, tick) < row(&shell, &format!("root@{node}:~#")));
         shell.press("exit\r");

@@ -2,21 +2,21 @@
 
 use std::{path::Path, time::Duration};
 
-use quorate::export::film::{RenderOptions, still};
+use quorate::export::film::{RenderOptions, render_still};
 use tempfile::TempDir;
 
 use crate::{
     practice::support::{
         lab::Lab,
-        run::{log, stamped},
+        run::{parse_log, read_run_log},
     },
     support::session::Session,
 };
 
 /// The timeout factor for a whole run on a busy computer.
-const RUN: u32 = 12;
+const RUN_TIMEOUT_FACTOR: u32 = 12;
 /// The screen counts as settled after this much silence.
-const SETTLED: Duration = Duration::from_secs(1);
+const SETTLE_TIME: Duration = Duration::from_secs(1);
 /// From this row on the page is as wide as the window.
 const BODY: usize = 21;
 
@@ -30,7 +30,7 @@ fn width(row: usize, columns: usize) -> usize {
 /// hints, which differ in a replay.
 fn page(session: &mut Session, (columns, rows): (usize, usize)) -> Vec<Vec<String>> {
     // Nothing is animated at this point, so silence means that the frame is complete.
-    while session.read(SETTLED) {}
+    while session.read(SETTLE_TIME) {}
     let cell = |cell: &avt::Cell| format!("{:?} {:?}", cell.char(), cell.pen());
     let row = |(row, line): (usize, &avt::Line)| {
         line.cells().iter().take(width(row, columns)).map(cell).collect()
@@ -49,10 +49,13 @@ fn text(session: &Session, columns: usize) -> Vec<String> {
 }
 
 /// Returns the page and key hints of the last exported frame of the only log in `state`.
-fn filmed(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
-    let events = stamped(&log(state));
-    let picture =
-        still(&events, u64::MAX, &RenderOptions { columns, rows, ..RenderOptions::default() });
+fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
+    let events = parse_log(&read_run_log(state));
+    let picture = render_still(
+        &events,
+        u64::MAX,
+        &RenderOptions { columns, rows, ..RenderOptions::default() },
+    );
     let columns = usize::from(columns);
     let rows = picture.content.chunks(columns).enumerate().skip(1);
     let row = |(row, cells): (usize, &[ratatui::buffer::Cell])| {
@@ -79,16 +82,16 @@ pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
         let cells = (usize::from(columns), usize::from(rows));
         let state = TempDir::new().expect("a folder");
         let mut life = open(&["up", &lab.file()], state.path(), size);
-        life.wait_longer("▸ Guided", RUN);
+        life.wait_longer("▸ Guided", RUN_TIMEOUT_FACTOR);
         life.press("\x1b[D");
         life.wait_for("Enter run all");
         life.press("\r");
-        life.wait_longer("Your cluster is up.", RUN);
+        life.wait_longer("Your cluster is up.", RUN_TIMEOUT_FACTOR);
         life.wait_for("Enter ");
         let (lived, seen) = (page(&mut life, cells), text(&life, cells.0));
         life.press("q");
         assert_eq!(life.wait_for_exit().0, 0);
-        assert_eq!(filmed(state.path(), size), seen);
+        assert_eq!(exported_text(state.path(), size), seen);
 
         let mut replay = open(&["replay", "last"], state.path(), size);
         replay.wait_for("Space pause");

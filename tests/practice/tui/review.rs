@@ -50,7 +50,7 @@ fn wizard(home: &Path) -> Session {
 }
 
 /// Selects Continue, and waits for the text `page`.
-fn on_to(session: &mut Session, page: &str) {
+fn continue_to(session: &mut Session, page: &str) {
     // The selection stops at the last item.
     for _ in 0..8 {
         session.press(DOWN);
@@ -61,13 +61,13 @@ fn on_to(session: &mut Session, page: &str) {
 }
 
 /// The proposed token has the cluster's new name and the year; what was typed comes after it.
-fn own_token(screen: &str) -> bool {
+fn shows_custom_token(screen: &str) -> bool {
     let mut words = screen.split_whitespace();
     words.any(|word| word.starts_with("icc-etcdx-2") && word.ends_with("-mine"))
 }
 
 pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) {
-    let (home, before) = (home(lab), lab.everything());
+    let (home, before) = (home(lab), lab.fingerprints());
     let mut session = wizard(home.path());
     session.wait_for("Enter practice");
     session.press(DOWN);
@@ -81,13 +81,13 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
         screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12")).count() == NODES.len()
     });
     // Enter values that differ from the defaults.
-    on_to(&mut session, "Without a folder, quorate creates");
-    on_to(&mut session, "Data directory");
+    continue_to(&mut session, "Without a folder, quorate creates");
+    continue_to(&mut session, "Data directory");
     session.press("\rx\r");
     session.wait_for("./icc-etcdx");
     session.press(&format!("{DOWN}{DOWN}\r-mine\r"));
-    session.wait_until("a token of one's own", 1, own_token);
-    on_to(&mut session, "▸ Save the plan");
+    session.wait_until("a token of one's own", 1, shows_custom_token);
+    continue_to(&mut session, "▸ Save the plan");
     assert!(session.text().contains("LIVE · no changes yet"), "{}", session.text());
 
     // Running needs a confirmation. Canceling it moves the selection away again.
@@ -107,7 +107,7 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     session.wait_for("▸ Back");
     session.press("\r");
     session.wait_for("Saved in         ./icc-etcdx");
-    assert!(own_token(&session.text()), "{}", session.text());
+    assert!(shows_custom_token(&session.text()), "{}", session.text());
     session.press("\x1b");
     session.wait_for("Without a folder, quorate creates");
     session.press("\x1b");
@@ -115,10 +115,10 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
         session.wait_for(&format!("{node}   {}", lab.address(node)));
     }
     for page in ["Without a folder, quorate creates", "Data directory", "▸ Save the plan"] {
-        on_to(&mut session, page);
+        continue_to(&mut session, page);
     }
     session.press("q");
     session.wait_for_exit();
     session.assert_terminal_restored();
-    assert_eq!(lab.everything(), before);
+    assert_eq!(lab.fingerprints(), before);
 }

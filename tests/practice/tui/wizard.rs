@@ -43,9 +43,9 @@ pub(crate) fn enter_alone_leads_from_nothing_to_the_member_table(lab: &Lab) {
     // From here, the members cannot be reached any more: their answers to this computer are dropped.
     let here = lab.subnet().replace(".0", ".1");
     for node in NODES {
-        lab.on(node, &format!("ip rule add to {here} ipproto 6 sport 2379 blackhole\n"));
+        lab.run_on(node, &format!("ip rule add to {here} ipproto 6 sport 2379 blackhole\n"));
     }
-    lab.practice(&["new", "icc-etcd-4", "--yes"]).exits(0);
+    lab.practice(&["new", "icc-etcd-4", "--yes"]).assert_exit(0);
     session.wait_longer("icc-etcd-4 is down. Writes still work", 3);
     session.wait_for("▸ Repair");
     session.press("\r");

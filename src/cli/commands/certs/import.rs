@@ -10,12 +10,14 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-pub(crate) use self::read::{Folder, for_requests, read, requested, unread};
-use super::table::rows;
+pub(crate) use self::read::{
+    FolderScan, describe_read_error, next_request_dir, read, read_request_keys,
+};
+use super::table::print_checks;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::{refused, wrong},
+        error::{refusal_error, usage_error},
         support::find::{LoadedCluster, find},
     },
     cluster::{Cluster, Secret},
@@ -25,12 +27,12 @@ use crate::{
         request::request_for,
         sort::{Column, File, Sorted},
     },
-    plain::{ask::OnTerminal, lines::Paint},
+    plain::{ask::TerminalPrompter, lines::Paint},
     ssh::prompt::{Prompt, Prompter, Reply},
 };
 
 /// After this many wrong passphrases, a file is skipped.
-const TRIES: usize = 3;
+const MAX_PASSPHRASE_ATTEMPTS: usize = 3;
 
 pub(crate) fn sort(
     global: &GlobalArgs,
@@ -39,13 +41,13 @@ pub(crate) fn sort(
     into: Option<&Path>,
 ) -> Result<Exit> {
     let loaded = find(target)?;
-    let scan = read(folder).map_err(wrong)?;
-    let mut sorted = opened(&scan.files, folder, &OnTerminal, &mut Vec::new());
-    let request_keys = sorted.take_keys(&requested(beside(&loaded)));
+    let scan = read(folder).map_err(usage_error)?;
+    let mut sorted = unlock_and_sort(&scan.files, folder, &TerminalPrompter, &mut Vec::new());
+    let request_keys = sorted.take_keys(&read_request_keys(cluster_dir(&loaded)));
     let assignment = sorted.serve(&needs(&loaded.cluster));
     let now = jiff::Timestamp::now().as_second();
     let columns = sorted.judge(&assignment, |_| now);
-    let paint = Paint(global.manner().colour);
+    let paint = Paint(global.output_options().color);
     let mut out = io::stdout();
     let counts = sorted.counts();
     writeln!(
@@ -63,18 +65,18 @@ pub(crate) fn sort(
                 out,
                 "{}\n  {} no certificate for this member",
                 column.member,
-                paint.bad("✗")
+                paint.red("✗")
             )?;
         } else {
             writeln!(out, "{}  ({})", column.member, column.facts.files.join(", "))?;
-            rows(&mut out, paint, &column.rows)?;
+            print_checks(&mut out, paint, &column.rows)?;
         }
     }
     for file in request_keys {
         writeln!(out, "key found with its request: {file}")?;
     }
-    for (file, message) in troubles(&sorted, scan.left_out) {
-        writeln!(out, "{} {file} {message}", paint.look("!"))?;
+    for (file, message) in collect_problems(&sorted, scan.skipped) {
+        writeln!(out, "{} {file} {message}", paint.yellow("!"))?;
     }
     if !columns.iter().all(Column::serves) {
         writeln!(
@@ -99,7 +101,7 @@ pub(crate) fn request(target: &Target, into: Option<&Path>) -> Result<Exit> {
     let loaded = find(target)?;
     let into = match into {
         Some(folder) => folder.to_owned(),
-        None => for_requests(beside(&loaded)).map_err(wrong)?,
+        None => next_request_dir(cluster_dir(&loaded)).map_err(usage_error)?,
     };
     let members: Vec<_> = loaded.cluster.members.iter().collect();
     let set = request_for(loaded.cluster.name.as_str(), &members, &[])
@@ -108,13 +110,13 @@ pub(crate) fn request(target: &Target, into: Option<&Path>) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-fn beside(loaded: &LoadedCluster) -> &Path {
+fn cluster_dir(loaded: &LoadedCluster) -> &Path {
     loaded.file.parent().unwrap_or(Path::new("."))
 }
 
 fn write(set: &Set, into: &Path) -> Result<()> {
     fs::create_dir_all(into).wrap_err_with(|| format!("failed to create {}", into.display()))?;
-    let written = set.write_set(into).map_err(|error| refused(error.to_string()))?;
+    let written = set.write_set(into).map_err(|error| refusal_error(error.to_string()))?;
     gitignore::name_keys(into, set.keys()).wrap_err("failed to write .gitignore")?;
     for path in written {
         writeln!(io::stdout(), "{}", path.display())?;
@@ -128,18 +130,21 @@ fn needs(cluster: &Cluster) -> Vec<Need> {
 }
 
 /// Returns all problems as (file, message) pairs, with repeated messages collapsed.
-pub(crate) fn troubles(sorted: &Sorted, skipped: Vec<(String, String)>) -> Vec<(String, String)> {
+pub(crate) fn collect_problems(
+    sorted: &Sorted,
+    skipped: Vec<(String, String)>,
+) -> Vec<(String, String)> {
     let mut problems = sorted.troubles.clone();
     let reason = "was skipped: it needs a passphrase";
     problems.extend(sorted.locked.iter().map(|file| (file.clone(), reason.to_owned())));
     problems.extend(skipped);
-    read::grouped(&problems)
+    read::collapse_repeats(&problems)
 }
 
 /// Classifies the files, and prompts for the passphrase of each encrypted one.
 ///
 /// Tries `passphrases` first, and appends each new one that works.
-pub(crate) fn opened(
+pub(crate) fn unlock_and_sort(
     files: &[File],
     folder: &Path,
     prompter: &dyn Prompter,
@@ -148,8 +153,8 @@ pub(crate) fn opened(
     let mut sorted = Sorted::of(files, passphrases);
     let mut attempted = Vec::new();
     while let Some(file) = sorted.locked.iter().find(|f| !attempted.contains(*f)).cloned() {
-        for attempt in 0..TRIES {
-            let prompt = Prompt::Passphrase { file: folder.join(&file), again: attempt > 0 };
+        for attempt in 0..MAX_PASSPHRASE_ATTEMPTS {
+            let prompt = Prompt::Passphrase { file: folder.join(&file), is_retry: attempt > 0 };
             let Some(Reply::Secret(passphrase)) = prompter.ask(&prompt) else { return sorted };
             passphrases.push(passphrase);
             sorted = Sorted::of(files, passphrases);

@@ -8,12 +8,16 @@ use crate::{
 };
 
 /// Prints one member's checks, with an explanation and remedy for each problem.
-pub(super) fn rows(out: &mut dyn Write, paint: Paint, rows: &[Requirement]) -> io::Result<()> {
+pub(super) fn print_checks(
+    out: &mut dyn Write,
+    paint: Paint,
+    rows: &[Requirement],
+) -> io::Result<()> {
     for row in rows {
         let sign = match row.verdict {
-            Verdict::Ok => paint.good("✓"),
-            Verdict::Look => paint.look("!"),
-            Verdict::Wrong => paint.bad("✗"),
+            Verdict::Ok => paint.green("✓"),
+            Verdict::Look => paint.yellow("!"),
+            Verdict::Wrong => paint.red("✗"),
         };
         writeln!(out, "  {sign} {:30} {}", row.check.title(), row.brief)?;
         if row.verdict != Verdict::Ok {

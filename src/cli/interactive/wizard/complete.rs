@@ -3,25 +3,25 @@
 use std::fs;
 
 use crate::{
-    cli::commands::certs::import::unread, sanitize, screen::input::form::Completion,
-    ssh::ssh_config::in_home,
+    cli::commands::certs::import::describe_read_error, sanitize, screen::input::form::Completion,
+    ssh::ssh_config::expand_tilde,
 };
 
 /// The width of the message line on an 80-column screen, in characters.
-const ROOM: usize = 76;
+const MAX_MESSAGE_LEN: usize = 76;
 
 /// Completes a partial path. Hidden folders match only after a leading dot.
 pub(super) fn complete(input: &str) -> Completion {
     let text = input.trim_start();
     let (folder, prefix) = text.rfind('/').map_or(("", text), |slash| text.split_at(slash + 1));
     if matches!(prefix, "~" | "..") && (folder.is_empty() || prefix == "..") {
-        return Completion { more: "/".to_owned(), says: None };
+        return Completion { suffix: "/".to_owned(), message: None };
     }
-    let dir = if folder.is_empty() { ".".into() } else { in_home(folder) };
-    let message = |message| Completion { says: Some(message), ..Completion::default() };
+    let dir = if folder.is_empty() { ".".into() } else { expand_tilde(folder) };
+    let message = |message| Completion { message: Some(message), ..Completion::default() };
     let entries = match fs::read_dir(&dir) {
         Ok(entries) => entries.flatten(),
-        Err(error) => return message(unread(&dir, &error)),
+        Err(error) => return message(describe_read_error(&dir, &error)),
     };
     let mut folders = Vec::new();
     let mut files = 0;
@@ -40,17 +40,18 @@ pub(super) fn complete(input: &str) -> Completion {
     folders.sort();
     let rest = |name: &str| name.get(prefix.len()..).unwrap_or_default().to_owned();
     match folders.as_slice() {
-        [] => message(none(text, files)),
-        [only] => Completion { more: format!("{}/", rest(only)), says: None },
+        [] => message(no_match_message(text, files)),
+        [only] => Completion { suffix: format!("{}/", rest(only)), message: None },
         [first, more @ ..] => {
-            let shared = more.iter().fold(first.as_str(), |shared, name| common(shared, name));
-            Completion { more: rest(shared), says: Some(listed(&folders)) }
+            let shared =
+                more.iter().fold(first.as_str(), |shared, name| common_prefix(shared, name));
+            Completion { suffix: rest(shared), message: Some(format_matches(&folders)) }
         }
     }
 }
 
 /// Explains that no folder matches, and how many files do.
-fn none(text: &str, files: usize) -> String {
+fn no_match_message(text: &str, files: usize) -> String {
     let location = match text {
         "" => "this folder",
         text if text.ends_with('/') => text,
@@ -69,13 +70,13 @@ fn none(text: &str, files: usize) -> String {
     }
 }
 
-fn common<'a>(one: &'a str, other: &str) -> &'a str {
+fn common_prefix<'a>(one: &'a str, other: &str) -> &'a str {
     let matching = one.chars().zip(other.chars()).take_while(|(a, b)| a == b);
     one.get(..matching.map(|(a, _)| a.len_utf8()).sum()).unwrap_or_default()
 }
 
 /// Lists as many names as fit on one line, and counts the rest.
-fn listed(names: &[String]) -> String {
+fn format_matches(names: &[String]) -> String {
     let suffix = |remaining: usize| match remaining {
         0 => ".".to_owned(),
         n => format!(" and {n} more."),
@@ -84,7 +85,7 @@ fn listed(names: &[String]) -> String {
     for (index, name) in names.iter().enumerate() {
         let remaining = names.len() - index;
         let next = if index == 0 { name.clone() } else { format!(", {name}") };
-        let available = ROOM.saturating_sub(suffix(remaining - 1).len());
+        let available = MAX_MESSAGE_LEN.saturating_sub(suffix(remaining - 1).len());
         if index > 0 && message.chars().count() + next.chars().count() > available {
             return message + &suffix(remaining);
         }
@@ -129,18 +130,19 @@ mod tests {
             ("/nobody/", "", Some(missing.as_str())),
             ("/", "", Some("icc-certs, icc-lab, linked, Ürümqi, ünder.")),
         ] {
-            let expected = Completion { more: more.to_owned(), says: message.map(str::to_owned) };
+            let expected =
+                Completion { suffix: more.to_owned(), message: message.map(str::to_owned) };
             assert_eq!(complete(&format!("{base}{typed}")), expected, "{typed}");
         }
-        assert_eq!(complete("~").more, "/");
+        assert_eq!(complete("~").suffix, "/");
     }
 
     #[test]
     fn the_list_of_matches_fits_on_one_line() {
         let names: Vec<_> = (0..500).map(|n| format!("folder-{n:03}")).collect();
-        let message = listed(&names);
+        let message = format_matches(&names);
         assert!(message.ends_with("folder-004 and 495 more."), "{message}");
-        assert!(message.len() <= ROOM, "{message}");
-        assert_eq!(listed(&names[..2]), "folder-000, folder-001.");
+        assert!(message.len() <= MAX_MESSAGE_LEN, "{message}");
+        assert_eq!(format_matches(&names[..2]), "folder-000, folder-001.");
     }
 }

@@ -14,59 +14,59 @@ use super::complete;
 use crate::{
     atomic_file,
     cli::{
-        commands::certs::import::{self, Folder},
-        support::{artifacts::move_aside, find::FILE, machines::releases},
+        commands::certs::import::{self, FolderScan},
+        support::{artifacts::move_aside, find::CLUSTER_FILE, machines::resolve_source},
     },
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
     screen::{
         answers::{
-            certificates::{FolderContents, Source, Wanted},
-            etcd::{Made, NotSaved},
+            certificates::{FolderContents, FolderRequest, Source},
+            etcd::{Answers, SaveError},
         },
         input::form::Completion,
-        widgets::text::capital,
+        widgets::text::capitalize,
     },
-    ssh::ssh_config::in_home,
+    ssh::ssh_config::expand_tilde,
     tui::{Files, ScreenPrompter},
 };
 
 /// The validity of certificates that the wizard issues.
-const DAYS: u32 = 365;
+const VALIDITY_DAYS: u32 = 365;
 
 /// Implements [`Files`] on the local file system.
 pub(super) struct LocalFiles {
     prompter: ScreenPrompter,
     /// The certificates from the last scanned folder. Keys stay in memory until the user saves.
-    found: Mutex<Option<Set>>,
+    imported: Mutex<Option<Set>>,
     /// Cached, so that each passphrase is asked for only once.
     passphrases: Mutex<Vec<Secret>>,
     /// Incremented for each scan, so that stale results can be discarded.
-    asked: AtomicU64,
+    generation: AtomicU64,
 }
 
 impl LocalFiles {
     pub(super) fn new(prompter: ScreenPrompter) -> Self {
         Self {
             prompter,
-            found: Mutex::default(),
+            imported: Mutex::default(),
             passphrases: Mutex::default(),
-            asked: AtomicU64::new(0),
+            generation: AtomicU64::new(0),
         }
     }
 }
 
 impl Files for LocalFiles {
-    fn sort(&self, wanted: &Wanted) -> Option<Result<FolderContents, String>> {
-        let generation = self.asked.fetch_add(1, SeqCst) + 1;
-        let scan = import::read(&in_home(&wanted.folder));
+    fn sort(&self, wanted: &FolderRequest) -> Option<Result<FolderContents, String>> {
+        let generation = self.generation.fetch_add(1, SeqCst) + 1;
+        let scan = import::read(&expand_tilde(&wanted.folder));
         // The read may have blocked for minutes, while the user chose another folder.
-        let is_current = || self.asked.load(SeqCst) == generation;
+        let is_current = || self.generation.load(SeqCst) == generation;
         if !is_current() {
             return None;
         }
-        let sorted = scan.and_then(|scan| self.sorted(wanted, scan));
-        let mut imported = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        let sorted = scan.and_then(|scan| self.classify(wanted, scan));
+        let mut imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
         is_current().then(|| {
             sorted.map(|(contents, set)| {
                 *imported = Some(set);
@@ -84,7 +84,8 @@ impl Files for LocalFiles {
     ) -> Result<PathBuf, String> {
         let describe =
             |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
-        let into = import::for_requests(&in_home(cluster_dir)).map_err(|error| describe(&error))?;
+        let into = import::next_request_dir(&expand_tilde(cluster_dir))
+            .map_err(|error| describe(&error))?;
         let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
         let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
         let set = request_for(cluster.name.as_str(), &members, problems);
@@ -99,24 +100,29 @@ impl Files for LocalFiles {
         complete::complete(input)
     }
 
-    fn save(&self, answers: &Made, replace_existing: bool) -> Result<PathBuf, NotSaved> {
-        let imported = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+    fn save(&self, answers: &Answers, replace_existing: bool) -> Result<PathBuf, SaveError> {
+        let imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
         save(answers, imported.as_ref(), replace_existing)
     }
 }
 
 impl LocalFiles {
-    fn sorted(&self, wanted: &Wanted, scan: Folder) -> Result<(FolderContents, Set), String> {
-        let folder = in_home(&wanted.folder);
+    fn classify(
+        &self,
+        wanted: &FolderRequest,
+        scan: FolderScan,
+    ) -> Result<(FolderContents, Set), String> {
+        let folder = expand_tilde(&wanted.folder);
         let mut passphrases = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut sorted = import::opened(&scan.files, &folder, &self.prompter, &mut passphrases);
+        let mut sorted =
+            import::unlock_and_sort(&scan.files, &folder, &self.prompter, &mut passphrases);
         drop(passphrases);
         // A certificate issued from a signing request has its key in the requests folder.
-        let cluster_dir = in_home(&wanted.beside);
-        let request_keys = sorted.take_keys(&import::requested(&cluster_dir));
+        let cluster_dir = expand_tilde(&wanted.cluster_dir);
+        let request_keys = sorted.take_keys(&import::read_request_keys(&cluster_dir));
         let cluster_dir = path::absolute(&cluster_dir).unwrap_or(cluster_dir);
         let display_path = |file: &String| match Path::new(file).strip_prefix(&cluster_dir) {
-            Ok(rest) => Path::new(&wanted.beside).join(rest),
+            Ok(rest) => Path::new(&wanted.cluster_dir).join(rest),
             Err(_) => file.into(),
         };
         let needs: Vec<Need> = wanted.needs.iter().map(|(need, _)| need.clone()).collect();
@@ -132,10 +138,10 @@ impl LocalFiles {
         let contents = FolderContents {
             counts: sorted.counts(),
             columns: sorted.judge(&assignment, |member| now + clock_offset(member)),
-            requested: request_keys.iter().map(display_path).collect(),
-            troubles: import::troubles(&sorted, scan.left_out),
+            csr_keys: request_keys.iter().map(display_path).collect(),
+            problems: import::collect_problems(&sorted, scan.skipped),
             in_place: sorted.in_place(&assignment, &folder),
-            beside: assignment.paths(),
+            saved_paths: assignment.paths(),
         };
         Ok((contents, set))
     }
@@ -143,65 +149,69 @@ impl LocalFiles {
 
 /// Writes the cluster file and its certificates, without overwriting existing files.
 fn save(
-    answers: &Made,
+    answers: &Answers,
     imported: Option<&Set>,
     replace_existing: bool,
-) -> Result<PathBuf, NotSaved> {
+) -> Result<PathBuf, SaveError> {
     let describe = |target: &Path, error: &dyn std::fmt::Display| {
-        NotSaved::Says(format!("Cannot save {}: {error}.", target.display()))
+        SaveError::Other(format!("Cannot save {}: {error}.", target.display()))
     };
-    let folder = in_home(&answers.folder);
+    let folder = expand_tilde(&answers.folder);
     fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
     let folder = fs::canonicalize(&folder).map_err(|error| describe(&folder, &error))?;
     let mut cluster = answers.cluster.clone();
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
-    let source = releases(answers.etcd.source.clone());
+    let source = resolve_source(answers.etcd.source.clone());
     let source =
-        source.map_err(|error| NotSaved::Says(format!("{}.", capital(&error.to_string()))))?;
+        source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
     let etcd = Etcd { source, ..answers.etcd.clone() };
-    let (path, text) = (folder.join(FILE), file::write_all(&cluster, &etcd));
+    let (path, text) = (folder.join(CLUSTER_FILE), file::write_all(&cluster, &etcd));
     match fs::read_to_string(&path) {
         Ok(existing) if existing == text => {
-            return certificates(answers, imported, &folder).map(|()| path);
+            return save_certificates(answers, imported, &folder).map(|()| path);
         }
         Ok(_) if !replace_existing => {
-            return Err(NotSaved::Exists { file: path.display().to_string() });
+            return Err(SaveError::Exists { file: path.display().to_string() });
         }
         Ok(_) => drop(move_aside(&path).map_err(|error| describe(&path, &error))?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(describe(&path, &error)),
     }
-    certificates(answers, imported, &folder)?;
+    save_certificates(answers, imported, &folder)?;
     atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
     Ok(path)
 }
 
 /// Writes the certificates next to the cluster file, unless they are used in place or already
 /// there.
-fn certificates(answers: &Made, imported: Option<&Set>, folder: &Path) -> Result<(), NotSaved> {
+fn save_certificates(
+    answers: &Answers,
+    imported: Option<&Set>,
+    folder: &Path,
+) -> Result<(), SaveError> {
     let describe =
-        |error: &dyn std::fmt::Display| NotSaved::Says(format!("No certificates: {error}."));
+        |error: &dyn std::fmt::Display| SaveError::Other(format!("No certificates: {error}."));
     let issued;
     let set = match &answers.source {
         Source::InPlace(_) => return Ok(()),
-        Source::Written(_) => imported.ok_or_else(|| describe(&"read their folder again"))?,
-        Source::Made => {
+        Source::Imported(_) => imported.ok_or_else(|| describe(&"read their folder again"))?,
+        Source::Generated => {
             let now = jiff::Timestamp::now().as_second();
-            issued =
-                issue_for(&answers.cluster, Pairs::Shared, now, DAYS).map_err(|e| describe(&e))?;
+            issued = issue_for(&answers.cluster, Pairs::Shared, now, VALIDITY_DAYS)
+                .map_err(|e| describe(&e))?;
             &issued
         }
     };
     // Reuse the files from an earlier save if they still match the answers.
     let existing: Vec<_> =
         set.names().map(|name| folder.join(name)).filter(|f| f.exists()).collect();
-    let self_issued = answers.source == Source::Made;
+    let self_issued = answers.source == Source::Generated;
     let tls = answers.cluster.tls.under(folder);
     if self_issued
         && !existing.is_empty()
-        && answers.cluster.members.iter().all(|m| serves(&tls, m))
+        && answers.cluster.members.iter().all(|m| is_usable_for(&tls, m))
     {
         return Ok(());
     }
@@ -216,7 +226,7 @@ fn certificates(answers: &Made, imported: Option<&Set>, folder: &Path) -> Result
 }
 
 /// Whether the certificate files on disk are usable for `member`.
-fn serves(tls: &TlsPaths, member: &Member) -> bool {
+fn is_usable_for(tls: &TlsPaths, member: &Member) -> bool {
     let now = jiff::Timestamp::now().as_second();
     inspect_files(tls, member, now)
         .is_ok_and(|rows| rows.iter().all(|row| row.verdict != Verdict::Wrong))

@@ -2,70 +2,74 @@
 
 use std::{net::IpAddr, time::Duration};
 
-use super::{PastedKey, kind};
+use super::{PastedKey, parse_key_type};
 use crate::{
     cluster::{Address, MemberName},
     screen::{
         Context, Effect,
-        answers::nodes::{self, Tried},
+        answers::nodes::{self, LoginResult},
     },
-    ssh::prompt::{PresentedHostKey, Reply, Standing},
+    ssh::prompt::{HostKeyStatus, PresentedHostKey, Reply},
 };
 
 /// A host key, and what the user has decided about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Key {
-    pub seen: PresentedHostKey,
+pub struct HostKeyState {
+    pub presented: PresentedHostKey,
     /// When the host last showed the key, counted from the opening of the screen.
-    pub shown: Duration,
+    pub presented_at: Duration,
     /// IDs of the prompts that wait for an answer.
-    pub asked: Vec<u64>,
+    pub prompt_ids: Vec<u64>,
     /// The host key fingerprint of the machine that this one replaces.
     pub replaces: Option<String>,
     /// The user confirmed the key, or pasted a matching key.
     pub accepted: bool,
     /// The user closed the comparison without confirming the key.
-    pub put_off: bool,
+    pub skipped: bool,
     /// Whether the key  matches the pasted keys; `None` if none of them is about this host.
-    pub same: Option<bool>,
+    pub matches_paste: Option<bool>,
 }
 
-impl Key {
+impl HostKeyState {
     pub(super) fn new(presented: PresentedHostKey) -> Self {
         let (shown, pending, replaces) = Default::default();
         Self {
-            seen: presented,
-            shown,
-            asked: pending,
+            presented,
+            presented_at: shown,
+            prompt_ids: pending,
             replaces,
             accepted: false,
-            put_off: false,
-            same: None,
+            skipped: false,
+            matches_paste: None,
         }
     }
 
     /// Whether the key  is new and not confirmed yet.
     #[must_use]
-    pub fn open(&self) -> bool {
-        self.seen.standing == Standing::New && !self.accepted
+    pub fn is_unconfirmed(&self) -> bool {
+        self.presented.status == HostKeyStatus::New && !self.accepted
     }
 
     /// Whether a login is waiting for the key, and the user has not skipped it.
     #[must_use]
-    pub fn waits(&self) -> bool {
-        self.open() && !self.put_off && !self.asked.is_empty()
+    pub fn blocks_login(&self) -> bool {
+        self.is_unconfirmed() && !self.skipped && !self.prompt_ids.is_empty()
     }
 
     /// Whether the key  contradicts the pasted keys.
     #[must_use]
     pub fn differs(&self) -> bool {
-        self.open() && self.same == Some(false)
+        self.is_unconfirmed() && self.matches_paste == Some(false)
     }
 
     /// Whether there are details to show: a comparison, or the earlier key.
     #[must_use]
-    pub fn to_show(&self) -> bool {
-        self.open() || matches!(self.seen.standing, Standing::Changed { .. } | Standing::Revoked(_))
+    pub fn has_details(&self) -> bool {
+        self.is_unconfirmed()
+            || matches!(
+                self.presented.status,
+                HostKeyStatus::Changed { .. } | HostKeyStatus::Revoked(_)
+            )
     }
 }
 
@@ -74,11 +78,11 @@ pub struct Row<'a> {
     /// The member's name, or a jump host as ssh knows it.
     pub name: String,
     /// `false` for a jump host.
-    pub member: bool,
+    pub is_member: bool,
     /// The host key, once it has been seen.
-    pub key: Option<&'a Key>,
+    pub key: Option<&'a HostKeyState>,
 
-    pub tried: Option<&'a Tried>,
+    pub login: Option<&'a LoginResult>,
 }
 
 /// The table's rows: jump hosts first, then the members.
@@ -86,24 +90,24 @@ pub struct Row<'a> {
 pub fn rows(cx: &Context) -> Vec<Row<'_>> {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
     let keys_by_member: Vec<_> =
-        cx.access.keys.values().map(|key| (member_of(cx, &key.seen), key)).collect();
+        cx.access.keys.values().map(|key| (member_of(cx, &key.presented), key)).collect();
     let jump_hosts =
         keys_by_member.iter().filter(|(member, _)| member.is_none()).map(|(_, key)| Row {
-            name: key.seen.host.clone(),
-            member: false,
+            name: key.presented.host.clone(),
+            is_member: false,
             key: Some(key),
-            tried: None,
+            login: None,
         });
     let mut rows: Vec<_> = jump_hosts.collect();
     rows.extend(members.iter().map(|(name, address)| {
         Row {
             name: name.to_string(),
-            member: true,
+            is_member: true,
             key: keys_by_member
                 .iter()
                 .find(|(member, _)| member.as_ref() == Some(name))
                 .map(|(_, key)| *key),
-            tried: cx.nodes.tried.get(address),
+            login: cx.nodes.logins.get(address),
         }
     }));
     rows
@@ -111,20 +115,20 @@ pub fn rows(cx: &Context) -> Vec<Row<'_>> {
 
 /// The member that showed the key; `None` for a jump host.
 fn member_of(cx: &Context, presented: &PresentedHostKey) -> Option<MemberName> {
-    member_at(cx, bare(&presented.host), presented.address)
+    find_member(cx, strip_port(&presented.host), presented.address)
 }
 
 /// The member that ssh knows by this name or address.
 #[must_use]
-pub fn member_called(cx: &Context, host: &str) -> Option<MemberName> {
-    member_at(cx, host, None)
+pub fn member_by_host(cx: &Context, host: &str) -> Option<MemberName> {
+    find_member(cx, host, None)
 }
 
-fn member_at(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<MemberName> {
+fn find_member(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<MemberName> {
     let host = host.to_ascii_lowercase();
     let ssh_target = |name: &MemberName| {
-        let route = cx.nodes.ways.get(name)?;
-        route.called.as_deref().or(route.host.as_deref()).map(str::to_ascii_lowercase)
+        let route = cx.nodes.routes.get(name)?;
+        route.target.as_deref().or(route.host.as_deref()).map(str::to_ascii_lowercase)
     };
     let members = nodes::members(&cx.nodes.form).ok()?;
     let is_match = |(name, address): &(MemberName, Address)| {
@@ -137,29 +141,31 @@ fn member_at(cx: &Context, host: &str, address_seen: Option<IpAddr>) -> Option<M
 
 /// Two members with the same key: one is a clone of the other, or both are the same machine.
 #[must_use]
-pub fn twins(rows: &[Row<'_>]) -> Option<(String, String)> {
+pub fn duplicate_keys(rows: &[Row<'_>]) -> Option<(String, String)> {
     let members: Vec<_> = rows
         .iter()
-        .filter(|row| row.member)
+        .filter(|row| row.is_member)
         .filter_map(|row| Some((&row.name, row.key?)))
         .collect();
     members.iter().enumerate().find_map(|(index, (first, key))| {
-        let same = |(_, other): &&(&String, &Key)| other.seen.fingerprint == key.seen.fingerprint;
+        let same = |(_, other): &&(&String, &HostKeyState)| {
+            other.presented.fingerprint == key.presented.fingerprint
+        };
         let (second, _) = members.get(index + 1..)?.iter().find(same)?;
         Some(((*first).clone(), (*second).clone()))
     })
 }
 
 /// The host without port and brackets.
-fn bare(host: &str) -> &str {
+fn strip_port(host: &str) -> &str {
     let inner = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
     inner.map_or(host, |(inner, _)| inner)
 }
 
 /// How many keys still have to be confirmed.
 #[must_use]
-pub fn to_go(cx: &Context) -> usize {
-    cx.access.keys.values().filter(|key| key.open()).count()
+pub fn unconfirmed_count(cx: &Context) -> usize {
+    cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
 }
 
 /// Compares the new keys with the pasted ones, and accepts every match. A key is wrong if the paste
@@ -167,13 +173,13 @@ pub fn to_go(cx: &Context) -> usize {
 pub(super) fn compare(cx: &mut Context) {
     let shown: Vec<_> = rows(cx)
         .into_iter()
-        .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.seen.clone())))
+        .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.presented.clone())))
         .collect();
     let mentions = |pasted: &PastedKey, name: &str, presented: &PresentedHostKey| {
-        pasted.words.iter().any(|word| word == name || word == bare(&presented.host))
+        pasted.words.iter().any(|word| word == name || word == strip_port(&presented.host))
     };
     // A line that names a machine counts only for that machine; other lines count for all.
-    let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted.iter().partition(|pasted| {
+    let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted_keys.iter().partition(|pasted| {
         shown.iter().any(|(name, presented)| mentions(pasted, name, presented))
     });
     let is_shown = |pasted: &PastedKey| {
@@ -182,8 +188,9 @@ pub(super) fn compare(cx: &mut Context) {
     let mut verdicts = Vec::new();
     for (name, presented) in &shown {
         let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
-        let same_type =
-            |pasted: &PastedKey| pasted.kind.is_none() || pasted.kind == kind(&presented.key_type);
+        let same_type = |pasted: &PastedKey| {
+            pasted.kind.is_none() || pasted.kind == parse_key_type(&presented.key_type)
+        };
         let is_same = |pasted: &&PastedKey| pasted.fingerprint == presented.fingerprint;
         let same = for_host().chain(&general).any(is_same);
         let conflicts = for_host().any(|p| same_type(p))
@@ -193,15 +200,15 @@ pub(super) fn compare(cx: &mut Context) {
     }
     for (host, verdict) in verdicts {
         if let Some(key) = cx.access.keys.get_mut(&host) {
-            key.same = verdict;
-            key.accepted |= key.open() && verdict == Some(true);
+            key.matches_paste = verdict;
+            key.accepted |= key.is_unconfirmed() && verdict == Some(true);
         }
     }
 }
 
 /// Answers the logins that were waiting for keys accepted since.
-pub(super) fn answer(cx: &mut Context) -> Vec<Effect> {
+pub(super) fn reply_to_accepted(cx: &mut Context) -> Vec<Effect> {
     let accepted = cx.access.keys.values_mut().filter(|key| key.accepted);
-    let ids = accepted.flat_map(|key| std::mem::take(&mut key.asked));
+    let ids = accepted.flat_map(|key| std::mem::take(&mut key.prompt_ids));
     ids.map(|id| Effect::Reply { id, reply: Reply::Yes }).collect()
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::selection::focus;
+use super::selection::auto_focus;
 use crate::{
     cluster::Login,
     screen::{
         Context, Effect, PageId,
-        answers::nodes::{self, Gate, Tried},
+        answers::nodes::{self, LoginResult, LoginStage},
     },
     ssh::prompt::{Prompt, Reply},
 };
@@ -15,32 +15,32 @@ use crate::{
 /// Sets the SSH user for all machines, and starts every login again.
 fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
     cx.access.form.set(0, user);
-    let mut effects = vec![Effect::StopTrying];
+    let mut effects = vec![Effect::CancelLogins];
     let access = &mut cx.access;
     // An unlocked key works for any user, so passphrase prompts stay.
     let passphrase = |prompt: &Prompt| matches!(prompt, Prompt::Passphrase { .. });
     let mut ids: Vec<_> =
-        access.keys.values_mut().flat_map(|key| std::mem::take(&mut key.asked)).collect();
-    ids.extend(access.secrets.iter().filter(|s| !passphrase(&s.ask)).map(|s| s.id));
-    access.secrets.retain(|secret| passphrase(&secret.ask));
-    access.given.retain(passphrase);
+        access.keys.values_mut().flat_map(|key| std::mem::take(&mut key.prompt_ids)).collect();
+    ids.extend(access.secrets.iter().filter(|s| !passphrase(&s.prompt)).map(|s| s.id));
+    access.secrets.retain(|secret| passphrase(&secret.prompt));
+    access.answered.retain(passphrase);
     effects.extend(ids.into_iter().map(|id| Effect::Reply { id, reply: Reply::No }));
-    cx.nodes.tried.clear();
+    cx.nodes.logins.clear();
     // Unfinished lookups of SSH routes were stopped, too: forget them, so that they run again.
-    cx.nodes.ways.retain(|_, way| way.called.is_some());
+    cx.nodes.routes.retain(|_, way| way.target.is_some());
     if cx.page != PageId::Access {
-        effects.extend(nodes::try_rows(cx));
+        effects.extend(nodes::start_logins(cx));
         return effects;
     }
-    cx.access.moved = false;
-    effects.extend(super::try_again(cx));
-    focus(cx);
+    cx.access.focus_moved = false;
+    effects.extend(super::retry_failed(cx));
+    auto_focus(cx);
     effects
 }
 
 /// Handles users given as `user@host`. A single one becomes the SSH user for all machines.
 /// Returns `None` if the SSH user stays the same.
-pub(crate) fn named(cx: &mut Context, users: &BTreeSet<String>) -> Option<Vec<Effect>> {
+pub(crate) fn adopt_user(cx: &mut Context, users: &BTreeSet<String>) -> Option<Vec<Effect>> {
     let first = users.first()?;
     let current = cx.access.user();
     if users.len() == 1 && first == current {
@@ -49,27 +49,27 @@ pub(crate) fn named(cx: &mut Context, users: &BTreeSet<String>) -> Option<Vec<Ef
     if users.len() > 1 || !current.is_empty() {
         let message =
             "This page has one user for all machines; cluster.toml can set ssh_user per member.";
-        cx.said = Some(message.to_owned());
+        cx.notice = Some(message.to_owned());
     }
     (users.len() == 1).then(|| log_in_as(cx, first))
 }
 
 /// Handles an edited user name. An invalid one stays in the field to be corrected.
-pub(crate) fn edited(cx: &mut Context, before: &str) -> Vec<Effect> {
+pub(crate) fn on_user_edited(cx: &mut Context, before: &str) -> Vec<Effect> {
     let user = cx.access.form.text(0).to_owned();
     if let Err(error) = Login::of(&user) {
-        cx.access.form.before = Some(before.to_owned());
-        cx.said = Some(format!("The user {error}."));
+        cx.access.form.original = Some(before.to_owned());
+        cx.notice = Some(format!("The user {error}."));
         return Vec::new();
     }
     log_in_as(cx, &user)
 }
 
 /// Whether the prompt is for an SSH user that has been changed since.
-pub(super) fn is_late(cx: &Context, prompt: &Prompt) -> bool {
+pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
     let expected = cx.access.user();
     match prompt {
-        Prompt::Password { user, hop: false, .. } | Prompt::SudoPassword { user, .. } => {
+        Prompt::Password { user, is_jump_host: false, .. } | Prompt::SudoPassword { user, .. } => {
             !expected.is_empty() && user != expected
         }
         _ => false,
@@ -78,11 +78,12 @@ pub(super) fn is_late(cx: &Context, prompt: &Prompt) -> bool {
 
 /// Whether a machine has refused the login, and no other login is still running.
 #[must_use]
-pub fn refused(cx: &Context) -> bool {
+pub fn is_refused(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let login = || members.iter().filter_map(|(_, address)| cx.nodes.tried.get(address));
-    let refuses = |login: &Tried| matches!(login, Tried::Out { at: Gate::Login, .. });
-    login().any(refuses) && !login().any(|login| *login == Tried::Trying)
+    let login = || members.iter().filter_map(|(_, address)| cx.nodes.logins.get(address));
+    let refuses =
+        |login: &LoginResult| matches!(login, LoginResult::Failed { stage: LoginStage::Login, .. });
+    login().any(refuses) && !login().any(|login| *login == LoginResult::Pending)
 }
 
 #[cfg(test)]
@@ -93,7 +94,7 @@ mod tests {
     use super::*;
     use crate::screen::{
         Model, Msg,
-        answers::{access::At, draft::Draft, etcd},
+        answers::{access::Focus, draft::Draft, etcd},
         update,
     };
 
@@ -107,9 +108,9 @@ mod tests {
     }
 
     /// The user for each login that is started.
-    fn tries(effects: &[Effect]) -> Vec<Option<&str>> {
+    fn login_users(effects: &[Effect]) -> Vec<Option<&str>> {
         let tries = effects.iter().filter_map(|effect| match effect {
-            Effect::Try { sketch, .. } => Some(sketch.login.user.as_deref()),
+            Effect::TryLogin { cluster: sketch, .. } => Some(sketch.login.user.as_deref()),
             _ => None,
         });
         tries.collect()
@@ -125,15 +126,15 @@ mod tests {
         for n in 1..=2 {
             let address = format!("10.0.0.{n}").parse().unwrap();
             let reason = "not let in as root".to_owned();
-            let login = Tried::Out { at: Gate::Login, reason };
-            update(model, Msg::Tried { address, tried: login });
+            let login = LoginResult::Failed { stage: LoginStage::Login, reason };
+            update(model, Msg::LoginFinished { address, login });
         }
     }
 
     /// Both machines refuse the login, before and after the page opens.
     fn refused_twice() -> Model {
         let (mut model, effects) = pasted("10.0.0.1 10.0.0.2");
-        assert_eq!(tries(&effects), [None, None]);
+        assert_eq!(login_users(&effects), [None, None]);
         refuse(&mut model);
         press(&mut model, KeyCode::Enter);
         assert_eq!(model.page, PageId::Access, "a refusal is something to answer");
@@ -144,30 +145,30 @@ mod tests {
     #[test]
     fn after_a_refused_login_another_user_is_tried_on_all_machines() {
         let mut model = refused_twice();
-        assert_eq!(model.access.at, At::Login);
+        assert_eq!(model.access.focus, Focus::Login);
         let effects = type_in(&mut model, "debian");
-        assert!(matches!(effects.first(), Some(Effect::StopTrying)), "before anything is tried");
-        assert_eq!(tries(&effects), [Some("debian"), Some("debian")]);
+        assert!(matches!(effects.first(), Some(Effect::CancelLogins)), "before anything is tried");
+        assert_eq!(login_users(&effects), [Some("debian"), Some("debian")]);
         assert_eq!(model.access.user(), "debian");
         let cluster = etcd::cluster(&model).unwrap();
         assert_eq!(cluster.login.user.as_deref(), Some("debian"));
         // The user is saved with the answers.
         let mut restored = Model::default();
-        Draft::of(&model).unwrap().take_up(&mut restored);
+        Draft::from_context(&model).unwrap().restore(&mut restored);
         assert_eq!(restored.access.user(), "debian");
         // If the field is empty, ssh decides again.
-        model.access.at = At::Login;
+        model.access.focus = Focus::Login;
         press(&mut model, KeyCode::Enter);
         (0..6).for_each(|_| drop(press(&mut model, KeyCode::Backspace)));
         assert_eq!(model.access.user(), "debian", "what is being typed does not count yet");
-        assert_eq!(tries(&press(&mut model, KeyCode::Enter)), [None, None]);
+        assert_eq!(login_users(&press(&mut model, KeyCode::Enter)), [None, None]);
     }
 
     #[test]
     fn an_invalid_user_is_reported_and_stays_in_the_field() {
         let mut model = refused_twice();
         assert!(type_in(&mut model, "de bian").is_empty());
-        assert!(model.said.as_deref().is_some_and(|message| message.contains("contains ' '")));
+        assert!(model.notice.as_deref().is_some_and(|message| message.contains("contains ' '")));
         assert!(model.typing() && model.access.user().is_empty());
         press(&mut model, KeyCode::Esc);
         assert!(!model.typing() && model.access.form.text(0).is_empty());
@@ -175,7 +176,7 @@ mod tests {
         // Tab moves on, even while the field is being edited.
         press(&mut model, KeyCode::Enter);
         press(&mut model, KeyCode::Tab);
-        assert_eq!((&model.access.at, model.typing()), (&At::Continue, false));
+        assert_eq!((&model.access.focus, model.typing()), (&Focus::Continue, false));
     }
 
     #[test]
@@ -183,11 +184,11 @@ mod tests {
         let mut model = refused_twice();
         let prompt = |user: &str| {
             let (user, host) = (user.to_owned(), "10.0.0.1".to_owned());
-            Prompt::Password { user, host, hop: false, again: false }
+            Prompt::Password { user, host, is_jump_host: false, is_retry: false }
         };
-        update(&mut model, Msg::Asked { id: 3, ask: prompt("root") });
+        update(&mut model, Msg::Prompt { id: 3, prompt: prompt("root") });
         press(&mut model, KeyCode::Up);
-        assert_eq!(model.access.at, At::Login);
+        assert_eq!(model.access.focus, Focus::Login);
         let declines = |effects: &[Effect], expected| {
             let declines =
                 |e: &Effect| matches!(e, Effect::Reply { id, reply: Reply::No } if *id == expected);
@@ -195,42 +196,44 @@ mod tests {
         };
         assert!(declines(&type_in(&mut model, "debian"), 3));
         assert!(model.access.secrets.is_empty());
-        assert!(declines(&update(&mut model, Msg::Asked { id: 4, ask: prompt("root") }), 4));
-        update(&mut model, Msg::Asked { id: 5, ask: prompt("debian") });
-        assert_eq!((model.access.secrets.len(), &model.access.at), (1, &At::Secret));
+        assert!(declines(&update(&mut model, Msg::Prompt { id: 4, prompt: prompt("root") }), 4));
+        update(&mut model, Msg::Prompt { id: 5, prompt: prompt("debian") });
+        assert_eq!((model.access.secrets.len(), &model.access.focus), (1, &Focus::Secret));
     }
 
     #[test]
     fn a_user_pasted_before_hosts_becomes_the_ssh_user_if_there_is_only_one() {
         for text in ["debian@10.0.0.1 debian@10.0.0.2", "debian@n1 10.0.0.1\n10.0.0.2 n2 # x@y"] {
             let (model, effects) = pasted(text);
-            assert_eq!(tries(&effects), [Some("debian"), Some("debian")], "{text}");
-            assert_eq!(model.said, None);
+            assert_eq!(login_users(&effects), [Some("debian"), Some("debian")], "{text}");
+            assert_eq!(model.notice, None);
         }
         let (mut model, effects) = pasted("debian@10.0.0.1 admin@10.0.0.2");
-        assert_eq!(tries(&effects), [None, None]);
-        assert!(model.said.as_deref().is_some_and(|message| message.contains("ssh_user")));
+        assert_eq!(login_users(&effects), [None, None]);
+        assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
         let effects = update(&mut model, Msg::Paste("admin@10.0.0.1 admin@10.0.0.2".to_owned()));
-        assert_eq!((tries(&effects), model.said.take()), (vec![Some("admin"); 2], None));
+        assert_eq!((login_users(&effects), model.notice.take()), (vec![Some("admin"); 2], None));
     }
 
     #[test]
     fn a_user_typed_before_an_address_becomes_the_ssh_user() {
         let (mut model, _) = pasted("10.0.0.1 10.0.0.2");
         let typed = |model: &mut Model, index, text: &str| {
-            model.nodes.form.at = index;
+            model.nodes.form.focus = index;
             press(model, KeyCode::Enter);
             (0..20).for_each(|_| drop(press(model, KeyCode::Backspace)));
-            let users: Vec<_> =
-                tries(&type_in(model, text)).into_iter().map(|u| u.map(str::to_owned)).collect();
+            let users: Vec<_> = login_users(&type_in(model, text))
+                .into_iter()
+                .map(|u| u.map(str::to_owned))
+                .collect();
             users
         };
         let both = |user: &str| vec![Some(user.to_owned()); 2];
         assert_eq!(typed(&mut model, 1, "debian@10.0.0.1"), both("debian"));
         assert_eq!((model.nodes.form.text(1), model.access.user()), ("10.0.0.1", "debian"));
-        assert_eq!((typed(&mut model, 2, "debian@n2").len(), model.said.clone()), (1, None));
+        assert_eq!((typed(&mut model, 2, "debian@n2").len(), model.notice.clone()), (1, None));
         assert_eq!(typed(&mut model, 3, "admin@10.0.0.2"), both("admin"));
-        assert!(model.said.as_deref().is_some_and(|message| message.contains("ssh_user")));
+        assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
         // An invalid user stays in the field, and its row says what is wrong.
         typed(&mut model, 3, "-x@10.0.0.2");
         assert_eq!((model.nodes.form.text(3), model.access.user()), ("-x@10.0.0.2", "admin"));

@@ -3,7 +3,7 @@
 
 use ssh_key::PublicKey;
 
-use super::{keys, selection::focus, to_go};
+use super::{keys, selection::auto_focus, unconfirmed_count};
 use crate::{
     screen::{Context, Effect},
     ssh::host_keys,
@@ -24,7 +24,7 @@ pub struct PastedKey {
 
 /// The key type in a word such as `(ED25519)` or `ssh-ed25519`.
 #[must_use]
-pub fn kind(word: &str) -> Option<&'static str> {
+pub fn parse_key_type(word: &str) -> Option<&'static str> {
     let word = word.to_ascii_lowercase();
     ["ED25519", "ECDSA", "RSA", "DSA"]
         .into_iter()
@@ -56,7 +56,7 @@ fn read_keys(text: &str) -> Vec<PastedKey> {
             }
             continue;
         };
-        let kind = tokens.iter().find_map(|token| kind(token));
+        let kind = tokens.iter().find_map(|token| parse_key_type(token));
         let words = words.into_iter().chain(prompt_words.iter().cloned()).collect();
         keys.push(PastedKey { fingerprint, kind, words });
     }
@@ -75,32 +75,32 @@ fn fingerprint(word: &str) -> Option<String> {
 pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     let pasted = read_keys(text);
     if pasted.is_empty() {
-        if cx.dialogs.is_empty() && (cx.access.form.editing() || super::typing(cx)) {
+        if cx.dialogs.is_empty() && (cx.access.form.editing() || super::is_typing_secret(cx)) {
             return None;
         }
         let message = "No fingerprint found. `ssh-keygen -lf` prints one, starting with SHA256:";
-        cx.said = Some(message.to_owned());
+        cx.notice = Some(message.to_owned());
         return Some(Vec::new());
     }
-    cx.access.pasted.extend(pasted);
-    let before = to_go(cx);
+    cx.access.pasted_keys.extend(pasted);
+    let before = unconfirmed_count(cx);
     keys::compare(cx);
-    let effects = keys::answer(cx);
-    let settled = before.saturating_sub(to_go(cx));
+    let effects = keys::reply_to_accepted(cx);
+    let settled = before.saturating_sub(unconfirmed_count(cx));
     let mismatches = cx.access.keys.values().filter(|key| key.differs()).count();
-    cx.said = Some(match (settled, mismatches) {
+    cx.notice = Some(match (settled, mismatches) {
         (0, 0) => "None of the new keys is in what you pasted.".to_owned(),
         (n, 0) => format!("{} what you pasted. Accepted.", keys_match(n)),
         (0, n) => format!("Not what you pasted: {n} of the keys. Nothing is sent there."),
         (n, m) => format!("{} what you pasted; {m} not. Nothing is sent there.", keys_match(n)),
     });
     // Close a comparison that the paste has settled.
-    cx.dialogs.retain(|dialog| match dialog.compares() {
+    cx.dialogs.retain(|dialog| match dialog.presented_key() {
         Some(seen) => cx.access.keys.get(&seen.host).is_some_and(|key| !key.accepted),
         None => true,
     });
-    cx.access.moved = false;
-    focus(cx);
+    cx.access.focus_moved = false;
+    auto_focus(cx);
     Some(effects)
 }
 

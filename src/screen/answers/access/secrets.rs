@@ -6,73 +6,74 @@
 
 use tui_input::InputRequest;
 
-use super::{At, Key, rows, selection::focus};
+use super::{Focus, HostKeyState, rows, selection::auto_focus};
 use crate::{
     cluster::Secret,
-    screen::{Asked, Context, Effect, answers::nodes::Tried},
+    screen::{Context, Effect, PendingPrompt, answers::nodes::LoginResult},
     ssh::prompt::{Prompt, Reply},
 };
 
 /// Whether letter keys type into the password field.
 #[must_use]
-pub fn typing(cx: &Context) -> bool {
-    cx.access.at == At::Secret && !cx.access.secrets.is_empty() && cx.overlay.is_none()
+pub fn is_typing_secret(cx: &Context) -> bool {
+    cx.access.focus == Focus::Secret && !cx.access.secrets.is_empty() && cx.overlay.is_none()
 }
 
 /// Applies a key press to the password field.
 pub(crate) fn edit(cx: &mut Context, request: InputRequest) {
     if let Some(secret) = cx.access.secrets.front_mut() {
-        secret.typed.0.handle(request);
+        secret.input.0.handle(request);
     }
 }
 
 /// Clears the password field; returns whether it contained anything.
-pub(crate) fn undo(cx: &mut Context) -> bool {
-    let typing = typing(cx);
+pub(crate) fn clear(cx: &mut Context) -> bool {
+    let typing = is_typing_secret(cx);
     let secret = cx.access.secrets.front_mut().filter(|_| typing);
-    secret.is_some_and(|secret| !Secret::from(secret.typed.0.value_and_reset()).reveal().is_empty())
+    secret.is_some_and(|secret| !Secret::from(secret.input.0.value_and_reset()).reveal().is_empty())
 }
 
 /// Sends what was typed to the login that asked for it, or says why it has to wait.
-pub(crate) fn give(cx: &mut Context) -> Vec<Effect> {
+pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
     let Some(front) = cx.access.secrets.front() else { return Vec::new() };
-    if let Some(message) = held_back(cx, &front.ask) {
-        cx.said = Some(message);
-        let can_send = |secret: &Asked| held_back(cx, &secret.ask).is_none();
+    if let Some(message) = wait_reason(cx, &front.prompt) {
+        cx.notice = Some(message);
+        let can_send = |secret: &PendingPrompt| wait_reason(cx, &secret.prompt).is_none();
         if let Some(index) = cx.access.secrets.iter().position(can_send)
             && let Some(first) = cx.access.secrets.remove(index)
         {
             cx.access.secrets.push_front(first);
             let message = "This one first: other machines can only be reached through it.";
-            cx.said = Some(message.to_owned());
+            cx.notice = Some(message.to_owned());
         }
         return Vec::new();
     }
     let Some(mut secret) = cx.access.secrets.pop_front() else { return Vec::new() };
-    let is_passphrase = matches!(secret.ask, Prompt::Passphrase { .. });
-    let typed = Secret::from(secret.typed.0.value_and_reset());
+    let is_passphrase = matches!(secret.prompt, Prompt::Passphrase { .. });
+    let typed = Secret::from(secret.input.0.value_and_reset());
     if typed.reveal().is_empty() && !is_passphrase {
-        cx.said = Some("Type it first, or press Esc to go back.".to_owned());
+        cx.notice = Some("Type it first, or press Esc to go back.".to_owned());
         cx.access.secrets.push_front(secret);
         return Vec::new();
     }
     let reply = if typed.reveal().is_empty() { Reply::No } else { Reply::Secret(typed) };
-    cx.access.given.push(secret.ask);
-    cx.access.moved = false;
-    focus(cx);
+    cx.access.answered.push(secret.prompt);
+    cx.access.focus_moved = false;
+    auto_focus(cx);
     vec![Effect::Reply { id: secret.id, reply }]
 }
 
 /// Why the answer cannot be sent yet, as a sentence.
-fn held_back(cx: &Context, prompt: &Prompt) -> Option<String> {
+fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
     let hop = match prompt {
         // A passphrase stays on this computer, where it unlocks a key file.
         Prompt::Passphrase { .. } => return None,
-        Prompt::Password { hop, .. } | Prompt::Interactive { hop, .. } => *hop,
+        Prompt::Password { is_jump_host: hop, .. }
+        | Prompt::Interactive { is_jump_host: hop, .. } => *hop,
         _ => false,
     };
     let rows = rows(cx);
-    match rows.iter().filter(|row| row.key.is_some_and(Key::waits)).count() {
+    match rows.iter().filter(|row| row.key.is_some_and(HostKeyState::blocks_login)).count() {
         0 => {}
         n => {
             return Some(format!(
@@ -80,20 +81,23 @@ fn held_back(cx: &Context, prompt: &Prompt) -> Option<String> {
             ));
         }
     }
-    let is_skipped = |key: &Key| key.open() && key.put_off;
-    let jump_host_skipped = rows.iter().any(|row| !row.member && row.key.is_some_and(is_skipped));
+    let is_skipped = |key: &HostKeyState| key.is_unconfirmed() && key.skipped;
+    let jump_host_skipped =
+        rows.iter().any(|row| !row.is_member && row.key.is_some_and(is_skipped));
     let pending = rows.iter().find(|row| {
         let behind_jump_host = || {
             cx.nodes
-                .ways
+                .routes
                 .iter()
                 .any(|(name, route)| name.as_str() == row.name && !route.via.is_empty())
         };
         match row.key {
-            Some(key) => key.open() && !key.put_off && row.tried == Some(&Tried::Trying),
+            Some(key) => {
+                key.is_unconfirmed() && !key.skipped && row.login == Some(&LoginResult::Pending)
+            }
             // Machines behind a jump host show their keys only after the login to the jump host.
             None => {
-                row.tried == Some(&Tried::Trying)
+                row.login == Some(&LoginResult::Pending)
                     && !hop
                     && !(jump_host_skipped && behind_jump_host())
             }

@@ -1,11 +1,11 @@
 //! What is selected on the page, and what gets selected automatically.
 
-use super::{Key, login, rows};
+use super::{HostKeyState, login, rows};
 use crate::screen::Context;
 
 /// The selected item.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum At {
+pub enum Focus {
     /// A machine, by the name in its row.
     Row(String),
     /// The field for the SSH user.
@@ -17,19 +17,19 @@ pub enum At {
 }
 
 /// Selects what to do next, unless the user has moved the selection.
-pub(super) fn focus(cx: &mut Context) {
+pub(super) fn auto_focus(cx: &mut Context) {
     let access = &cx.access;
-    if access.at == At::Secret && access.secrets.is_empty() {
-        cx.access.moved = false;
+    if access.focus == Focus::Secret && access.secrets.is_empty() {
+        cx.access.focus_moved = false;
     }
-    if cx.access.moved || cx.access.form.editing() {
+    if cx.access.focus_moved || cx.access.form.editing() {
         return;
     }
-    let waiting = rows(cx).into_iter().find(|row| row.key.is_some_and(Key::waits));
-    cx.access.at = match waiting {
-        Some(row) => At::Row(row.name),
-        None if !cx.access.secrets.is_empty() => At::Secret,
-        None if login::refused(cx) => At::Login,
-        None => At::Continue,
+    let waiting = rows(cx).into_iter().find(|row| row.key.is_some_and(HostKeyState::blocks_login));
+    cx.access.focus = match waiting {
+        Some(row) => Focus::Row(row.name),
+        None if !cx.access.secrets.is_empty() => Focus::Secret,
+        None if login::is_refused(cx) => Focus::Login,
+        None => Focus::Continue,
     };
 }

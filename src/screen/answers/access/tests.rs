@@ -6,13 +6,13 @@ use super::*;
 use crate::{
     screen::{Choice, Context, Model, Msg, pages::access::status::row_status, status_line, update},
     ssh::{
-        connect::With,
-        host_keys::Place,
-        prompt::{PresentedHostKey, Reply, Standing},
+        connect::AuthMethod,
+        host_keys::EntryLocation,
+        prompt::{HostKeyStatus, PresentedHostKey, Reply},
     },
 };
 
-fn sum(letter: char) -> String {
+fn fake_fingerprint(letter: char) -> String {
     format!("SHA256:{}", letter.to_string().repeat(43))
 }
 
@@ -25,15 +25,15 @@ fn type_in(model: &mut Model, text: &str) {
 }
 
 /// The open page, with three members whose host keys are new.
-fn opened() -> (Model, Vec<Effect>) {
+fn open_page() -> (Model, Vec<Effect>) {
     let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
     update(&mut model, Msg::Paste("n1 10.0.0.1\nn2 10.0.0.2\nn3 10.0.0.3".to_owned()));
     for n in 1..=3 {
         let reason = "its host key is not known".to_owned();
-        let login = Tried::Out { at: Gate::NewKey, reason };
-        update(&mut model, Msg::Tried { address: address(n), tried: login });
+        let login = LoginResult::Failed { stage: LoginStage::NewKey, reason };
+        update(&mut model, Msg::LoginFinished { address: address(n), login });
     }
-    model.nodes.form.at = model.nodes.form.fields.len();
+    model.nodes.form.focus = model.nodes.form.fields.len();
     let effects = press(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Access);
     (model, effects)
@@ -43,7 +43,7 @@ fn address(n: u8) -> Address {
     format!("10.0.0.{n}").parse().unwrap()
 }
 
-fn key_of(n: u8, fingerprint: String) -> Prompt {
+fn host_key_prompt(n: u8, fingerprint: String) -> Prompt {
     Prompt::HostKey {
         host: format!("10.0.0.{n}"),
         address: None,
@@ -54,10 +54,13 @@ fn key_of(n: u8, fingerprint: String) -> Prompt {
 }
 
 /// The open page, with the keys a, b and c waiting to be confirmed.
-fn asking() -> Model {
-    let (mut model, _) = opened();
+fn with_pending_keys() -> Model {
+    let (mut model, _) = open_page();
     for (n, letter) in [(1, 'a'), (2, 'b'), (3, 'c')] {
-        update(&mut model, Msg::Asked { id: n.into(), ask: key_of(n, sum(letter)) });
+        update(
+            &mut model,
+            Msg::Prompt { id: n.into(), prompt: host_key_prompt(n, fake_fingerprint(letter)) },
+        );
     }
     assert!(model.dialogs.is_empty(), "rows, no dialogs");
     model
@@ -67,12 +70,12 @@ fn password(retry: bool) -> Prompt {
     Prompt::Password {
         user: "ops".to_owned(),
         host: "10.0.0.1".to_owned(),
-        hop: false,
-        again: retry,
+        is_jump_host: false,
+        is_retry: retry,
     }
 }
 
-fn yes(effects: &[Effect]) -> Vec<u64> {
+fn accepted_ids(effects: &[Effect]) -> Vec<u64> {
     let accepted_id = |effect: &Effect| match effect {
         Effect::Reply { id, reply: Reply::Yes } => Some(*id),
         _ => None,
@@ -88,143 +91,212 @@ fn secrets(effects: &[Effect]) -> Vec<(u64, Vec<u8>)> {
     effects.iter().filter_map(secret).collect()
 }
 
-fn unasked(effects: &[Effect]) -> bool {
-    effects.iter().any(|effect| matches!(effect, Effect::BeAsked(false)))
+fn disables_prompts(effects: &[Effect]) -> bool {
+    effects.iter().any(|effect| matches!(effect, Effect::AcceptPrompts(false)))
 }
 
 #[test]
 fn the_page_is_skipped_if_there_is_nothing_to_ask() {
-    let (mut model, effects) = opened();
-    assert!(matches!(effects.first(), Some(Effect::BeAsked(true))), "before anything is tried");
-    let started = effects.iter().filter(|e| matches!(e, Effect::Try { .. })).count();
+    let (mut model, effects) = open_page();
+    assert!(
+        matches!(effects.first(), Some(Effect::AcceptPrompts(true))),
+        "before anything is tried"
+    );
+    let started = effects.iter().filter(|e| matches!(e, Effect::TryLogin { .. })).count();
     assert_eq!(started, 3, "all at once");
     for n in 1..=3 {
         let (user, root) = ("ops".to_owned(), "sudo".to_owned());
-        let login = Tried::In { user, with: With::Password, root, took_ms: Some(1), facts: None };
-        update(&mut model, Msg::Tried { address: address(n), tried: login });
+        let login = LoginResult::LoggedIn {
+            user,
+            auth_method: AuthMethod::Password,
+            root,
+            took_ms: Some(1),
+            facts: None,
+        };
+        update(&mut model, Msg::LoginFinished { address: address(n), login });
     }
-    assert!(!asks(&model));
+    assert!(!has_prompts(&model));
     // The time includes the user's typing, so it says nothing about the machine.
-    let is_untimed = |login: &Tried| matches!(login, Tried::In { took_ms: None, .. });
-    assert!(model.nodes.tried.values().all(is_untimed));
+    let is_untimed =
+        |login: &LoginResult| matches!(login, LoginResult::LoggedIn { took_ms: None, .. });
+    assert!(model.nodes.logins.values().all(is_untimed));
     let effects = press(&mut model, KeyCode::Enter);
     assert_eq!(model.page, PageId::Certificates);
-    assert!(unasked(&effects));
+    assert!(disables_prompts(&effects));
     press(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Nodes, "it is skipped on the way back, too");
-    model.setting = RunMode::Practice;
-    let login = Tried::Out { at: Gate::NewKey, reason: String::new() };
-    update(&mut model, Msg::Tried { address: address(1), tried: login });
-    assert!(!asks(&model));
+    model.mode = RunMode::Practice;
+    let login = LoginResult::Failed { stage: LoginStage::NewKey, reason: String::new() };
+    update(&mut model, Msg::LoginFinished { address: address(1), login });
+    assert!(!has_prompts(&model));
 }
 
 #[test]
 fn enter_opens_the_key_comparison_with_cancel_selected() {
-    let mut model = asking();
-    assert_eq!(to_go(&model), 3);
-    assert_eq!(model.access.at, At::Row("n1".to_owned()));
+    let mut model = with_pending_keys();
+    assert_eq!(unconfirmed_count(&model), 3);
+    assert_eq!(model.access.focus, Focus::Row("n1".to_owned()));
     press(&mut model, KeyCode::Enter);
-    assert!(model.dialogs.front().is_some_and(|d| d.compares().is_some() && d.at() == 0));
-    assert_eq!(yes(&press(&mut model, KeyCode::Enter)), Vec::<u64>::new());
-    assert_eq!(to_go(&model), 3);
-    assert_eq!(model.access.at, At::Row("n2".to_owned()), "the next one");
+    assert!(
+        model.dialogs.front().is_some_and(|d| d.presented_key().is_some() && d.selected() == 0)
+    );
+    assert_eq!(accepted_ids(&press(&mut model, KeyCode::Enter)), Vec::<u64>::new());
+    assert_eq!(unconfirmed_count(&model), 3);
+    assert_eq!(model.access.focus, Focus::Row("n2".to_owned()), "the next one");
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
-    assert_eq!(yes(&press(&mut model, KeyCode::Enter)), [2]);
-    assert_eq!(to_go(&model), 2);
+    assert_eq!(accepted_ids(&press(&mut model, KeyCode::Enter)), [2]);
+    assert_eq!(unconfirmed_count(&model), 2);
 }
 
 #[test]
 fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
     for (text, accepted, differ) in [
-        (format!("{}\n{}\n{}", sum('a'), sum('b'), sum('c')), vec![1, 2, 3], vec![]),
+        (
+            format!(
+                "{}\n{}\n{}",
+                fake_fingerprint('a'),
+                fake_fingerprint('b'),
+                fake_fingerprint('c')
+            ),
+            vec![1, 2, 3],
+            vec![],
+        ),
         // The paste has nothing about the third.
-        (format!("{}\n{}", sum('a'), sum('b')), vec![1, 2], vec![]),
+        (format!("{}\n{}", fake_fingerprint('a'), fake_fingerprint('b')), vec![1, 2], vec![]),
         // No machine shows the pasted key d, so it must be the third machine's real key.
-        (format!("{}\n{}\n{}", sum('a'), sum('b'), sum('d')), vec![1, 2], vec!["10.0.0.3"]),
-        (format!("{}\n{}", sum('a'), sum('d')), vec![1], vec!["10.0.0.2", "10.0.0.3"]),
+        (
+            format!(
+                "{}\n{}\n{}",
+                fake_fingerprint('a'),
+                fake_fingerprint('b'),
+                fake_fingerprint('d')
+            ),
+            vec![1, 2],
+            vec!["10.0.0.3"],
+        ),
+        (
+            format!("{}\n{}", fake_fingerprint('a'), fake_fingerprint('d')),
+            vec![1],
+            vec!["10.0.0.2", "10.0.0.3"],
+        ),
         // The name says which machine the key belongs to.
-        (format!("{}\nn2: {}", sum('a'), sum('d')), vec![1], vec!["10.0.0.2"]),
+        (
+            format!("{}\nn2: {}", fake_fingerprint('a'), fake_fingerprint('d')),
+            vec![1],
+            vec!["10.0.0.2"],
+        ),
         // A key pasted for n1 does not count for n2, even though n2 shows it.
-        (format!("{}\nn1: {}", sum('c'), sum('b')), vec![3], vec!["10.0.0.1"]),
+        (
+            format!("{}\nn1: {}", fake_fingerprint('c'), fake_fingerprint('b')),
+            vec![3],
+            vec!["10.0.0.1"],
+        ),
         // An RSA key says nothing about an Ed25519 key.
-        (format!("{}\n2048 {} x (RSA)", sum('a'), sum('d')), vec![1], vec![]),
+        (
+            format!("{}\n2048 {} x (RSA)", fake_fingerprint('a'), fake_fingerprint('d')),
+            vec![1],
+            vec![],
+        ),
     ] {
-        let mut model = asking();
+        let mut model = with_pending_keys();
         let effects = update(&mut model, Msg::Paste(text.clone()));
-        assert_eq!(yes(&effects), accepted, "{text}");
+        assert_eq!(accepted_ids(&effects), accepted, "{text}");
         let keys = model.access.keys.values().filter(|key| key.differs());
-        let hosts: Vec<_> = keys.map(|key| key.seen.host.as_str()).collect();
+        let hosts: Vec<_> = keys.map(|key| key.presented.host.as_str()).collect();
         assert_eq!(hosts, differ, "{text}");
-        assert_eq!(to_go(&model), 3 - accepted.len());
+        assert_eq!(unconfirmed_count(&model), 3 - accepted.len());
     }
-    let mut model = asking();
+    let mut model = with_pending_keys();
     update(&mut model, Msg::Paste("hello".to_owned()));
-    assert!(model.said.as_deref().is_some_and(|message| message.contains("No fingerprint")));
+    assert!(model.notice.as_deref().is_some_and(|message| message.contains("No fingerprint")));
     // A paste also works before the key is shown, and while the comparison is open.
-    let (mut model, _) = opened();
-    update(&mut model, Msg::Paste(sum('a')));
-    assert_eq!(yes(&update(&mut model, Msg::Asked { id: 9, ask: key_of(1, sum('a')) })), [9]);
-    let mut model = asking();
+    let (mut model, _) = open_page();
+    update(&mut model, Msg::Paste(fake_fingerprint('a')));
+    assert_eq!(
+        accepted_ids(&update(
+            &mut model,
+            Msg::Prompt { id: 9, prompt: host_key_prompt(1, fake_fingerprint('a')) }
+        )),
+        [9]
+    );
+    let mut model = with_pending_keys();
     press(&mut model, KeyCode::Enter);
-    assert_eq!(yes(&update(&mut model, Msg::Paste(sum('a')))), [1]);
+    assert_eq!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('a')))), [1]);
     assert!(model.dialogs.is_empty(), "the paste closes the comparison");
 }
 
 #[test]
 fn promise_a_changed_key_is_never_accepted() {
-    let (mut model, _) = opened();
-    let location = Place { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
-    let standing = Standing::Changed { at: location, known: sum('z') };
+    let (mut model, _) = open_page();
+    let location = EntryLocation { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
+    let standing = HostKeyStatus::Changed { location, known: fake_fingerprint('z') };
     let (host, key_type) = ("10.0.0.2".to_owned(), "ssh-ed25519".to_owned());
-    let fingerprint = sum('b');
-    let presented =
-        PresentedHostKey { host, address: None, key_type, fingerprint, standing, user: None };
-    update(&mut model, Msg::KeySeen(presented));
+    let fingerprint = fake_fingerprint('b');
+    let presented = PresentedHostKey {
+        host,
+        address: None,
+        key_type,
+        fingerprint,
+        status: standing,
+        user: None,
+    };
+    update(&mut model, Msg::HostKey(presented));
     // Not even if the pasted fingerprint matches.
-    assert!(yes(&update(&mut model, Msg::Paste(sum('b')))).is_empty());
+    assert!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('b')))).is_empty());
     for _ in 0..3 {
         press(&mut model, KeyCode::Up);
     }
-    assert_eq!(model.access.at, At::Row("n2".to_owned()));
+    assert_eq!(model.access.focus, Focus::Row("n2".to_owned()));
     press(&mut model, KeyCode::Enter);
     let dialog = model.dialogs.front().unwrap();
-    assert_eq!(dialog.choices(), [Choice::NotYet]);
-    assert!(yes(&press(&mut model, KeyCode::Enter)).is_empty());
+    assert_eq!(dialog.choices(), [Choice::Cancel]);
+    assert!(accepted_ids(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(!model.access.keys.values().any(|key| key.accepted));
 }
 
 #[test]
 fn a_key_that_changes_during_the_comparison_is_not_accepted() {
-    let mut model = asking();
+    let mut model = with_pending_keys();
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
-    let effects = update(&mut model, Msg::Asked { id: 7, ask: key_of(1, sum('x')) });
+    let effects = update(
+        &mut model,
+        Msg::Prompt { id: 7, prompt: host_key_prompt(1, fake_fingerprint('x')) },
+    );
     assert!(matches!(effects.as_slice(), [Effect::Reply { id: 1, reply: Reply::No }]));
-    assert!(yes(&press(&mut model, KeyCode::Enter)).is_empty());
-    assert_eq!(to_go(&model), 3);
+    assert!(accepted_ids(&press(&mut model, KeyCode::Enter)).is_empty());
+    assert_eq!(unconfirmed_count(&model), 3);
 }
 
 #[test]
 fn no_password_is_sent_before_the_keys_are_settled() {
-    let mut model = asking();
-    update(&mut model, Msg::Asked { id: 4, ask: password(false) });
+    let mut model = with_pending_keys();
+    update(&mut model, Msg::Prompt { id: 4, prompt: password(false) });
     for _ in 0..4 {
         press(&mut model, KeyCode::Down);
     }
-    assert_eq!(model.access.at, At::Secret);
+    assert_eq!(model.access.focus, Focus::Secret);
     // Letters that are commands elsewhere are text here.
     type_in(&mut model, "qwhr");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(
-        model.said.as_deref().is_some_and(|message| message.contains("Compare the keys first"))
+        model.notice.as_deref().is_some_and(|message| message.contains("Compare the keys first"))
     );
-    update(&mut model, Msg::Paste(format!("{}\n{}\n{}", sum('a'), sum('b'), sum('c'))));
-    assert_eq!(model.access.at, At::Secret, "only the password is left");
+    update(
+        &mut model,
+        Msg::Paste(format!(
+            "{}\n{}\n{}",
+            fake_fingerprint('a'),
+            fake_fingerprint('b'),
+            fake_fingerprint('c')
+        )),
+    );
+    assert_eq!(model.access.focus, Focus::Secret, "only the password is left");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(4, b"qwhr".to_vec())]);
-    assert_eq!(model.access.at, At::Continue);
+    assert_eq!(model.access.focus, Focus::Continue);
     // A wrong password is asked for again. A pasted one may end in a line break.
-    update(&mut model, Msg::Asked { id: 5, ask: password(true) });
+    update(&mut model, Msg::Prompt { id: 5, prompt: password(true) });
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty(), "nothing typed");
     update(&mut model, Msg::Paste("right\n".to_owned()));
     assert!(!format!("{model:?}").contains("right"), "a secret is not shown");
@@ -233,120 +305,130 @@ fn no_password_is_sent_before_the_keys_are_settled() {
 
 #[test]
 fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
-    let (mut model, _) = opened();
-    update(&mut model, Msg::Asked { id: 4, ask: password(false) });
+    let (mut model, _) = open_page();
+    update(&mut model, Msg::Prompt { id: 4, prompt: password(false) });
     type_in(&mut model, "abc");
     press(&mut model, KeyCode::Esc);
     assert_eq!(model.page, PageId::Access);
     let effects = press(&mut model, KeyCode::Esc);
-    assert!(unasked(&effects));
+    assert!(disables_prompts(&effects));
     assert_eq!(model.page, PageId::Nodes);
     assert!(model.access.secrets.is_empty());
     // A prompt that was already on its way.
-    let effects = update(&mut model, Msg::Asked { id: 5, ask: password(false) });
-    assert!(unasked(&effects) && model.dialogs.is_empty());
-    let mut model = asking();
+    let effects = update(&mut model, Msg::Prompt { id: 5, prompt: password(false) });
+    assert!(disables_prompts(&effects) && model.dialogs.is_empty());
+    let mut model = with_pending_keys();
     let effects = press(&mut model, KeyCode::Char('q'));
-    assert!(unasked(&effects));
+    assert!(disables_prompts(&effects));
     assert!(effects.iter().any(|effect| matches!(effect, Effect::Exit(_))));
 }
 
 #[test]
 fn a_login_that_failed_before_the_page_opened_is_retried_once() {
-    let (mut model, _) = opened();
-    model.access.began.remove(&address(1));
-    let refused = || Tried::Out { at: Gate::Login, reason: "not let in".to_owned() };
-    let effects = update(&mut model, Msg::Tried { address: address(1), tried: refused() });
-    assert!(matches!(effects.as_slice(), [Effect::Try { .. }]));
-    assert!(update(&mut model, Msg::Tried { address: address(1), tried: refused() }).is_empty());
+    let (mut model, _) = open_page();
+    model.access.attempted.remove(&address(1));
+    let refused =
+        || LoginResult::Failed { stage: LoginStage::Login, reason: "not let in".to_owned() };
+    let effects = update(&mut model, Msg::LoginFinished { address: address(1), login: refused() });
+    assert!(matches!(effects.as_slice(), [Effect::TryLogin { .. }]));
+    assert!(
+        update(&mut model, Msg::LoginFinished { address: address(1), login: refused() }).is_empty()
+    );
     let row = rows(&model).into_iter().find(|row| row.name == "n1").unwrap();
     assert_eq!(row_status(&row, &model), "Cannot log in to n1; its row shows why. r tries again.");
-    model.access.at = At::Continue;
+    model.access.focus = Focus::Continue;
     let retry = press(&mut model, KeyCode::Char('r'));
-    assert!(matches!(retry.as_slice(), [Effect::Try { .. }]), "r tries it again");
+    assert!(matches!(retry.as_slice(), [Effect::TryLogin { .. }]), "r tries it again");
 }
 
 #[test]
 fn a_jump_hosts_key_is_confirmed_once_for_all_members() {
-    let (mut model, _) = opened();
+    let (mut model, _) = open_page();
     let prompt = || Prompt::HostKey {
         host: "bastion".to_owned(),
         address: None,
         key_type: "ssh-ed25519".to_owned(),
-        fingerprint: sum('j'),
+        fingerprint: fake_fingerprint('j'),
         replaces: None,
     };
     for id in [11, 12, 13] {
-        update(&mut model, Msg::Asked { id, ask: prompt() });
+        update(&mut model, Msg::Prompt { id, prompt: prompt() });
     }
     assert_eq!(rows(&model).first().map(|row| row.name.clone()), Some("bastion".to_owned()));
-    assert_eq!(to_go(&model), 1);
-    assert_eq!(yes(&update(&mut model, Msg::Paste(sum('j')))), [11, 12, 13]);
+    assert_eq!(unconfirmed_count(&model), 1);
+    assert_eq!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('j')))), [11, 12, 13]);
 }
 
 #[test]
 fn no_password_is_sent_before_every_machine_has_shown_its_key() {
-    let (mut model, _) = opened();
+    let (mut model, _) = open_page();
     let show = |model: &mut Model, n: u8, letter| {
-        update(model, Msg::Asked { id: n.into(), ask: key_of(n, sum(letter)) });
-        update(model, Msg::Paste(sum(letter)));
+        update(
+            model,
+            Msg::Prompt { id: n.into(), prompt: host_key_prompt(n, fake_fingerprint(letter)) },
+        );
+        update(model, Msg::Paste(fake_fingerprint(letter)));
     };
     show(&mut model, 1, 'a');
     show(&mut model, 2, 'b');
-    update(&mut model, Msg::Asked { id: 7, ask: password(false) });
+    update(&mut model, Msg::Prompt { id: 7, prompt: password(false) });
     type_in(&mut model, "secret");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(
-        model.said.as_deref().is_some_and(|message| message.contains("n3")),
+        model.notice.as_deref().is_some_and(|message| message.contains("n3")),
         "{:?}",
-        model.said
+        model.notice
     );
     // The typed text stays. A passphrase never leaves this computer, so it need not wait.
     let file = PathBuf::from("/home/ops/.ssh/id_ed25519");
-    update(&mut model, Msg::Asked { id: 8, ask: Prompt::Passphrase { file, again: false } });
+    update(&mut model, Msg::Prompt { id: 8, prompt: Prompt::Passphrase { file, is_retry: false } });
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     type_in(&mut model, "open");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(8, b"open".to_vec())]);
     // An unreachable machine does not hold up the others.
-    let login = Tried::Out { at: Gate::Reach, reason: "it does not answer".to_owned() };
-    update(&mut model, Msg::Tried { address: address(3), tried: login });
+    let login =
+        LoginResult::Failed { stage: LoginStage::Connect, reason: "it does not answer".to_owned() };
+    update(&mut model, Msg::LoginFinished { address: address(3), login });
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(7, b"secret".to_vec())]);
 }
 
 #[test]
 fn a_jump_host_gets_its_password_before_the_machines_behind_it_show_their_keys() {
-    let (mut model, _) = opened();
+    let (mut model, _) = open_page();
     let name = "n3".parse().unwrap();
     model
         .nodes
-        .ways
+        .routes
         .insert(name, nodes::SshRoute { via: vec!["bastion".to_owned()], ..<_>::default() });
     for (n, letter) in [(1, 'a'), (2, 'b')] {
-        update(&mut model, Msg::Asked { id: n.into(), ask: key_of(n, sum(letter)) });
-        update(&mut model, Msg::Paste(sum(letter)));
+        update(
+            &mut model,
+            Msg::Prompt { id: n.into(), prompt: host_key_prompt(n, fake_fingerprint(letter)) },
+        );
+        update(&mut model, Msg::Paste(fake_fingerprint(letter)));
     }
-    update(&mut model, Msg::Asked { id: 7, ask: password(false) });
+    update(&mut model, Msg::Prompt { id: 7, prompt: password(false) });
     type_in(&mut model, "secret");
     let (user, host) = ("ops".to_owned(), "bastion".to_owned());
-    let prompt = Prompt::Password { user, host, hop: true, again: false };
-    update(&mut model, Msg::Asked { id: 8, ask: prompt });
+    let prompt = Prompt::Password { user, host, is_jump_host: true, is_retry: false };
+    update(&mut model, Msg::Prompt { id: 8, prompt });
     // The jump host comes first, and never gets what was typed for another machine.
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     type_in(&mut model, "way");
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(8, b"way".to_vec())]);
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty(), "n3 has not shown its key");
-    update(&mut model, Msg::Asked { id: 3, ask: key_of(3, sum('c')) });
-    update(&mut model, Msg::Paste(sum('c')));
+    update(&mut model, Msg::Prompt { id: 3, prompt: host_key_prompt(3, fake_fingerprint('c')) });
+    update(&mut model, Msg::Paste(fake_fingerprint('c')));
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(7, b"secret".to_vec())]);
 }
 
 #[test]
 fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
-    let mut model = asking();
+    let mut model = with_pending_keys();
     let status_at = |model: &mut Model, ms| {
         update(model, Msg::Tick(std::time::Duration::from_millis(ms)));
-        (status_line(model), model.still_for().map(|redraw_ms| redraw_ms.as_millis()))
+        (status_line(model), model.redraw_after().map(|redraw_ms| redraw_ms.as_millis()))
     };
     for (ms, ago, redraw_ms) in [
         (400, "just now", 600),
@@ -358,21 +440,21 @@ fn the_age_of_a_key_redraws_the_screen_only_when_its_text_changes() {
         assert_eq!(status_at(&mut model, ms), (expected, Some(redraw_ms)));
     }
     // Showing the key again resets its age. With no age on the screen, nothing is redrawn.
-    update(&mut model, Msg::Asked { id: 1, ask: key_of(1, sum('a')) });
+    update(&mut model, Msg::Prompt { id: 1, prompt: host_key_prompt(1, fake_fingerprint('a')) });
     assert!(status_at(&mut model, 3_600_000).0.contains("just now"));
     press(&mut model, KeyCode::Enter);
-    assert_eq!(model.still_for(), None, "the dialog hides the age");
+    assert_eq!(model.redraw_after(), None, "the dialog hides the age");
     press(&mut model, KeyCode::Esc);
     for _ in 0..4 {
         press(&mut model, KeyCode::Down);
     }
-    assert_eq!((&model.access.at, model.still_for()), (&At::Continue, None));
+    assert_eq!((&model.access.focus, model.redraw_after()), (&Focus::Continue, None));
 }
 
 #[test]
 fn two_members_with_the_same_key_are_reported() {
-    let mut model = asking();
-    assert_eq!(twins(&rows(&model)), None);
-    update(&mut model, Msg::Asked { id: 5, ask: key_of(3, sum('a')) });
-    assert_eq!(twins(&rows(&model)), Some(("n1".to_owned(), "n3".to_owned())));
+    let mut model = with_pending_keys();
+    assert_eq!(duplicate_keys(&rows(&model)), None);
+    update(&mut model, Msg::Prompt { id: 5, prompt: host_key_prompt(3, fake_fingerprint('a')) });
+    assert_eq!(duplicate_keys(&rows(&model)), Some(("n1".to_owned(), "n3".to_owned())));
 }

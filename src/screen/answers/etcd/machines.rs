@@ -8,7 +8,7 @@ use crate::{
     pki::Verdict,
     screen::{
         Context,
-        answers::nodes::{self, Tried},
+        answers::nodes::{self, LoginResult},
     },
     steps::{Facts, preflight::cross_node, survey::facts::Data},
 };
@@ -18,22 +18,22 @@ use super::{Purpose, cluster, purpose};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Machine<'a> {
     pub name: MemberName,
-    pub standing: Standing<'a>,
+    pub survey: SurveyState<'a>,
 }
 
 /// The state of a machine's survey.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing<'a> {
+pub enum SurveyState<'a> {
     /// Waiting for the answer.
-    Asked,
+    Pending,
     /// There is no survey; the text says why.
     Unknown(&'a str),
-    Seen(Box<Seen>),
+    Done(Box<SurveySummary>),
 }
 
 /// What the survey found, as text for the table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct SurveySummary {
     /// For example `Debian 12`.
     pub system: String,
     /// The installed etcd version, or else the one apt offers.
@@ -45,7 +45,7 @@ pub struct Seen {
     /// The clock is off by more than 1 s, which makes etcd log warnings.
     pub skewed: bool,
     /// Any etcd already on the machine, for example `packages`.
-    pub there: String,
+    pub existing: String,
     /// The etcd or data found there is not this member's.
     pub foreign: bool,
 }
@@ -56,7 +56,7 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
     let form = &cx.nodes.form;
     let members = (0..nodes::rows(form)).filter_map(|row| nodes::member(form, row).ok());
     let members: Vec<_> = members.collect();
-    let login = |address: Address| cx.nodes.tried.get(&address);
+    let login = |address: Address| cx.nodes.logins.get(&address);
     let mut clocks: Vec<_> = members
         .iter()
         .filter_map(|(_, address)| facts(login(*address)?))
@@ -69,49 +69,56 @@ pub fn machines(cx: &Context) -> Vec<Machine<'_>> {
         .into_iter()
         .map(|(name, address)| {
             let survey = match login(address) {
-                None | Some(Tried::Trying) => Standing::Asked,
-                Some(Tried::Out { reason, .. }) => Standing::Unknown(reason),
-                Some(Tried::In { facts: None, .. }) => Standing::Unknown("no answer"),
-                Some(Tried::In { facts: Some(facts), .. }) => {
-                    Standing::Seen(Box::new(seen(&name, facts, median_ms, identity.as_ref())))
+                None | Some(LoginResult::Pending) => SurveyState::Pending,
+                Some(LoginResult::Failed { reason, .. }) => SurveyState::Unknown(reason),
+                Some(LoginResult::LoggedIn { facts: None, .. }) => {
+                    SurveyState::Unknown("no answer")
                 }
+                Some(LoginResult::LoggedIn { facts: Some(facts), .. }) => SurveyState::Done(
+                    Box::new(summarize(&name, facts, median_ms, identity.as_ref())),
+                ),
             };
-            Machine { name, standing: survey }
+            Machine { name, survey }
         })
         .collect()
 }
 
-fn facts(login: &Tried) -> Option<&Facts> {
+fn facts(login: &LoginResult) -> Option<&Facts> {
     match login {
-        Tried::In { facts, .. } => facts.as_deref(),
+        LoginResult::LoggedIn { facts, .. } => facts.as_deref(),
         _ => None,
     }
 }
 
-fn seen(name: &MemberName, facts: &Facts, median_ms: i64, identity: Option<&Identity>) -> Seen {
+fn summarize(
+    name: &MemberName,
+    facts: &Facts,
+    median_ms: i64,
+    identity: Option<&Identity>,
+) -> SurveySummary {
     let offset_ms = facts.ahead_ms - median_ms;
-    let (existing, foreign) = already(name, facts, identity);
-    Seen {
+    let (existing, foreign) = existing_etcd(name, facts, identity);
+    SurveySummary {
         system: facts.system(),
         etcd: match (facts.installed, facts.offered) {
             (Some(version), _) => format!("{version} here"),
             (None, Some(version)) => version.to_string(),
-            (None, None) if !facts.has_lists => "no lists yet".to_owned(),
+            (None, None) if !facts.has_apt_lists => "no lists yet".to_owned(),
             (None, None) => "no etcd".to_owned(),
         },
         free: facts.disk.as_ref().map_or_else(|| "?".to_owned(), |(kib, _)| room(kib << 10)),
         clock: format!("{}.{} s", offset_ms.abs() / 1000, offset_ms.abs() % 1000 / 100),
         skewed: offset_ms.abs() > 1000,
-        there: existing,
+        existing,
         foreign,
     }
 }
 
 /// Describes any etcd already on the machine, and says whether it is foreign.
-fn already(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
+fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
     let is_running = facts.etcd_runs();
     match (&facts.data, identity) {
-        (Some(Data::Of(member, cluster)), Some(planned)) => {
+        (Some(Data::Member(member, cluster)), Some(planned)) => {
             let same = *cluster == planned.cluster && planned.members.get(name) == Some(member);
             if same {
                 (format!("this member{}", if is_running { ", up" } else { "" }), false)
@@ -132,12 +139,12 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     let mut notes = Vec::new();
     let Ok(cluster) = cluster(cx) else { return notes };
     let surveys = cluster.members.iter().filter_map(|member| {
-        let facts = facts(cx.nodes.tried.get(&member.address)?)?;
+        let facts = facts(cx.nodes.logins.get(&member.address)?)?;
         Some((member.name.clone(), facts.clone()))
     });
     let surveys: BTreeMap<_, _> = surveys.collect();
     let total = cluster.members.len();
-    let release = purpose::chosen(&cx.etcd).ok().and_then(Purpose::version);
+    let release = purpose::current(&cx.etcd).ok().and_then(Purpose::version);
     let version = release.or_else(|| {
         let versions: BTreeSet<_> = surveys.values().map(|f| f.installed.or(f.offered)).collect();
         versions
@@ -155,18 +162,18 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         let message = format!("All {} will run etcd {version}{kubeadm}", number(total));
         notes.push((Verdict::Ok, message));
     }
-    if release.is_none() && surveys.values().any(|f| !f.has_lists && f.installed.is_none()) {
+    if release.is_none() && surveys.values().any(|f| !f.has_apt_lists && f.installed.is_none()) {
         let message = "Some machines have no apt package lists yet. Install fetches them first.";
         notes.push((Verdict::Look, message.to_owned()));
     }
-    for finding in cross_node::across(&cluster, &surveys) {
+    for finding in cross_node::check_across_nodes(&cluster, &surveys) {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,
         };
         notes.push((Verdict::Look, format!("{} {remedy}", finding.says)));
     }
-    let count = nodes::count(total);
+    let count = nodes::describe_tolerance(total);
     if total % 2 == 0 || total < 3 {
         notes.push((Verdict::Look, format!("{total} members: {count}.")));
     }

@@ -54,7 +54,7 @@ impl Purpose {
 ///
 /// # Errors
 /// A sentence saying why the text is not an etcd release.
-pub fn chosen(state: &State) -> Result<Purpose, String> {
+pub fn current(state: &State) -> Result<Purpose, String> {
     match state.form.text(PURPOSE) {
         KUBERNETES => Ok(Purpose::Kubernetes),
         LAB => Ok(Purpose::Lab),
@@ -71,7 +71,7 @@ pub fn chosen(state: &State) -> Result<Purpose, String> {
 /// A sentence about the first thing that is wrong.
 pub fn etcd(state: &State) -> Result<Etcd, String> {
     // A source typed earlier does not apply to the distribution's package.
-    let Some(version) = chosen(state)?.version() else { return Ok(Etcd::default()) };
+    let Some(version) = current(state)?.version() else { return Ok(Etcd::default()) };
     let source = match state.form.text(SOURCE) {
         "" => Source::Upstream,
         text => text.parse().map_err(|error| format!("{error}."))?,
@@ -80,8 +80,8 @@ pub fn etcd(state: &State) -> Result<Etcd, String> {
 }
 
 /// Whether the purpose row is selected and no version is being typed.
-pub(crate) fn chooses(cx: &Context) -> bool {
-    cx.page == PageId::Etcd && cx.etcd.form.at == PURPOSE && !cx.etcd.form.editing()
+pub(crate) fn is_choosing(cx: &Context) -> bool {
+    cx.page == PageId::Etcd && cx.etcd.form.focus == PURPOSE && !cx.etcd.form.editing()
 }
 
 /// Handles Left, Right and Enter on the purpose row; returns whether the command was used.
@@ -92,7 +92,7 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
         (Command::Left, _) if is_version => state.form.set(PURPOSE, LAB),
         (Command::Right, KUBERNETES) => state.form.set(PURPOSE, LAB),
         // The third choice is a version, which has to be typed.
-        (Command::Right, _) => begin(state),
+        (Command::Right, _) => begin_version(state),
         (Command::Enter, _) if is_version => state.form.begin(),
         (Command::Left, _) => {}
         _ => return false,
@@ -101,7 +101,7 @@ pub(crate) fn choose(state: &mut State, command: Command) -> bool {
 }
 
 /// Starts typing a version in place of the choice; Esc restores the choice.
-fn begin(state: &mut State) {
+fn begin_version(state: &mut State) {
     let is_version = !matches!(state.form.text(PURPOSE), KUBERNETES | LAB);
     state.form.begin();
     if !is_version {
@@ -110,7 +110,7 @@ fn begin(state: &mut State) {
 }
 
 /// Starts a version if a digit is typed on the purpose row; returns whether it did.
-pub(crate) fn typing_begins(state: &mut State, request: InputRequest) -> bool {
+pub(crate) fn begin_typing(state: &mut State, request: InputRequest) -> bool {
     let digit = matches!(request, InputRequest::InsertChar(ch) if ch.is_ascii_digit());
     if digit {
         state.form.begin();
@@ -121,22 +121,22 @@ pub(crate) fn typing_begins(state: &mut State, request: InputRequest) -> bool {
 }
 
 /// Restores the earlier choice if the field was left empty.
-pub(crate) fn edited(state: &mut State, before: &str) {
+pub(crate) fn restore_if_empty(state: &mut State, before: &str) {
     if state.form.text(PURPOSE).is_empty() {
         state.form.set(PURPOSE, before);
     }
 }
 
 /// Explains the selected answer: the purpose, or where the release comes from.
-pub(crate) fn says(state: &State, etcd: &Etcd) -> String {
+pub(crate) fn describe(state: &State, etcd: &Etcd) -> String {
     let Some(version) = etcd.version else {
         return "The distribution's own etcd package, with its updates.".to_owned();
     };
     match &etcd.source {
-        _ if state.form.at == PURPOSE && kubeadm::accepts(version) => {
+        _ if state.form.focus == PURPOSE && kubeadm::accepts(version) => {
             format!("etcd {version}, which kubeadm accepts, with settings for Kubernetes.")
         }
-        _ if state.form.at == PURPOSE => {
+        _ if state.form.focus == PURPOSE => {
             format!("etcd {version}. kubeadm would refuse it; w shows why.")
         }
         Source::Upstream => {

@@ -2,12 +2,12 @@
 
 use super::{
     State,
-    rows::{COLUMNS, Wrong, member, rows},
+    rows::{COLUMNS, RowError, member, rows},
 };
 use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
     screen::{Context, Effect, input::form::Field},
-    ssh::connect::With,
+    ssh::connect::AuthMethod,
     steps::Facts,
 };
 
@@ -21,17 +21,17 @@ pub struct SshRoute {
     /// Jump hosts.
     pub via: Vec<String>,
     /// The name or address that ssh finally connects to.
-    pub called: Option<String>,
+    pub target: Option<String>,
 }
 
 /// The result of trying to log in to a node.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Tried {
-    Trying,
-    In {
+pub enum LoginResult {
+    Pending,
+    LoggedIn {
         user: String,
         /// How the login was authenticated.
-        with: With,
+        auth_method: AuthMethod,
         /// How to become root, for example `sudo`.
         root: String,
         /// `None` if the time may include waiting for the user.
@@ -40,8 +40,8 @@ pub enum Tried {
         facts: Option<Box<Facts>>,
     },
 
-    Out {
-        at: Gate,
+    Failed {
+        stage: LoginStage,
         /// The error, as a lower-case clause.
         reason: String,
     },
@@ -49,13 +49,13 @@ pub enum Tried {
 
 /// What can stop a login on its way to root, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Gate {
+pub enum LoginStage {
     /// Nothing answers, or it is not an SSH server.
-    Reach,
+    Connect,
     /// The host key is not known yet.
     NewKey,
     /// The host key differs from the known one.
-    WrongKey,
+    ChangedKey,
     /// The login was refused.
     Login,
     /// Logged in, but cannot become root.
@@ -63,7 +63,7 @@ pub enum Gate {
 }
 
 /// The cluster so far: the valid rows, and the answers from the other pages.
-fn sketch(cx: &Context) -> Option<Cluster> {
+fn draft_cluster(cx: &Context) -> Option<Cluster> {
     let form = &cx.nodes.form;
     let data = cx.etcd.data_dir();
     let member = |row| {
@@ -81,52 +81,56 @@ fn sketch(cx: &Context) -> Option<Cluster> {
 }
 
 /// Repeats every login and survey that is not still running.
-pub(crate) fn try_again(cx: &mut Context) -> Vec<Effect> {
-    cx.nodes.tried.retain(|_, logins| *logins == Tried::Trying);
-    cx.nodes.ways.clear();
-    try_rows(cx)
+pub(crate) fn retry_logins(cx: &mut Context) -> Vec<Effect> {
+    cx.nodes.logins.retain(|_, logins| *logins == LoginResult::Pending);
+    cx.nodes.routes.clear();
+    start_logins(cx)
 }
 
 /// Tries every row not tried yet. If a row has only a name, looks for its address in ssh's
 /// configuration.
-pub(crate) fn try_rows(cx: &mut Context) -> Vec<Effect> {
-    let Some(cluster) = sketch(cx) else { return Vec::new() };
-    let State { form, tried: logins, ways: routes, aliases, .. } = &mut cx.nodes;
+pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
+    let Some(cluster) = draft_cluster(cx) else { return Vec::new() };
+    let State { form, logins, routes, aliases, .. } = &mut cx.nodes;
     let mut effects = Vec::new();
     for row in 0..rows(form) {
         let (name, address) = match member(form, row) {
             Ok((name, address)) if !logins.contains_key(&address) => (name, Some(address)),
-            Err(Wrong::Empty) => match form.text(row * COLUMNS).parse::<MemberName>() {
+            Err(RowError::Empty) => match form.text(row * COLUMNS).parse::<MemberName>() {
                 Ok(name) if !routes.contains_key(&name) => (name, None),
                 _ => continue,
             },
             _ => continue,
         };
         match address {
-            Some(address) => drop(logins.insert(address, Tried::Trying)),
+            Some(address) => drop(logins.insert(address, LoginResult::Pending)),
             None => drop(routes.insert(name.clone(), SshRoute::default())),
         }
         let alias = aliases.get(&name).map_or(name.as_str(), String::as_str).to_owned();
-        effects.push(Effect::Try { name, alias, address, sketch: Box::new(cluster.clone()) });
+        effects.push(Effect::TryLogin { name, alias, address, cluster: Box::new(cluster.clone()) });
     }
     effects
 }
 
 /// Stores the SSH route to a member, and fills in its address if the row has none yet.
-pub(crate) fn found(cx: &mut Context, name: MemberName, route: SshRoute) -> Vec<Effect> {
+pub(crate) fn on_route_resolved(
+    cx: &mut Context,
+    name: MemberName,
+    route: SshRoute,
+) -> Vec<Effect> {
     let form = &mut cx.nodes.form;
     let row = (0..rows(form)).find(|row| form.text(row * COLUMNS) == name.as_str());
     if let (Some(row), Some(address)) = (row, route.address) {
         let index = row * COLUMNS + 1;
-        let is_editing = form.editing() && form.at == index;
+        let is_editing = form.editing() && form.focus == index;
         if !is_editing
             && form.text(index).is_empty()
             && let Some(field) = form.fields.get_mut(index)
         {
             *field = Field::new("address", &address.to_string());
-            cx.nodes.tried.entry(address).or_insert(Tried::Trying);
+            cx.nodes.logins.entry(address).or_insert(LoginResult::Pending);
         }
     }
-    cx.nodes.ways.insert(name, route);
+    cx.nodes.routes.insert(name, route);
     Vec::new()
 }

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use super::rows::proposed;
+use super::rows::default_name;
 use crate::cluster::{Login, MemberName};
 
 /// The members found in a paste.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pasted {
+pub struct PastedMembers {
     /// Names and addresses, possibly with typos.
     pub rows: Vec<(String, String)>,
     /// Members that ssh knows by another name, such as a full domain name.
@@ -16,24 +16,24 @@ pub struct Pasted {
     /// Every `user` from `user@host`.
     pub users: BTreeSet<String>,
     /// What was found, in a sentence.
-    pub says: String,
+    pub summary: String,
 }
 
 /// The maximum number of rows, since a paste can be anything.
 const MAX_ROWS: usize = 15;
 
 #[must_use]
-pub fn read_pasted(text: &str) -> Pasted {
+pub fn parse_paste(text: &str) -> PastedMembers {
     let (users, text) = &without_users(text);
     let mut aliases = Vec::new();
-    let mut rows = if text.contains("=http") { initial_cluster(text) } else { lines(text) };
+    let mut rows = if text.contains("=http") { initial_cluster(text) } else { parse_pairs(text) };
     let mut default_names = false;
     if rows.is_empty() {
-        rows = addresses(text);
+        rows = parse_addresses(text);
         default_names = !rows.is_empty();
     }
     if rows.is_empty() {
-        aliases = words(text);
+        aliases = parse_aliases(text);
         rows = aliases.iter().map(|(name, _)| (name.to_string(), String::new())).collect();
         aliases.retain(|(name, alias)| name.as_str() != alias);
     }
@@ -51,11 +51,11 @@ pub fn read_pasted(text: &str) -> Pasted {
         }
         n => format!("Pasted {n} members"),
     };
-    Pasted { rows, aliases, users: users.clone(), says: message }
+    PastedMembers { rows, aliases, users: users.clone(), summary: message }
 }
 
 /// Splits `user@host`; `None` if either part is missing or the user is invalid.
-pub(crate) fn with_user(word: &str) -> Option<(&str, &str)> {
+pub(crate) fn split_user(word: &str) -> Option<(&str, &str)> {
     let (user, host) = word.rsplit_once('@')?;
     let has_both = !user.is_empty() && !host.trim().is_empty();
     (has_both && Login::of(user).is_ok()).then_some((user, host))
@@ -68,7 +68,7 @@ fn without_users(text: &str) -> (BTreeSet<String>, String) {
     for line in text.split_inclusive('\n') {
         let content = line.split('#').next().unwrap_or_default();
         for word in content.split_inclusive([' ', '\t', ',', ';', '\n']) {
-            let host = with_user(word).map(|(user, host)| {
+            let host = split_user(word).map(|(user, host)| {
                 users.insert(user.to_owned());
                 host
             });
@@ -82,7 +82,7 @@ fn without_users(text: &str) -> (BTreeSet<String>, String) {
 }
 
 /// Host aliases, one per line or all on one line, each with the member name made from it.
-fn words(text: &str) -> Vec<(MemberName, String)> {
+fn parse_aliases(text: &str) -> Vec<(MemberName, String)> {
     let words: Vec<_> =
         text.split([' ', '\t', ',', ';', '\n', '\r']).filter(|w| !w.is_empty()).collect();
     let line_by_line = text.lines().all(|line| line.split_whitespace().count() <= 1);
@@ -119,7 +119,7 @@ fn without_port(address: &str) -> &str {
 }
 
 /// Addresses or URLs without names, on one line or several. They get the default names.
-fn addresses(text: &str) -> Vec<(String, String)> {
+fn parse_addresses(text: &str) -> Vec<(String, String)> {
     let words = text.split([' ', '\t', '\n', ',', ';', '"', '\'']);
     let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
     if !words.iter().all(|word| looks_like_address(word)) {
@@ -129,11 +129,11 @@ fn addresses(text: &str) -> Vec<(String, String)> {
         let address = word.trim_start_matches("https://").trim_start_matches("http://");
         without_port(address).to_owned()
     };
-    (1..).zip(words).map(|(n, word)| (proposed(n), bare(word))).collect()
+    (1..).zip(words).map(|(n, word)| (default_name(n), bare(word))).collect()
 }
 
 /// One name and one address per line, in either order.
-fn lines(text: &str) -> Vec<(String, String)> {
+fn parse_pairs(text: &str) -> Vec<(String, String)> {
     text.lines()
         .filter_map(|line| {
             let mut words = line.split([' ', '\t', ',', ';']).filter(|word| !word.is_empty());
@@ -164,11 +164,11 @@ mod tests {
             "192.0.2.1 n1\n192.0.2.2\tn2 n2.example # the second\n",
             "n1, 192.0.2.1\nn2;192.0.2.2",
         ] {
-            let rows = read_pasted(text).rows;
+            let rows = parse_paste(text).rows;
             let rows: Vec<_> = rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
             assert_eq!(rows, expected, "{text}");
         }
-        assert_eq!(read_pasted("hello to the\nworld").rows, []);
+        assert_eq!(parse_paste("hello to the\nworld").rows, []);
     }
 
     #[test]
@@ -181,13 +181,13 @@ mod tests {
             "198.18.30.32   # the first\n\n198.18.30.33",
             "https://198.18.30.32:2380,https://198.18.30.33:2380/",
         ] {
-            let pasted = read_pasted(text);
+            let pasted = parse_paste(text);
             let rows: Vec<_> = pasted.rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
             assert_eq!(rows, expected, "{text}");
-            assert!(pasted.aliases.is_empty() && pasted.says.contains("2 addresses"), "{text}");
+            assert!(pasted.aliases.is_empty() && pasted.summary.contains("2 addresses"), "{text}");
         }
         // A missing colon is left for the row to report. IPv6 works, too.
-        let rows = read_pasted("198.18.30.352380 2001:db8::1").rows;
+        let rows = parse_paste("198.18.30.352380 2001:db8::1").rows;
         let rows: Vec<_> = rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
         assert_eq!(rows, [("icc-etcd-1", "198.18.30.352380"), ("icc-etcd-2", "2001:db8::1")]);
     }
@@ -195,19 +195,19 @@ mod tests {
     #[test]
     fn ssh_aliases_become_member_names() {
         for text in ["n1 n2.lab.example\n", "n1\nn2.lab.example\n", "n1, n2.lab.example"] {
-            let pasted = read_pasted(text);
+            let pasted = parse_paste(text);
             let names: Vec<_> = pasted.rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
             assert_eq!(names, [("n1", ""), ("n2", "")], "{text}");
             let n2: MemberName = "n2".parse().unwrap();
             assert_eq!(pasted.aliases, [(n2, "n2.lab.example".to_owned())]);
         }
-        assert_eq!(read_pasted("please do n1").rows, []);
-        assert_eq!(read_pasted("rm -rf /").rows, []);
+        assert_eq!(parse_paste("please do n1").rows, []);
+        assert_eq!(parse_paste("rm -rf /").rows, []);
     }
 
     #[test]
     fn a_missing_colon_before_the_port_is_left_for_the_row_to_report() {
-        let rows = read_pasted("n4=https://198.18.30.352380").rows;
+        let rows = parse_paste("n4=https://198.18.30.352380").rows;
         assert_eq!(rows, [("n4".to_owned(), "198.18.30.352380".to_owned())]);
     }
 }

@@ -10,11 +10,11 @@ pub const COLUMNS: usize = 2;
 
 /// What is wrong with a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Wrong {
+pub enum RowError {
     /// There is no address yet.
     Empty,
     /// A clause about the name or address.
-    Says(String),
+    Invalid(String),
     /// The address has an obvious typo: the corrected address, and a clause about the mistake.
     Typo(Address, String),
 }
@@ -23,21 +23,22 @@ pub enum Wrong {
 ///
 /// # Errors
 /// What is missing or wrong in the row.
-pub fn member(form: &Form, row: usize) -> Result<(MemberName, Address), Wrong> {
+pub fn member(form: &Form, row: usize) -> Result<(MemberName, Address), RowError> {
     let (name, address) = (form.text(row * COLUMNS), form.text(row * COLUMNS + 1));
     if address.is_empty() {
-        return Err(Wrong::Empty);
+        return Err(RowError::Empty);
     }
     let address = address.parse::<Address>().map_err(|error| match &error {
         AddressError::MissingColon { address, .. } | AddressError::HasPort { address, .. } => {
             let corrected = address.to_string().parse();
             let message = format!("the address {error}");
-            corrected
-                .map_or(Wrong::Says(message.clone()), |corrected| Wrong::Typo(corrected, message))
+            corrected.map_or(RowError::Invalid(message.clone()), |corrected| {
+                RowError::Typo(corrected, message)
+            })
         }
-        _ => Wrong::Says(format!("the address {error}")),
+        _ => RowError::Invalid(format!("the address {error}")),
     })?;
-    let name = name.parse().map_err(|error| Wrong::Says(format!("the name {error}")))?;
+    let name = name.parse().map_err(|error| RowError::Invalid(format!("the name {error}")))?;
     Ok((name, address))
 }
 
@@ -54,8 +55,8 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
     let mut members: Vec<(MemberName, Address)> = Vec::new();
     for row in 0..rows(form) {
         let (name, address) = member(form, row).map_err(|error| match error {
-            Wrong::Empty => format!("Row {} has no address yet. Del removes a row.", row + 1),
-            Wrong::Says(message) | Wrong::Typo(_, message) => {
+            RowError::Empty => format!("Row {} has no address yet. Del removes a row.", row + 1),
+            RowError::Invalid(message) | RowError::Typo(_, message) => {
                 format!("Row {}: {message}.", row + 1)
             }
         })?;
@@ -76,7 +77,7 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
 
 /// How many members can fail, and whether another number would be better.
 #[must_use]
-pub fn count(members: usize) -> String {
+pub fn describe_tolerance(members: usize) -> String {
     let (needed, tolerance) = (quorum(members), fault_tolerance(members));
     match members {
         0 => "no members yet".to_owned(),
@@ -93,7 +94,7 @@ pub fn count(members: usize) -> String {
 }
 
 /// The default name of the `n`th member, as in the lab.
-pub(super) fn proposed(n: usize) -> String {
+pub(super) fn default_name(n: usize) -> String {
     format!("icc-etcd-{n}")
 }
 

@@ -6,15 +6,15 @@ use crate::{
     screen::{
         Context, Overlay,
         answers::{
-            access::{At, Row, refused, rows},
-            nodes::Tried,
+            access::{Focus, Row, is_refused, rows},
+            nodes::LoginResult,
         },
     },
-    ssh::prompt::Standing,
+    ssh::prompt::HostKeyStatus,
 };
 
 pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
-    let At::Row(name) = &cx.access.at else { return None };
+    let Focus::Row(name) = &cx.access.focus else { return None };
     rows(cx).into_iter().find(|row| row.name == *name)
 }
 
@@ -31,8 +31,8 @@ fn ago(age: Duration) -> String {
 }
 
 /// How long the status line stays true if nothing happens; `None` if it shows no age.
-pub(super) fn still_for(cx: &Context) -> Option<Duration> {
-    let covered = cx.said.is_some()
+pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
+    let covered = cx.notice.is_some()
         || !cx.dialogs.is_empty()
         || cx.overlay.is_some_and(|overlay| overlay != Overlay::Why);
     let age = key_age(&selected_row(cx).filter(|_| !covered)?, cx)?;
@@ -47,29 +47,29 @@ pub(super) fn still_for(cx: &Context) -> Option<Duration> {
 
 /// How long ago the host showed its key; `None` if the status line does not mention it.
 fn key_age(row: &Row<'_>, cx: &Context) -> Option<Duration> {
-    let key = row.key.filter(|key| key.open() && !key.differs())?;
-    Some(cx.now.saturating_sub(key.shown))
+    let key = row.key.filter(|key| key.is_unconfirmed() && !key.differs())?;
+    Some(cx.now.saturating_sub(key.presented_at))
 }
 
 /// The status line for a machine's row.
 pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
     let name = &row.name;
-    let failed = matches!(row.tried, Some(Tried::Out { .. }));
-    match row.key.map(|key| (key, &key.seen.standing)) {
+    let failed = matches!(row.login, Some(LoginResult::Failed { .. }));
+    match row.key.map(|key| (key, &key.presented.status)) {
         Some((key, _)) if key.differs() => {
             format!("The key of {name} is not what you pasted. Nothing is sent to it.")
         }
-        Some((key, _)) if key.open() => {
+        Some((key, _)) if key.is_unconfirmed() => {
             let ago = ago(key_age(row, cx).unwrap_or_default());
             format!("{name} showed this key {ago}. Nothing secret has been sent to it.")
         }
-        Some((_, Standing::Changed { .. })) => {
+        Some((_, HostKeyStatus::Changed { .. })) => {
             format!("The key of {name} has CHANGED. Nothing is sent to it. Enter shows both.")
         }
-        Some((_, Standing::Revoked(_))) => format!("The key of {name} is revoked."),
+        Some((_, HostKeyStatus::Revoked(_))) => format!("The key of {name} is revoked."),
         _ if failed => format!("Cannot log in to {name}; its row shows why. r tries again."),
-        Some((_, Standing::Known(location))) => {
-            format!("The key of {name} is known: {}.", cx.place(location))
+        Some((_, HostKeyStatus::Known(location))) => {
+            format!("The key of {name} is known: {}.", cx.describe_location(location))
         }
         Some(_) => format!("You accepted the key of {name}. It is saved as ssh does it."),
         None => format!("{name} has not shown its key yet."),
@@ -80,7 +80,7 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
 pub(super) fn login_status(cx: &Context) -> String {
     if cx.access.form.editing() {
         "Enter tries it on all machines; Esc undoes it.".to_owned()
-    } else if refused(cx) {
+    } else if is_refused(cx) {
         "Login refused? Type another user, for all machines.".to_owned()
     } else {
         "One user for all machines. Left empty, ssh decides. Type to change it.".to_owned()

@@ -12,12 +12,14 @@ use crate::{
     screen::{
         Context,
         answers::{
-            access::{At, Key, Row, kind, rows, to_go, twins},
-            nodes::{Gate, Tried},
+            access::{
+                Focus, HostKeyState, Row, duplicate_keys, parse_key_type, rows, unconfirmed_count,
+            },
+            nodes::{LoginResult, LoginStage},
         },
         widgets::{buttons::buttons, row_writer::RowWriter, text, theme::Theme},
     },
-    ssh::prompt::Standing,
+    ssh::prompt::HostKeyStatus,
     steps::preflight::cross_node::NEW_HOST_KEYS,
 };
 
@@ -28,36 +30,36 @@ const KEY_WIDTH: usize = 9;
 const ROWS_BELOW: usize = 6;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let (machines, unconfirmed) = (rows(cx), to_go(cx));
-    let twins = twins(&machines);
+    let (machines, unconfirmed) = (rows(cx), unconfirmed_count(cx));
+    let twins = duplicate_keys(&machines);
     writer.blank();
     for (index, text) in intro(&machines, unconfirmed, twins.as_ref()).iter().enumerate() {
         let symbol = twins.as_ref().filter(|_| index == 0).map_or("   ", |_| " ! ");
         let text = text::fit(text, writer.width().saturating_sub(3));
-        writer.line(Line::from(vec![Span::styled(symbol, theme.look), text.into()]));
+        writer.line(Line::from(vec![Span::styled(symbol, theme.warn), text.into()]));
     }
     writer.blank();
     let head = format!("   {:<NAME_WIDTH$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
     writer.line(Span::styled(head, theme.strong));
-    let current = machines.iter().position(|row| cx.access.at == At::Row(row.name.clone()));
+    let current = machines.iter().position(|row| cx.access.focus == Focus::Row(row.name.clone()));
     let visible = writer.visible(machines.len(), current.unwrap_or(0), ROWS_BELOW);
     let shown: Vec<_> =
         machines.iter().enumerate().skip(visible.start).take(visible.len()).collect();
     let cells = writer.width().saturating_sub(3 + NAME_WIDTH + KEY_WIDTH + 1);
-    let mut status: Vec<(bool, Vec<String>, Said)> = shown
+    let mut status: Vec<(bool, Vec<String>, RowStatus)> = shown
         .iter()
-        .map(|(index, row)| (current == Some(*index), standing(cx, row, twins.as_ref(), theme)))
+        .map(|(index, row)| (current == Some(*index), row_status(cx, row, twins.as_ref(), theme)))
         .map(|(selected, status)| (selected, status.lines(cells), status))
         .collect();
     // Text too long for its row wraps into the spare rows, the selected row's first.
-    let mut spare = writer.left().saturating_sub(ROWS_BELOW + shown.len());
+    let mut spare = writer.rows_left().saturating_sub(ROWS_BELOW + shown.len());
     for selected in [true, false] {
         for (_, lines, status) in
             status.iter_mut().filter(|(is_selected, ..)| *is_selected == selected)
         {
             let extra = lines.len().saturating_sub(1).min(spare);
             spare -= extra;
-            cut(lines, extra + 1, cells.saturating_sub(status.inset()));
+            truncate_lines(lines, extra + 1, cells.saturating_sub(status.inset()));
         }
     }
     for ((_, row), (selected, lines, status)) in shown.into_iter().zip(status) {
@@ -66,10 +68,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let name = text::fit(&row.name, NAME_WIDTH - 1);
         let pad = " ".repeat(NAME_WIDTH.saturating_sub(text::width(&name)));
         line.extend([Span::styled(name, style), pad.into()]);
-        let kind = row.key.map_or("", |key| kind(&key.seen.key_type).unwrap_or("other"));
+        let kind =
+            row.key.map_or("", |key| parse_key_type(&key.presented.key_type).unwrap_or("other"));
         line.push_span(text::fill(kind, KEY_WIDTH));
         let column = line.width();
-        line.extend(status.sign.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
+        line.extend(status.symbol.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
         for (nth, text) in lines.into_iter().enumerate() {
             if nth > 0 {
                 line = " ".repeat(column + status.inset()).into();
@@ -85,13 +88,13 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         1 => "Continue (1 key left)".to_owned(),
         n => format!("Continue ({n} keys left)"),
     };
-    buttons(&mut writer, theme, cx.access.at == At::Continue, label);
+    buttons(&mut writer, theme, cx.access.focus == Focus::Continue, label);
 }
 
 /// The two lines above the table.
 fn intro(rows: &[Row<'_>], unconfirmed: usize, twins: Option<&(String, String)>) -> [String; 2] {
     let changed = rows.iter().filter(|row| {
-        row.key.is_some_and(|key| matches!(key.seen.standing, Standing::Changed { .. }))
+        row.key.is_some_and(|key| matches!(key.presented.status, HostKeyStatus::Changed { .. }))
     });
     let changed = changed.count();
     if let Some((one, other)) = twins {
@@ -114,7 +117,7 @@ fn intro(rows: &[Row<'_>], unconfirmed: usize, twins: Option<&(String, String)>)
             return [
                 format!(
                     "{} machines are new to this computer. Compare their keys before you",
-                    text::capital(&number(unconfirmed))
+                    text::capitalize(&number(unconfirmed))
                 ),
                 "accept them: an impostor would receive the cluster's private keys.".to_owned(),
             ];
@@ -124,77 +127,94 @@ fn intro(rows: &[Row<'_>], unconfirmed: usize, twins: Option<&(String, String)>)
 }
 
 /// A machine's status: a symbol and an explanation.
-struct Said {
-    sign: Option<Span<'static>>,
-    words: String,
+struct RowStatus {
+    symbol: Option<Span<'static>>,
+    text: String,
     style: Style,
 }
 
-impl Said {
+impl RowStatus {
     fn new(symbol: Span<'static>, text: impl Into<String>, style: Style) -> Self {
-        Self { sign: Some(symbol), words: text.into(), style }
+        Self { symbol: Some(symbol), text: text.into(), style }
     }
 
     /// The width of the symbol and the space after it, in cells.
     fn inset(&self) -> usize {
-        self.sign.as_ref().map_or(0, |symbol| symbol.width() + 1)
+        self.symbol.as_ref().map_or(0, |symbol| symbol.width() + 1)
     }
 
     fn lines(&self, cells: usize) -> Vec<String> {
-        text::wrap(&self.words, cells.saturating_sub(self.inset()), "", "")
+        text::wrap(&self.text, cells.saturating_sub(self.inset()), "", "")
     }
 }
 
 /// Keeps at most `max_lines` lines. The last one takes the rest, truncated to fit.
-fn cut(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
+fn truncate_lines(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
     let rest = lines.split_off(lines.len().min(max_lines.saturating_sub(1)));
     lines.push(text::fit(&rest.join(" "), cells));
 }
 
-fn standing(cx: &Context, row: &Row<'_>, twins: Option<&(String, String)>, theme: &Theme) -> Said {
+fn row_status(
+    cx: &Context,
+    row: &Row<'_>,
+    twins: Option<&(String, String)>,
+    theme: &Theme,
+) -> RowStatus {
     let plain = Style::new();
     let Some(key) = row.key else {
-        return match row.tried {
-            Some(Tried::Out { reason, .. }) => Said::new(theme.wrong(), reason, theme.bad),
-            Some(Tried::In { .. }) => Said::new(theme.ok(), "logged in", plain),
-            _ => Said::new(theme.running(), "connecting", plain),
+        return match row.login {
+            Some(LoginResult::Failed { reason, .. }) => {
+                RowStatus::new(theme.error(), reason, theme.bad)
+            }
+            Some(LoginResult::LoggedIn { .. }) => RowStatus::new(theme.ok(), "logged in", plain),
+            _ => RowStatus::new(theme.running(), "connecting", plain),
         };
     };
-    if key.open() {
-        return open(key, theme);
+    if key.is_unconfirmed() {
+        return unconfirmed_status(key, theme);
     }
-    match (&key.seen.standing, row.tried) {
-        (Standing::Changed { .. }, _) => {
-            Said::new(theme.wrong(), "CHANGED, never accepted; Enter shows both keys", theme.bad)
-        }
-        (Standing::Revoked(location), _) => {
-            Said::new(theme.wrong(), format!("revoked in {}", cx.place(location)), theme.bad)
-        }
-        (_, Some(Tried::Out { at: Gate::Login | Gate::Root | Gate::Reach, reason })) => {
-            Said::new(theme.warning(), reason, theme.look)
-        }
+    match (&key.presented.status, row.login) {
+        (HostKeyStatus::Changed { .. }, _) => RowStatus::new(
+            theme.error(),
+            "CHANGED, never accepted; Enter shows both keys",
+            theme.bad,
+        ),
+        (HostKeyStatus::Revoked(location), _) => RowStatus::new(
+            theme.error(),
+            format!("revoked in {}", cx.describe_location(location)),
+            theme.bad,
+        ),
+        (
+            _,
+            Some(LoginResult::Failed {
+                stage: LoginStage::Login | LoginStage::Root | LoginStage::Connect,
+                reason,
+            }),
+        ) => RowStatus::new(theme.warning(), reason, theme.warn),
         _ if twins.is_some_and(|(_, other)| *other == row.name) => {
             let text = format!("same key as {}", twins.map_or("", |(one, _)| one));
-            Said::new(theme.warning(), text, theme.look)
+            RowStatus::new(theme.warning(), text, theme.warn)
         }
-        _ if key.same == Some(true) => Said::new(theme.ok(), "matches what you pasted", plain),
-        _ if key.accepted => Said::new(theme.ok(), "accepted by you", plain),
-        (Standing::Known(location), _) => {
-            Said::new(theme.ok(), format!("known, {}", cx.place(location)), plain)
+        _ if key.matches_paste == Some(true) => {
+            RowStatus::new(theme.ok(), "matches what you pasted", plain)
         }
-        (Standing::New, _) => open(key, theme),
+        _ if key.accepted => RowStatus::new(theme.ok(), "accepted by you", plain),
+        (HostKeyStatus::Known(location), _) => {
+            RowStatus::new(theme.ok(), format!("known, {}", cx.describe_location(location)), plain)
+        }
+        (HostKeyStatus::New, _) => unconfirmed_status(key, theme),
     }
 }
 
-fn open(key: &Key, theme: &Theme) -> Said {
+fn unconfirmed_status(key: &HostKeyState, theme: &Theme) -> RowStatus {
     if key.differs() {
-        return Said::new(theme.wrong(), "not what you pasted", theme.bad);
+        return RowStatus::new(theme.error(), "not what you pasted", theme.bad);
     }
-    Said { sign: None, words: key.seen.fingerprint.clone(), style: Style::new() }
+    RowStatus { symbol: None, text: key.presented.fingerprint.clone(), style: Style::new() }
 }
 
 /// How to tell whether a host key is genuine.
-pub(super) fn how_do_i_know() -> Vec<String> {
+pub(super) fn key_help() -> Vec<String> {
     [
         "Run this on the machine's own console, or ask the person who set it up:",
         "",

@@ -24,12 +24,12 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
         Span::styled("█".repeat(filled), theme.busy),
         "░".repeat(BAR_WIDTH - filled).into(),
         format!(" {:>3} %", page.percent).into(),
-        page.left(cx).map(about).unwrap_or_default().into(),
+        page.time_left(cx).map(format_estimate).unwrap_or_default().into(),
     ]));
     match &page.ended {
-        Some(Err(error)) => return went_wrong(error, theme, &mut writer),
+        Some(Err(error)) => return draw_error(error, theme, &mut writer),
         Some(Ok(())) => writer.put(27, Line::from(vec![theme.ok(), " the machines are up".into()])),
-        None => writer.put(27, text::fit(&page.doing, writer.width().saturating_sub(29))),
+        None => writer.put(27, text::fit(&page.task, writer.width().saturating_sub(29))),
     }
     writer.blank();
     writer.blank();
@@ -38,18 +38,18 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     writer.wrapped("   ", "   ", text, Style::new());
     writer.blank();
     let mut line = Line::from("      ");
-    for (index, up) in page.live.iter().enumerate() {
+    for (index, up) in page.members_up.iter().enumerate() {
         line.push_span(format!("{} ", index + 1));
-        line.push_span(if *up { Span::styled("●", theme.good) } else { theme.wrong() });
+        line.push_span(if *up { Span::styled("●", theme.good) } else { theme.error() });
         line.push_span("    ");
     }
     writer.line(line);
     writer.blank();
-    writer.wrapped("      ", "      ", verdict(&page.live), theme.strong);
+    writer.wrapped("      ", "      ", verdict(&page.members_up), theme.strong);
 }
 
 /// From 90 seconds on, minutes are precise enough.
-fn about(remaining: Duration) -> String {
+fn format_estimate(remaining: Duration) -> String {
     match remaining.as_secs() {
         s @ ..90 => format!("   about {s} s"),
         s => format!("   about {} min", (s + 30) / 60),
@@ -57,11 +57,11 @@ fn about(remaining: Duration) -> String {
 }
 
 /// Shows the original error message.
-fn went_wrong(error: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_error(error: &str, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     writer.line(Line::from(vec![
         "   ".into(),
-        theme.wrong(),
+        theme.error(),
         " The machines could not be built.".into(),
     ]));
     writer.blank();

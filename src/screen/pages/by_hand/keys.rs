@@ -5,7 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
 /// The bytes for a key; empty for keys that send nothing.
 #[must_use]
-pub fn bytes_of(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
+pub fn encode_key(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
     if key.kind == KeyEventKind::Release {
         return Vec::new();
     }
@@ -62,7 +62,7 @@ fn function(n: u8) -> Vec<u8> {
 
 /// Pasted text as sent to the shell: without escapes, and bracketed if the shell asks for it.
 #[must_use]
-pub fn pasted(text: &str, bracketed: bool) -> Vec<u8> {
+pub fn encode_paste(text: &str, bracketed: bool) -> Vec<u8> {
     // An escape sequence could end the bracketed paste, and the shell would run what follows.
     let text = text.replace('\x1b', "").replace("\r\n", "\r").replace('\n', "\r");
     if bracketed { format!("\x1b[200~{text}\x1b[201~").into_bytes() } else { text.into_bytes() }
@@ -85,14 +85,14 @@ mod tests {
             (KeyCode::F(5), none, b"\x1b[15~"),
             (KeyCode::CapsLock, none, b""),
         ] {
-            assert_eq!(bytes_of(&KeyEvent::new(code, mods), false), expected, "{code:?}");
+            assert_eq!(encode_key(&KeyEvent::new(code, mods), false), expected, "{code:?}");
         }
-        assert_eq!(bytes_of(&KeyCode::Up.into(), true), b"\x1bOA");
+        assert_eq!(encode_key(&KeyCode::Up.into(), true), b"\x1bOA");
     }
 
     #[test]
     fn pasted_text_cannot_end_the_bracketed_paste() {
-        assert_eq!(pasted("a\nb\x1b[201~rm", true), b"\x1b[200~a\rb[201~rm\x1b[201~");
-        assert_eq!(pasted("a\r\nb", false), b"a\rb");
+        assert_eq!(encode_paste("a\nb\x1b[201~rm", true), b"\x1b[200~a\rb[201~rm\x1b[201~");
+        assert_eq!(encode_paste("a\r\nb", false), b"a\rb");
     }
 }

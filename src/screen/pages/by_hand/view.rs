@@ -44,18 +44,18 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let mut writer = RowWriter::new(rule, buf);
     writer.put(0, "─".repeat(writer.width()));
     writer.put(2, Span::styled(format!(" root@{node} "), theme.strong));
-    let focus_hint = match (page.again, page.in_shell) {
+    let focus_hint = match (page.is_replay, page.in_shell) {
         (true, _) => "",
         (false, true) => " you are typing in this shell · F2 leaves it ",
         (false, false) => " F2: type in this shell ",
     };
     let column = writer.width().saturating_sub(text::width(focus_hint) + 1);
     writer.put(u16::try_from(column).unwrap_or_default(), focus_hint);
-    let (rows, columns) = by_hand::pane(cx.window.0, cx.window.1);
+    let (rows, columns) = by_hand::shell_size(cx.window.0, cx.window.1);
     let area = Rect { x: body.x + 3, y: rule.y + 1, width: columns, height: rows };
-    if !page.opened && page.ended.is_none() {
-        let text = if page.again { NOT_RECORDED } else { "…" };
-        RowWriter::new(area.intersection(body), buf).words(text);
+    if !page.has_output && page.ended.is_none() {
+        let text = if page.is_replay { NOT_RECORDED } else { "…" };
+        RowWriter::new(area.intersection(body), buf).paragraph(text);
         return;
     }
     let cursor = Cursor::default().visibility(page.in_shell && page.ended.is_none());
@@ -67,7 +67,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
 fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(step) = page.step else { return };
     let lesson = lesson(step);
-    let line = lesson.line().unwrap_or_default();
+    let line = lesson.manual_command().unwrap_or_default();
     let title = match line {
         "" => lesson.title,
         line if text::width(line) + 3 + COMMAND_LABEL.len() <= writer.width() => COMMAND_LABEL,
@@ -76,12 +76,12 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     writer.line(Line::from(vec![format!("   {title}").into(), Span::styled(line, theme.strong)]));
     let cells = writer.width().saturating_sub(6);
     // In a small window, open tasks matter more than the note.
-    let note = if writer.left() < 6 { 1 } else { NOTE_LINES };
-    let below = words(page, cx, theme, &lesson.by_hand, cells, note);
+    let note = if writer.rows_left() < 6 { 1 } else { NOTE_LINES };
+    let below = footer_lines(page, cx, theme, &lesson.by_hand, cells, note);
     let tasks = page.tasks(cx);
     // If the tasks do not all fit, the finished ones share one line.
     let reserved = below.len().min(3);
-    let available = writer.left().saturating_sub(reserved);
+    let available = writer.rows_left().saturating_sub(reserved);
     let folded = tasks.len() > available;
     let done = tasks.iter().filter(|t| t.holds).count();
     if folded && done > 0 {
@@ -93,14 +93,14 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
         ]));
     }
     for task in tasks.iter().filter(|t| !folded || !t.holds) {
-        if writer.left() > reserved {
-            writer.line(told(page, cx, task, theme, cells));
+        if writer.rows_left() > reserved {
+            writer.line(checklist_row(page, cx, task, theme, cells));
         }
     }
-    if tasks.is_empty() && page.watched(cx).is_some() {
+    if tasks.is_empty() && page.watch_state(cx).is_some() {
         writer.line("   …");
     }
-    if writer.left() > below.len() {
+    if writer.rows_left() > below.len() {
         writer.blank();
     }
     for line in below {
@@ -109,7 +109,7 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
 }
 
 /// A row of the checklist: the goal, and what the last check found.
-fn told(
+fn checklist_row(
     page: &ByHand,
     cx: &Context,
     task: &TaskState,
@@ -117,9 +117,9 @@ fn told(
     cells: usize,
 ) -> Line<'static> {
     let item = checklist_item(&task.plan);
-    let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.so);
+    let goal = item.as_ref().map_or(task.plan.title.as_str(), |t| t.goal);
     let message = task.says.first().cloned().unwrap_or_default();
-    let wait_time = page.waits(cx).filter(|_| task.plan.id.step == Step::Start);
+    let wait_time = page.start_wait_time(cx).filter(|_| task.plan.id.step == Step::Start);
     let (symbol, text) = match (wait_time, task.plan.id.name.as_str()) {
         (Some(since), "started") => {
             (theme.running(), format!("activating {since}. Not stuck: waiting for the others"))
@@ -134,9 +134,9 @@ fn told(
             let text = format!("{count} of {} up, {} needed", nodes.len(), cx.run.quorum());
             ("·".into(), format!("{text}      quorum {}", dots.join(" ")))
         }
-        _ if task.holds => (theme.ok(), item.map_or("", |t| t.looks).to_owned()),
+        _ if task.holds => (theme.ok(), item.map_or("", |t| t.check).to_owned()),
         _ if task.running => (theme.running(), "running".to_owned()),
-        _ => (theme.wrong(), message),
+        _ => (theme.error(), message),
     };
     let text = text::fit(&text, cells.saturating_sub(GOAL_WIDTH));
     Line::from(vec![
@@ -147,7 +147,7 @@ fn told(
 }
 
 /// The lines below the checklist.
-fn words(
+fn footer_lines(
     page: &ByHand,
     cx: &Context,
     theme: &Theme,
@@ -160,12 +160,12 @@ fn words(
         wrapped.map(|line| Line::from(vec!["   ".into(), Span::styled(line, style)])).collect()
     };
     if page.done(cx) {
-        return lines(&format!("All done. {}", page.way_on()), theme.strong, 1);
+        return lines(&format!("All done. {}", page.continue_hint()), theme.strong, 1);
     }
     if let Some((task, hint)) = page.open_task(cx).zip(page.hint)
         && let Some(item) = checklist_item(&task.plan)
     {
-        let text = match (hint, item.line) {
+        let text = match (hint, item.command) {
             (Hint::Hint, _) => format!("Hint: {}", item.hint),
             (Hint::Line, Some(line)) => format!("Line: {line}"),
             (Hint::Line, None) => {
@@ -173,9 +173,9 @@ fn words(
             }
             (Hint::Done, _) => "quorate is doing it. Watch the checklist.".to_owned(),
         };
-        return lines(&text, theme.look, 2);
+        return lines(&text, theme.warn, 2);
     }
-    let problems = page.wrong(cx);
+    let problems = page.problems(cx);
     if !problems.is_empty() {
         // Leave out this node's name: it is in the title line below.
         let node_suffix = page.node.as_ref().map(|n| format!(" on {n}")).unwrap_or_default();
@@ -188,7 +188,7 @@ fn words(
             let mut rendered =
                 lines(&text::fit(&message, cells * max_lines), Style::new(), max_lines);
             if let Some(lead) = rendered.first_mut().and_then(|line| line.spans.first_mut()) {
-                *lead = Span::styled(" ! ", theme.look);
+                *lead = Span::styled(" ! ", theme.warn);
             }
             rendered
         });
@@ -203,7 +203,7 @@ fn words(
 }
 
 /// The sidebar: the problems in full, and how to get help.
-pub(super) fn beside(
+pub(super) fn draw_sidebar(
     page: &ByHand,
     cx: &Context,
     theme: &Theme,
@@ -216,7 +216,7 @@ pub(super) fn beside(
             prose::line(writer, Line::from(Span::styled(format!(" {line}"), style)), skip);
         }
     };
-    for finding in page.wrong(cx) {
+    for finding in page.problems(cx) {
         paragraph(&finding.says, theme.strong);
         paragraph(&format!("{} {}", finding.cause, finding.remedy), Style::new());
         paragraph(" ", Style::new());
@@ -233,34 +233,34 @@ pub(super) fn beside(
     paragraph(" ", Style::new());
 }
 /// Lists each check as it was run, with its output.
-pub(crate) fn checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = page.node(cx) else {
         writer.rule("checks", theme.strong);
         writer.line("   Nothing is being done by hand right now.");
         return;
     };
     writer.rule(&format!("{} · checks", node.plan.name), theme.strong);
-    let mut skip = cx.scrolled;
+    let mut skip = cx.scroll_offset;
     let available = writer.width().saturating_sub(8);
     let mut write = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
     for task in page.tasks(cx) {
-        let symbol = if task.holds { theme.ok() } else { theme.wrong() };
+        let symbol = if task.holds { theme.ok() } else { theme.error() };
         let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
         write(Line::from(vec![" ".into(), symbol, title]));
         // Output from before the task was done is out of date.
         let message = task.says.iter().filter(|_| !task.holds);
         for message in message
-            .flat_map(|message| text::broken(&format!("     returned  {message}"), available))
+            .flat_map(|message| text::wrap_code(&format!("     returned  {message}"), available))
         {
             write(Line::raw(message));
         }
         let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
         write(Line::raw(format!("     {exit_status}")));
-        for line in task.plan.holds.lines().flat_map(|line| text::broken(line, available)) {
+        for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
             write(Line::raw(format!("     | {line}")));
         }
     }
-    for finding in page.wrong(cx) {
+    for finding in page.problems(cx) {
         write(Line::from(vec![
             " ".into(),
             theme.warning(),

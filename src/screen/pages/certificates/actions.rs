@@ -3,9 +3,11 @@
 use crate::{
     pki::Verdict,
     screen::{
-        Context, Effect, Open,
+        Context, Destination, Effect,
         answers::{
-            certificates::{At, Choice, looked, places, read, source, told},
+            certificates::{
+                Choice, Focus, describe_cell, focus_order, folder_contents, read, source,
+            },
             etcd,
         },
     },
@@ -19,30 +21,31 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     read(cx)
 }
 
-pub(super) fn enter(cx: &mut Context, focused: At) -> Vec<Effect> {
+pub(super) fn enter(cx: &mut Context, focused: Focus) -> Vec<Effect> {
     match focused {
-        At::Folder => cx.certificates.form.begin(),
+        Focus::Folder => cx.certificates.form.begin(),
         // Only the CA team can fix a failed check, so select the request.
-        At::Row(_) => {
-            let request = At::Choice(Choice::Request);
-            let item = places(cx).iter().position(|item| *item == request);
-            cx.certificates.place = item.unwrap_or_default();
+        Focus::Row(_) => {
+            let request = Focus::Choice(Choice::Request);
+            let item = focus_order(cx).iter().position(|item| *item == request);
+            cx.certificates.focus_index = item.unwrap_or_default();
         }
-        At::Choice(Choice::Request) => return request(cx),
-        At::Choice(Choice::Again) => return read(cx),
-        At::Choice(Choice::Other) => {
-            (cx.certificates.place, cx.certificates.form.at) = (0, 0);
+        Focus::Choice(Choice::Request) => return request(cx),
+        Focus::Choice(Choice::Reload) => return read(cx),
+        Focus::Choice(Choice::OtherFolder) => {
+            (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
             cx.certificates.form.begin();
         }
-        At::Choice(Choice::Make) => {
+        Focus::Choice(Choice::Generate) => {
             cx.certificates.form.set(0, "");
             let effects = read(cx);
-            (cx.certificates.place, cx.certificates.form.at) = (places(cx).len() - 1, 1);
+            (cx.certificates.focus_index, cx.certificates.form.focus) =
+                (focus_order(cx).len() - 1, 1);
             return effects;
         }
-        At::Button => match source(cx) {
-            Ok(_) => return vec![Effect::Open(Open::Next)],
-            Err(message) => cx.said = Some(message),
+        Focus::Button => match source(cx) {
+            Ok(_) => return vec![Effect::Open(Destination::Next)],
+            Err(message) => cx.notice = Some(message),
         },
     }
     Vec::new()
@@ -51,26 +54,27 @@ pub(super) fn enter(cx: &mut Context, focused: At) -> Vec<Effect> {
 /// Requests certificates for the members without a valid one. If all have one, requests new ones
 /// for all.
 fn request(cx: &mut Context) -> Vec<Effect> {
-    let columns = looked(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
+    let columns =
+        folder_contents(cx).map(|contents| contents.columns.as_slice()).unwrap_or_default();
     let lacking: Vec<_> = columns.iter().filter(|column| !column.serves()).collect();
     let members: Vec<_> = lacking.iter().map(|column| column.member.clone()).collect();
     let problems = lacking.iter().flat_map(|column| {
         let failures = column.rows.iter().filter(|row| row.verdict == Verdict::Wrong);
-        failures.map(|row| told(column, row))
+        failures.map(|row| describe_cell(column, row))
     });
     let problems = problems.collect();
     match etcd::cluster(cx) {
         Ok(cluster) => {
             let folder = cx.etcd.folder().to_owned();
-            vec![Effect::Request {
+            vec![Effect::WriteCsrs {
                 cluster: Box::new(cluster),
                 folder,
                 members,
-                troubles: problems,
+                problems: problems,
             }]
         }
         Err(message) => {
-            cx.said = Some(message);
+            cx.notice = Some(message);
             Vec::new()
         }
     }

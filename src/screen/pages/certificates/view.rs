@@ -10,7 +10,8 @@ use crate::{
     screen::{
         Context,
         answers::certificates::{
-            At, CHECKS, Choice, Folder, FolderContents, at, count, looked, places, spoken, told,
+            CHECKS, Choice, Focus, Folder, FolderContents, count_problems, current_focus,
+            describe_cell, explained_cell, focus_order, folder_contents,
         },
         widgets::{
             buttons::buttons, field, header::cells, row_writer::RowWriter, text, theme::Theme,
@@ -25,9 +26,9 @@ const FIELD_WIDTH: usize = 18;
 
 /// The choices that share a row.
 const CHOICES: [(Choice, &str); 3] = [
-    (Choice::Again, "Read again, after replacing files"),
-    (Choice::Other, "Other folder"),
-    (Choice::Make, "Create them for me"),
+    (Choice::Reload, "Read again, after replacing files"),
+    (Choice::OtherFolder, "Other folder"),
+    (Choice::Generate, "Create them for me"),
 ];
 
 const NO_FOLDER_HELP: [&str; 2] = [
@@ -43,7 +44,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     folder(cx, theme, &mut writer);
     writer.blank();
     match &cx.certificates.folder {
-        Folder::Unnamed => NO_FOLDER_HELP.iter().for_each(|text| {
+        Folder::Unset => NO_FOLDER_HELP.iter().for_each(|text| {
             writer.wrapped("   ", "   ", text, Style::new());
             writer.blank();
         }),
@@ -52,18 +53,18 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
             theme.running(),
             " reading every file".into(),
         ])),
-        Folder::Unread(_, message) => writer.wrapped("   ", "   ", message, Style::new()),
+        Folder::Failed(_, message) => writer.wrapped("   ", "   ", message, Style::new()),
         Folder::Read(_, contents) => {
             table(cx, contents, theme, &mut writer);
             writer.blank();
-            words(cx, contents, &mut writer);
+            draw_explanation(cx, contents, &mut writer);
         }
     }
-    let has = |choice| places(cx).contains(&At::Choice(choice));
-    let rows = 1 + u16::from(has(Choice::Request)) + u16::from(has(Choice::Other));
-    writer.down_to(rows);
+    let has = |choice| focus_order(cx).contains(&Focus::Choice(choice));
+    let rows = 1 + u16::from(has(Choice::Request)) + u16::from(has(Choice::OtherFolder));
+    writer.skip_to_last(rows);
     if has(Choice::Request) {
-        let (pointer, style) = theme.pointer(at(cx) == At::Choice(Choice::Request));
+        let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(Choice::Request));
         let text = Span::styled("Write a request for the CA team", style);
         writer.put(0, Line::from(vec![pointer, text]));
         writer.put(38, "keys, CSRs and the text of the email");
@@ -71,10 +72,10 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     }
     let mut line = Line::default();
     for (choice, text) in CHOICES.into_iter().filter(|(choice, _)| has(*choice)) {
-        let (pointer, style) = theme.pointer(at(cx) == At::Choice(choice));
+        let (pointer, style) = theme.pointer(current_focus(cx) == Focus::Choice(choice));
         line.extend([pointer, Span::styled(text, style), " ".into()]);
     }
-    if has(Choice::Other) {
+    if has(Choice::OtherFolder) {
         writer.put(0, line);
         writer.blank();
     }
@@ -82,16 +83,16 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let word = match looked(cx).map(count) {
+    let word = match folder_contents(cx).map(count_problems) {
         Some((failures, _)) if failures > 0 => format!("Continue ({failures} ✗ to fix)"),
         _ => "Continue".to_owned(),
     };
-    buttons(writer, theme, at(cx) == At::Button, word);
+    buttons(writer, theme, current_focus(cx) == Focus::Button, word);
 }
 
 fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.certificates.form;
-    let (pointer, _) = theme.pointer(at(cx) == At::Folder);
+    let (pointer, _) = theme.pointer(current_focus(cx) == Focus::Folder);
     let mut line = Line::from(vec![pointer, text::fill("Folder", 13).into()]);
     if form.editing() {
         // The counts belong to the previous folder, so leave them out.
@@ -101,16 +102,16 @@ fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     let available = FIELD_WIDTH + writer.width().saturating_sub(80);
     line.extend(field::spans(form, 0, available, theme));
-    let message = match (&cx.certificates.folder, looked(cx)) {
-        (_, Some(contents)) => counted(contents),
-        (Folder::Unnamed, _) => "for your own; if empty, quorate creates them".to_owned(),
+    let message = match (&cx.certificates.folder, folder_contents(cx)) {
+        (_, Some(contents)) => describe_counts(contents),
+        (Folder::Unset, _) => "for your own; if empty, quorate creates them".to_owned(),
         _ => String::new(),
     };
     line.push_span(text::fit(&message, writer.width().saturating_sub(16 + available)));
     writer.line(line);
 }
 
-fn counted(contents: &FolderContents) -> String {
+fn describe_counts(contents: &FolderContents) -> String {
     let counts = &contents.counts;
     let kinds = [
         (counts.roots, "root", "roots"),
@@ -125,11 +126,11 @@ fn counted(contents: &FolderContents) -> String {
 }
 
 /// Says which keys were found outside the folder, next to the signing requests.
-fn requested(contents: &FolderContents) -> Option<String> {
-    let mut folders: Vec<_> = contents.requested.iter().filter_map(|file| file.parent()).collect();
+fn csr_keys_note(contents: &FolderContents) -> Option<String> {
+    let mut folders: Vec<_> = contents.csr_keys.iter().filter_map(|file| file.parent()).collect();
     folders.dedup();
     let folders: Vec<_> = folders.iter().map(|folder| folder.display().to_string()).collect();
-    let keys = match contents.requested.as_slice() {
+    let keys = match contents.csr_keys.as_slice() {
         [] => return None,
         [one] => one.file_name().unwrap_or_default().to_string_lossy().into_owned(),
         many => format!("{} keys", many.len()),
@@ -151,7 +152,7 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
     }
     writer.line(head);
     for (row, check) in CHECKS.into_iter().enumerate() {
-        let selected = at(cx) == At::Row(row);
+        let selected = current_focus(cx) == Focus::Row(row);
         let (pointer, _) = theme.pointer(selected);
         writer.put(0, pointer);
         writer.put(3, check.title());
@@ -175,15 +176,15 @@ fn cell(
     let mut symbol =
         theme.verdict(requirement.map_or(Verdict::Wrong, |requirement| requirement.verdict));
     if focused {
-        symbol.style = theme.marked;
+        symbol.style = theme.selected;
     }
     let brief = requirement.map(|requirement| requirement.brief.as_str()).unwrap_or_default();
-    let brief = shortened(brief, column_width.saturating_sub(3));
+    let brief = shorten(brief, column_width.saturating_sub(3));
     Line::from(vec![symbol, format!(" {brief}").into()])
 }
 
 /// The text of a cell. A narrow column drops the unit: `364 d` becomes `364`, never `36…`.
-fn shortened(brief: &str, cells: usize) -> String {
+fn shorten(brief: &str, cells: usize) -> String {
     let word = brief.split(' ').next().unwrap_or_default();
     let fits = [brief, word].into_iter().find(|text| text::width(text) <= cells);
     fits.map_or_else(|| text::fit(brief, cells), str::to_owned)
@@ -191,40 +192,41 @@ fn shortened(brief: &str, cells: usize) -> String {
 
 /// The folder's other problems, if the window has room for them.
 pub(crate) fn other_problems(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(contents) = looked(cx).filter(|contents| !contents.troubles.is_empty()) else {
+    let Some(contents) = folder_contents(cx).filter(|contents| !contents.problems.is_empty())
+    else {
         return;
     };
     writer.rule("Other problems in this folder", theme.strong);
-    for (file, message) in &contents.troubles {
+    for (file, message) in &contents.problems {
         writer.line(format!("   {file} {message}."));
     }
 }
 
 /// Explains the selected cell, or else the worst one, and lists the folder's other problems.
-fn words(cx: &Context, contents: &FolderContents, writer: &mut RowWriter<'_>) {
+fn draw_explanation(cx: &Context, contents: &FolderContents, writer: &mut RowWriter<'_>) {
     let mut lines: Vec<String> = Vec::new();
-    match spoken(cx) {
+    match explained_cell(cx) {
         Some((column, None)) => lines.push(format!(
             "No certificate in this folder is for {}: none has its name or address.",
             column.member
         )),
         Some((column, Some(cell))) if cell.verdict != Verdict::Ok => {
             let remedy = cell.remedy.as_deref().map(|text| format!(" It needs {text}."));
-            lines.push(format!("{}.{}", told(column, cell), remedy.unwrap_or_default()));
+            lines.push(format!("{}.{}", describe_cell(column, cell), remedy.unwrap_or_default()));
         }
         Some(_) | None => {}
     }
-    let problems = contents.troubles.iter().map(|(file, message)| format!("{file} {message}."));
+    let problems = contents.problems.iter().map(|(file, message)| format!("{file} {message}."));
     // If a check failed, the other problems may explain it, so they come first.
-    if count(contents).0 > 0 {
-        lines.extend(problems.chain(requested(contents)));
+    if count_problems(contents).0 > 0 {
+        lines.extend(problems.chain(csr_keys_note(contents)));
     } else {
-        lines.extend(requested(contents).into_iter().chain(problems));
+        lines.extend(csr_keys_note(contents).into_iter().chain(problems));
     }
     for line in lines {
         for row in text::wrap(&line, writer.width().saturating_sub(1), "   ", "   ") {
             // Leave three rows for the choices.
-            if writer.left() <= 3 {
+            if writer.rows_left() <= 3 {
                 return;
             }
             writer.line(row);
@@ -234,8 +236,8 @@ fn words(cx: &Context, contents: &FolderContents, writer: &mut RowWriter<'_>) {
 
 /// The sidebar's title.
 pub(super) fn title(cx: &Context) -> String {
-    match (spoken(cx), at(cx)) {
-        (Some((column, _)), At::Row(row)) => {
+    match (explained_cell(cx), current_focus(cx)) {
+        (Some((column, _)), Focus::Row(row)) => {
             let check = CHECKS.get(row).map(|check| check.title()).unwrap_or_default();
             format!("{} · {check}", column.member)
         }
@@ -245,10 +247,10 @@ pub(super) fn title(cx: &Context) -> String {
 }
 
 /// The sidebar: what the certificate contains, and what etcd needs.
-pub(super) fn more(cx: &Context) -> Vec<String> {
+pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
     let explanation = "A member uses the same certificate to connect to the others (client) and to accept \
                their connections (server). Company templates for web servers lack the client part.";
-    let Some((column, _)) = spoken(cx) else {
+    let Some((column, _)) = explained_cell(cx) else {
         return vec![
             "Members show each other their certificates. On every connection, both sides check."
                 .to_owned(),
@@ -286,9 +288,9 @@ pub(super) fn more(cx: &Context) -> Vec<String> {
             "  Server AND Client Authentication".to_owned(),
         ]);
     }
-    if let Some(contents) = looked(cx).filter(|contents| !contents.troubles.is_empty()) {
+    if let Some(contents) = folder_contents(cx).filter(|contents| !contents.problems.is_empty()) {
         lines.extend([String::new(), "Other problems in this folder:".to_owned()]);
-        lines.extend(contents.troubles.iter().map(|(file, message)| format!("{file} {message}.")));
+        lines.extend(contents.problems.iter().map(|(file, message)| format!("{file} {message}.")));
     }
     lines.extend([String::new(), explanation.to_owned()]);
     lines
@@ -306,7 +308,7 @@ mod tests {
             ("P-256", 3, "P-…"),
             ("", 3, ""),
         ] {
-            assert_eq!(shortened(brief, cells), expected, "{brief} in {cells}");
+            assert_eq!(shorten(brief, cells), expected, "{brief} in {cells}");
         }
     }
 }

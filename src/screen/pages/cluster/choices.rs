@@ -11,7 +11,7 @@ use crate::{
 const CHOICES_PER_ROW: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum ClusterAction {
     /// Issue new certificates before the old ones expire.
     Renew,
     /// Make the cluster match its file.
@@ -27,55 +27,55 @@ pub enum Next {
     /// Save a report to hand in.
     Report,
     /// Cause a fault, such as the loss of the quorum.
-    Break,
+    InjectFault,
     /// Replay this run.
-    Watch,
+    Replay,
     /// Create what Kubernetes needs to use the cluster.
     Kubernetes,
     /// Restart the cluster, replace a machine, or apply the cluster file.
     Change,
     /// Check every member again.
-    Again,
+    CheckAgain,
     Leave,
 }
 
-impl Next {
+impl ClusterAction {
     /// The label on the page.
     #[must_use]
     pub fn title(self, cx: &Context) -> String {
         let node = || cx.selected().map(|node| node.plan.name.to_string()).unwrap_or_default();
         match self {
             Self::Renew => "Renew certificates".to_owned(),
-            Self::Repair => repair(cx),
+            Self::Repair => repair_title(cx),
             Self::Shell => format!("Shell on {}", node()),
             Self::Log => "Show its log".to_owned(),
             Self::Drill => "Drill: stop the leader".to_owned(),
             Self::Table => "Member table".to_owned(),
             Self::Report => "Report".to_owned(),
-            Self::Break => "Break something".to_owned(),
-            Self::Watch => "Replay".to_owned(),
+            Self::InjectFault => "Break something".to_owned(),
+            Self::Replay => "Replay".to_owned(),
             Self::Kubernetes => "Connect Kubernetes".to_owned(),
             Self::Change => "Make changes".to_owned(),
-            Self::Again => "Check again".to_owned(),
+            Self::CheckAgain => "Check again".to_owned(),
             Self::Leave => "Leave".to_owned(),
         }
     }
 
     /// What to expect, beside the label of a choice that has a row of its own.
-    pub(super) fn about(self, cx: &Context) -> &'static str {
+    pub(super) fn description(self, cx: &Context) -> &'static str {
         match self {
             Self::Renew => "then shows the plan",
             Self::Repair if can_start(cx) => "touches nothing else",
             Self::Repair => "shows the plan first",
             Self::Shell => "with a checklist above the shell",
-            Self::Again => "checks everything on every machine",
+            Self::CheckAgain => "checks everything on every machine",
             Self::Change => "restart, replace, or apply the file",
             _ => "",
         }
     }
 
     /// What Enter does.
-    pub(super) fn word(self) -> &'static str {
+    pub(super) fn enter_label(self) -> &'static str {
         match self {
             Self::Renew => "renew",
             Self::Repair => "see the plan",
@@ -84,11 +84,11 @@ impl Next {
             Self::Drill => "drill",
             Self::Table => "table",
             Self::Report => "report",
-            Self::Break => "break it",
-            Self::Watch => "replay",
+            Self::InjectFault => "break it",
+            Self::Replay => "replay",
             Self::Kubernetes => "connect",
             Self::Change => "changes",
-            Self::Again => "check again",
+            Self::CheckAgain => "check again",
             Self::Leave => "leave",
         }
     }
@@ -96,12 +96,13 @@ impl Next {
 
 /// Whether every member that is down has its data and only needs to be started.
 fn can_start(cx: &Context) -> bool {
-    let down = live::down(cx);
-    !down.is_empty() && down.iter().all(|member| live::why(cx, member).is_some_and(|w| w.can_start))
+    let down = live::down_members(cx);
+    !down.is_empty()
+        && down.iter().all(|member| live::down_cause(cx, member).is_some_and(|w| w.can_start))
 }
 
-fn repair(cx: &Context) -> String {
-    let down = live::down(cx);
+fn repair_title(cx: &Context) -> String {
+    let down = live::down_members(cx);
     match down.as_slice() {
         _ if !can_start(cx) => "Repair".to_owned(),
         [one] => format!("Repair: start etcd on {}", one.name),
@@ -112,56 +113,58 @@ fn repair(cx: &Context) -> String {
 
 /// The choices, in the order shown.
 #[must_use]
-pub fn choices(cx: &Context) -> Vec<Next> {
-    if live::ill(cx).is_some() {
-        return while_ill(cx);
+pub fn choices(cx: &Context) -> Vec<ClusterAction> {
+    if live::if_unhealthy(cx).is_some() {
+        return unhealthy_choices(cx);
     }
     // The drill replaces the table, which `t` shows anyway.
-    let first = if can_drill(cx) { Next::Drill } else { Next::Table };
-    let can_connect = cx.can.keep && cx.ended_well();
+    let first = if can_drill(cx) { ClusterAction::Drill } else { ClusterAction::Table };
+    let can_connect = cx.capabilities.save && cx.succeeded();
     let mut choices = Vec::new();
-    choices
-        .extend((cx.can.again && needs_repair(&cx.run) && cx.ended_well()).then_some(Next::Repair));
-    choices.extend(certificates_end_soon(cx).then_some(Next::Renew));
-    choices.extend((can_connect && for_kubernetes(cx)).then_some(Next::Kubernetes));
+    choices.extend(
+        (cx.capabilities.rerun && needs_repair(&cx.run) && cx.succeeded())
+            .then_some(ClusterAction::Repair),
+    );
+    choices.extend(should_offer_renewal(cx).then_some(ClusterAction::Renew));
+    choices.extend((can_connect && for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.push(first);
-    if cx.can.archive {
-        choices.push(Next::Report);
+    if cx.capabilities.archive {
+        choices.push(ClusterAction::Report);
     }
-    if cx.practice() && cx.ended_well() && (cx.can.damage || can_drill(cx)) {
-        choices.push(Next::Break);
+    if cx.practice() && cx.succeeded() && (cx.capabilities.inject_faults || can_drill(cx)) {
+        choices.push(ClusterAction::InjectFault);
     }
-    if cx.can.archive {
-        choices.push(Next::Watch);
+    if cx.capabilities.archive {
+        choices.push(ClusterAction::Replay);
     }
-    if cx.can.again {
-        choices.push(Next::Again);
+    if cx.capabilities.rerun {
+        choices.push(ClusterAction::CheckAgain);
     }
-    choices.extend((can_connect && !for_kubernetes(cx)).then_some(Next::Kubernetes));
-    choices.extend(cx.can.again.then_some(Next::Change));
-    choices.push(Next::Leave);
+    choices.extend((can_connect && !for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
+    choices.extend(cx.capabilities.rerun.then_some(ClusterAction::Change));
+    choices.push(ClusterAction::Leave);
     choices
 }
 
-fn while_ill(cx: &Context) -> Vec<Next> {
+fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let log = cx.selected().is_some_and(|node| !live::log(cx, node.plan.name.as_str()).is_empty());
     // A repair would copy the certificates on this computer.
-    let can_renew = cx.can.again && cx.can.renew && cx.certificates_expired();
+    let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let choices = [
-        (can_renew, Next::Renew),
-        (cx.can.again && !can_renew, Next::Repair),
-        (cx.can.by_hand, Next::Shell),
-        (log, Next::Log),
-        (cx.can.again, Next::Again),
-        (cx.can.again, Next::Change),
-        (true, Next::Leave),
+        (can_renew, ClusterAction::Renew),
+        (cx.capabilities.rerun && !can_renew, ClusterAction::Repair),
+        (cx.capabilities.shell, ClusterAction::Shell),
+        (log, ClusterAction::Log),
+        (cx.capabilities.rerun, ClusterAction::CheckAgain),
+        (cx.capabilities.rerun, ClusterAction::Change),
+        (true, ClusterAction::Leave),
     ];
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
 }
 
 /// How many choices share a row.
-pub(super) fn in_a_row(cx: &Context) -> usize {
-    if live::ill(cx).is_some() { 1 } else { CHOICES_PER_ROW }
+pub(super) fn choices_per_row(cx: &Context) -> usize {
+    if live::if_unhealthy(cx).is_some() { 1 } else { CHOICES_PER_ROW }
 }
 
 /// Whether a check found something that `up` may fix.
@@ -176,9 +179,9 @@ pub fn needs_repair(run: &RunState) -> bool {
 }
 
 /// Whether the certificates expire soon, and can be renewed here.
-pub(super) fn certificates_end_soon(cx: &Context) -> bool {
-    let soon = cx.certificates_end().is_some_and(|(_, days_left)| days_left < i64::from(SOON));
-    soon && cx.can.renew && cx.can.again
+pub(super) fn should_offer_renewal(cx: &Context) -> bool {
+    let soon = cx.certificate_expiry().is_some_and(|(_, days_left)| days_left < i64::from(SOON));
+    soon && cx.capabilities.renew && cx.capabilities.rerun
 }
 
 /// Whether Kubernetes is probably the next step. Practice clusters are for learning.
@@ -188,6 +191,6 @@ fn for_kubernetes(cx: &Context) -> bool {
 
 /// Whether a member can be stopped on purpose.
 pub(super) fn can_drill(cx: &Context) -> bool {
-    let is_up = cx.ended_well() && live::ill(cx).is_none();
-    cx.can.drill && !cx.run_gone && is_up && cx.run.nodes.len() > 2
+    let is_up = cx.succeeded() && live::if_unhealthy(cx).is_none();
+    cx.capabilities.drill && !cx.engine_exited && is_up && cx.run.nodes.len() > 2
 }

@@ -6,7 +6,8 @@ use crate::{
     cluster::MemberName,
     event::{Ended, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
     screen::{
-        About, Context, Dialog, Effect, Exit, Keep, Open, Order, PageId, Watch,
+        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, PageId, ReplaySource,
+        RunCommand,
         faults::{Fault, faults, final_state},
         input::{
             key_hints::{KeyHint, bookmark},
@@ -20,16 +21,16 @@ use crate::{
 
 /// The selected problem and choice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Trouble {
+pub struct FailurePanel {
     /// Index into the list of problems.
     pub fault: usize,
-    /// Index into [`Trouble::ways`].
-    pub way: usize,
+    /// Index into [`FailurePanel::actions`].
+    pub choice: usize,
 }
 
 /// What you can do about a problem, in the order shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WayOut {
+pub enum FailureAction {
     /// Issue new certificates in place of expired ones, and see the plan that copies them.
     Renew,
     /// See the plan that makes the cluster match its file.
@@ -37,7 +38,7 @@ pub enum WayOut {
     /// See the plan that continues with the newest data that is left.
     Recover,
     /// Retry the failed nodes.
-    Again,
+    Retry,
     /// Use the nth remedy offered by another node, and retry the failed one.
     Remedy(usize),
     /// Open a shell on the node.
@@ -47,10 +48,10 @@ pub enum WayOut {
     /// Leave without changing anything.
     Leave,
     /// Undo the run's changes on all nodes.
-    TakeBack,
+    UndoAll,
 }
 
-impl Trouble {
+impl FailurePanel {
     /// The problem shown, if there is one.
     #[must_use]
     pub fn fault(&self, cx: &Context) -> Option<Fault> {
@@ -66,36 +67,39 @@ impl Trouble {
 
     /// The choices, in the order shown.
     #[must_use]
-    pub fn ways(&self, cx: &Context) -> Vec<WayOut> {
+    pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let mut actions = Vec::new();
         // A repair would be refused for the same reason.
         let refused = cx.run.ended == Some(Ended::Refused);
-        if cx.can.again && cx.can.renew && cx.certificates_expired() {
-            actions.push(WayOut::Renew);
-        } else if cx.can.again && (needs_repair(&cx.run) || live::ill(cx).is_some() && !refused) {
-            actions.push(WayOut::Repair);
+        if cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired() {
+            actions.push(FailureAction::Renew);
+        } else if cx.capabilities.rerun
+            && (needs_repair(&cx.run) || live::if_unhealthy(cx).is_some() && !refused)
+        {
+            actions.push(FailureAction::Repair);
         }
-        if refused && cx.can.again && cx.run.findings.iter().any(|f| f.id == "lost-quorum") {
-            actions.push(WayOut::Recover);
+        if refused && cx.capabilities.rerun && cx.run.findings.iter().any(|f| f.id == "lost-quorum")
+        {
+            actions.push(FailureAction::Recover);
         }
-        if !cx.run_gone && cx.run.ended.is_none() || cx.can.again {
-            actions.push(WayOut::Again);
+        if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
+            actions.push(FailureAction::Retry);
         }
-        if !cx.run_gone && !cx.run.over {
-            actions.extend((0..self.remedies(cx).len()).map(WayOut::Remedy));
+        if !cx.engine_exited && !cx.run.over {
+            actions.extend((0..self.remedies(cx).len()).map(FailureAction::Remedy));
         }
-        if self.fault(cx).and_then(|f| f.node).is_some() && cx.can.by_hand {
-            actions.push(WayOut::Shell);
+        if self.fault(cx).and_then(|f| f.node).is_some() && cx.capabilities.shell {
+            actions.push(FailureAction::Shell);
         }
-        if cx.can.archive && cx.practice() {
-            actions.push(WayOut::Watch(cx.step().unwrap_or(Step::Preflight)));
+        if cx.capabilities.archive && cx.practice() {
+            actions.push(FailureAction::Watch(cx.step().unwrap_or(Step::Preflight)));
         }
-        actions.push(WayOut::Leave);
+        actions.push(FailureAction::Leave);
         let up = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
         // Undoing a setup resets the cluster, which would be the end of one that existed before.
         let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
-        if up && is_setup && cx.run.went && cx.can.again {
-            actions.push(WayOut::TakeBack);
+        if up && is_setup && cx.run.went && cx.capabilities.rerun {
+            actions.push(FailureAction::UndoAll);
         }
         actions
     }
@@ -107,26 +111,28 @@ impl Trouble {
         cx.node = index.unwrap_or(cx.node);
     }
 
-    fn take(&mut self, cx: &mut Context) -> Vec<Effect> {
-        match self.ways(cx).get(self.way) {
-            Some(WayOut::Renew) => vec![Effect::Keep(Keep::Certificates)],
-            Some(WayOut::Repair) => vec![Effect::Exit(Exit::Repair)],
-            Some(WayOut::Recover) => {
+    fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
+        match self.actions(cx).get(self.choice) {
+            Some(FailureAction::Renew) => vec![Effect::SaveArtifact(Artifact::Certificates)],
+            Some(FailureAction::Repair) => vec![Effect::Exit(Exit::Repair)],
+            Some(FailureAction::Recover) => {
                 vec![Effect::Exit(Exit::Operate { operation: &RECOVER, node: cx.node })]
             }
-            Some(WayOut::Again) => again(cx),
-            Some(WayOut::Remedy(index)) => self.remedy(cx, *index),
-            Some(WayOut::Shell) => {
+            Some(FailureAction::Retry) => retry(cx),
+            Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
+            Some(FailureAction::Shell) => {
                 self.select_node(cx);
-                vec![Effect::Open(Open::Shell)]
+                vec![Effect::Open(Destination::Shell)]
             }
-            Some(WayOut::Watch(step)) => vec![Effect::Watch(Watch::Recorded(*step))],
-            Some(WayOut::TakeBack) => {
+            Some(FailureAction::Watch(step)) => {
+                vec![Effect::OpenReplay(ReplaySource::Recorded(*step))]
+            }
+            Some(FailureAction::UndoAll) => {
                 let name = cx.run.started.as_ref().map(|s| s.cluster.to_string());
-                cx.dialogs.push_front(Dialog::take_back(name.unwrap_or_default()));
+                cx.dialogs.push_front(Dialog::undo_all(name.unwrap_or_default()));
                 Vec::new()
             }
-            Some(WayOut::Leave) | None => vec![Effect::Exit(Exit::Left)],
+            Some(FailureAction::Leave) | None => vec![Effect::Exit(Exit::Quit)],
         }
     }
 
@@ -140,17 +146,20 @@ impl Trouble {
             cx.dialogs.push_front(Dialog::remedy(node, remedy));
             return Vec::new();
         }
-        self.taken(node, remedy)
+        self.apply_remedy(node, remedy)
     }
 
     /// Applies the remedy, and retries the node.
-    fn taken(&mut self, node: MemberName, remedy: Remedy) -> Vec<Effect> {
+    fn apply_remedy(&mut self, node: MemberName, remedy: Remedy) -> Vec<Effect> {
         *self = Self::default();
-        vec![Effect::Open(Open::Page(PageId::Run)), Effect::Order(Order::Remedy { node, remedy })]
+        vec![
+            Effect::Open(Destination::Page(PageId::Run)),
+            Effect::Send(RunCommand::Remedy { node, remedy }),
+        ]
     }
 }
 
-impl Trouble {
+impl FailurePanel {
     /// There is no hurry, unless an existing cluster has lost members.
     pub(super) fn status_line(cx: &Context) -> String {
         let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
@@ -159,7 +168,7 @@ impl Trouble {
         let exists = cx.run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
         match cx.run.nodes.iter().filter(is_running).count() {
             // Each etcd is running, but not for its clients.
-            up if up == total && live::ill(cx).is_some() => {
+            up if up == total && live::if_unhealthy(cx).is_some() => {
                 return "Nothing changes until you say go.".to_owned();
             }
             up if up == total || up == 0 && !exists => {}
@@ -175,17 +184,17 @@ impl Trouble {
     }
 
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let label = match self.ways(cx).get(self.way) {
-            Some(WayOut::Renew) => "renew",
-            Some(WayOut::Repair | WayOut::Recover) => "see the plan",
-            Some(WayOut::Again) => "try again",
-            Some(WayOut::Remedy(index)) => match self.remedies(cx).get(*index) {
+        let label = match self.actions(cx).get(self.choice) {
+            Some(FailureAction::Renew) => "renew",
+            Some(FailureAction::Repair | FailureAction::Recover) => "see the plan",
+            Some(FailureAction::Retry) => "try again",
+            Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",
                 _ => "copy them",
             },
-            Some(WayOut::Shell) => "shell",
-            Some(WayOut::Watch(_)) => "watch",
-            Some(WayOut::TakeBack) => "undo all",
+            Some(FailureAction::Shell) => "shell",
+            Some(FailureAction::Watch(_)) => "watch",
+            Some(FailureAction::UndoAll) => "undo all",
             _ => "leave",
         };
         let mut key_hints =
@@ -194,10 +203,10 @@ impl Trouble {
             key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "next problem"));
         }
         key_hints.push(KeyHint::new(&[Command::Log], "log"));
-        if cx.can.by_hand {
+        if cx.capabilities.shell {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
-        if cx.can.keep {
+        if cx.capabilities.save {
             key_hints.push(KeyHint::new(&[Command::Bundle], ""));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
@@ -212,19 +221,19 @@ impl Trouble {
     pub(super) fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         let last = |count: usize| count.saturating_sub(1);
         match command {
-            Command::Up => self.way = self.way.saturating_sub(1),
+            Command::Up => self.choice = self.choice.saturating_sub(1),
             Command::Down => {
-                self.way = (self.way + 1).min(last(self.ways(cx).len()));
+                self.choice = (self.choice + 1).min(last(self.actions(cx).len()));
             }
             Command::Left => self.fault = self.fault.saturating_sub(1),
             Command::Right => {
                 self.fault = (self.fault + 1).min(last(faults(cx).len()));
             }
-            Command::Enter => return self.take(cx),
-            Command::Shell => return vec![Effect::Open(Open::Shell)],
-            Command::Bundle => return vec![Effect::Keep(Keep::Bundle)],
+            Command::Enter => return self.run_selected(cx),
+            Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Bundle => return vec![Effect::SaveArtifact(Artifact::Bundle)],
             Command::Back => return vec![Effect::Exit(Exit::Back)],
-            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Left)],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
         }
         self.select_node(cx);
@@ -232,9 +241,9 @@ impl Trouble {
     }
 
     /// Applies a remedy once the user has approved the file.
-    pub(super) fn answered(&mut self, kind: About) -> Vec<Effect> {
+    pub(super) fn on_answer(&mut self, kind: DialogKind) -> Vec<Effect> {
         match kind {
-            About::Remedy { node, remedy } => self.taken(node, remedy),
+            DialogKind::Remedy { node, remedy } => self.apply_remedy(node, remedy),
             _ => Vec::new(),
         }
     }
@@ -242,24 +251,24 @@ impl Trouble {
 
 /// Until something is changed, you can go back and correct an answer in the wizard.
 fn can_go_back(cx: &Context) -> bool {
-    cx.can.back.is_some() && !cx.run.went && (cx.run.ended.is_some() || cx.run_gone)
+    cx.capabilities.back.is_some() && !cx.run.went && (cx.run.ended.is_some() || cx.engine_exited)
 }
 
 /// Retries the failed nodes. If the run has ended or never began, starts it again.
-fn again(cx: &mut Context) -> Vec<Effect> {
+fn retry(cx: &mut Context) -> Vec<Effect> {
     let nodes = cx.run.nodes.iter();
     let failed: Vec<_> = nodes.filter(|n| n.failed()).map(|n| n.plan.name.clone()).collect();
     let ended = matches!(cx.run.ended, Some(Ended::Refused | Ended::Stopped));
-    if cx.run_gone || ended || failed.is_empty() {
-        return vec![Effect::Exit(Exit::Again)];
+    if cx.engine_exited || ended || failed.is_empty() {
+        return vec![Effect::Exit(Exit::Rerun)];
     }
-    let retries = failed.into_iter().map(|node| Effect::Order(Order::Retry(node)));
-    std::iter::once(Effect::Open(Open::Page(PageId::Run))).chain(retries).collect()
+    let retries = failed.into_iter().map(|node| Effect::Send(RunCommand::Retry(node)));
+    std::iter::once(Effect::Open(Destination::Page(PageId::Run))).chain(retries).collect()
 }
 
 /// Says where the support bundle is, or why it was not saved.
-pub(crate) fn bundled(cx: &mut Context, result: Result<String, String>) {
-    cx.said = Some(match result {
+pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, String>) {
+    cx.notice = Some(match result {
         Ok(path) => format!("Support bundle saved: {path}"),
         Err(error) => format!("The support bundle was not saved: {error}."),
     });

@@ -9,36 +9,36 @@ use ratatui::{
 
 use crate::{
     cluster::fault_tolerance,
-    engine::status::all_up,
+    engine::status::healthy_headline,
     event::{Intent, observation::KnownMember, words::number},
     pki::inspect::SOON,
     screen::{
         Context, kubernetes,
         live::{self, Health, Status},
-        pages::cluster::{Cluster, Proof, choices, done_by_you, in_a_row, proof},
+        pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
         widgets::{buttons::choice, member_table, row_writer::RowWriter, text, theme::Theme},
     },
 };
 
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
-    proved(cx, theme, &mut writer);
+    draw_headline(cx, theme, &mut writer);
     writer.blank();
-    if live::ill(cx).is_some() {
-        causes(cx, &mut writer);
+    if live::if_unhealthy(cx).is_some() {
+        draw_causes(cx, &mut writer);
         writer.blank();
-        return one_below_the_other(page, cx, theme, &mut writer);
+        return draw_choice_list(page, cx, theme, &mut writer);
     }
     members(cx, theme, &mut writer);
     writer.blank();
-    facts(cx, theme, &mut writer);
-    writer.down_to(2);
-    side_by_side(page, cx, theme, &mut writer);
+    draw_facts(cx, theme, &mut writer);
+    writer.skip_to_last(2);
+    draw_choice_grid(page, cx, theme, &mut writer);
 }
 
-fn side_by_side(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let titles: Vec<_> = choices(cx).into_iter().map(|action| action.title(cx)).collect();
-    let row = in_a_row(cx);
+    let row = choices_per_row(cx);
     for (nth, chunk) in titles.chunks(row).enumerate() {
         let mut line = Line::default();
         for (index, title) in (nth * row..).zip(chunk) {
@@ -54,37 +54,37 @@ fn side_by_side(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWri
     }
 }
 
-fn one_below_the_other(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_choice_list(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     for (index, action) in choices(cx).into_iter().enumerate() {
-        let entry = (action.title(cx), action.about(cx).into());
+        let entry = (action.title(cx), action.description(cx).into());
         choice(writer, theme, index == page.choice, entry, 38);
     }
 }
 
 /// The cluster's current health, and what it means.
-pub(super) fn now(status: &Status, theme: &Theme, writer: &mut RowWriter<'_>) {
+pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter<'_>) {
     let symbol = match status.health() {
         Health::Healthy => theme.ok(),
         Health::Degraded => theme.warning(),
-        Health::NoWrites | Health::Unknown => theme.wrong(),
+        Health::NoWrites | Health::Unknown => theme.error(),
     };
     writer.put(3, Line::from(symbol));
-    writer.wrapped("     ", "     ", &status.says(), theme.strong);
+    writer.wrapped("     ", "     ", &status.headline(), theme.strong);
 }
 
 /// Why members are down, one line for each cause.
-fn causes(cx: &Context, writer: &mut RowWriter<'_>) {
+fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
     let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
-    for member in live::down(cx) {
-        let cause = live::why(cx, member).map(|cause| cause.says.clone());
-        let Some(cause) = cause.or_else(|| member.trouble()) else { continue };
+    for member in live::down_members(cx) {
+        let cause = live::down_cause(cx, member).map(|cause| cause.message.clone());
+        let Some(cause) = cause.or_else(|| member.problem()) else { continue };
         match causes.iter_mut().find(|(known, _)| *known == cause) {
             Some((_, members)) => members.push(&member.name),
             None => causes.push((cause, vec![&member.name])),
         }
     }
     let causes: Vec<_> =
-        causes.into_iter().map(|(cause, members)| (together(&members), cause)).collect();
+        causes.into_iter().map(|(cause, members)| (join_names(&members), cause)).collect();
     let widest = causes.iter().map(|(names, _)| text::width(names)).max().unwrap_or_default();
     for (names, cause) in causes {
         let lead = format!("   {}   ", text::fill(&names, widest));
@@ -93,7 +93,7 @@ fn causes(cx: &Context, writer: &mut RowWriter<'_>) {
 }
 
 /// Joins names without repeating their prefix: `icc-etcd-3, -4, -5`.
-fn together(names: &[&str]) -> String {
+fn join_names(names: &[&str]) -> String {
     let ends: Vec<_> =
         names.iter().map(|name| name.rsplit_once('-').unwrap_or(("", name))).collect();
     let same_prefix =
@@ -107,29 +107,31 @@ fn together(names: &[&str]) -> String {
     }
 }
 
-fn proved(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let run = &cx.run;
     // The members' latest answers replace what the run found.
-    if let Some(status) = live::status(cx).filter(|_| live::ill(cx).is_some() || !cx.ended_well()) {
-        return now(status, theme, writer);
+    if let Some(status) =
+        live::status(cx).filter(|_| live::if_unhealthy(cx).is_some() || !cx.succeeded())
+    {
+        return draw_health(status, theme, writer);
     }
     let is_new = run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
     let total = run.nodes.len();
     let (symbol, text) = match proof(run) {
-        Proof::Nothing => (
+        Proof::Unverified => (
             theme.warning(),
             "Not every member answered as it should. The table shows which.".to_owned(),
         ),
         Proof::Healthy if is_new => {
-            (theme.ok(), format!("Your cluster is up. {}", can_lose(total)))
+            (theme.ok(), format!("Your cluster is up. {}", describe_tolerance(total)))
         }
-        Proof::Healthy | Proof::Agrees => (theme.ok(), all_up(total)),
+        Proof::Healthy | Proof::Consistent => (theme.ok(), healthy_headline(total)),
     };
     writer.put(3, Line::from(symbol));
     writer.wrapped("     ", "     ", &text, theme.strong);
 }
 
-fn can_lose(total: usize) -> String {
+fn describe_tolerance(total: usize) -> String {
     match (total, fault_tolerance(total)) {
         (1, _) => "It has one member, which must not fail.".to_owned(),
         (2, _) => "Neither of its two members may fail.".to_owned(),
@@ -154,7 +156,7 @@ fn members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn role(cx: &Context, member: &KnownMember) -> &'static str {
-    let latest = live::member(cx, &member.name).map(|status| status.said.as_ref().ok());
+    let latest = live::member(cx, &member.name).map(|status| status.response.as_ref().ok());
     let node = cx.run.nodes.iter().find(|node| node.plan.name.as_str() == member.name);
     let report = latest.unwrap_or_else(|| node.and_then(|node| node.member.as_ref()));
     match (report, node) {
@@ -166,10 +168,10 @@ fn role(cx: &Context, member: &KnownMember) -> &'static str {
     }
 }
 
-fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     // What the run found before the outage ended is out of date.
-    if !cx.ended_well() {
-        return kept(cx, theme, writer, true);
+    if !cx.succeeded() {
+        return draw_expiry_and_disk(cx, theme, writer, true);
     }
     let run = &cx.run;
     let total = run.nodes.len();
@@ -185,17 +187,18 @@ fn facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         )),
         Some(p) => writer.line(Line::from(vec![
             "   Connections   ".into(),
-            theme.wrong(),
+            theme.error(),
             format!(" {} to {}: {}", p.from, p.to, p.fault.as_deref().unwrap_or_default()).into(),
         ])),
     }
     // Certificates and disk share a row if space is short.
-    let below = 2 + usize::from(done_by_you(run).is_some()) + usize::from(!run.findings.is_empty());
-    kept(cx, theme, writer, writer.left() > below + 2);
-    if let Some(version) = cx.version().filter(|_| writer.left() > below) {
+    let below =
+        2 + usize::from(manual_work_summary(run).is_some()) + usize::from(!run.findings.is_empty());
+    draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
+    if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
     }
-    if let Some(text) = done_by_you(run) {
+    if let Some(text) = manual_work_summary(run) {
         let available = writer.width().saturating_sub(17);
         writer.line(format!("   Done by you   {}", text::fit(&text, available)));
     }
@@ -215,7 +218,7 @@ fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let members = || {
         cx.run.nodes.iter().filter_map(|node| {
             let latest = live::member(cx, node.plan.name.as_str());
-            latest.and_then(|status| status.said.as_ref().ok()).or(node.member.as_ref())
+            latest.and_then(|status| status.response.as_ref().ok()).or(node.member.as_ref())
         })
     };
     let versions: BTreeSet<_> = members().map(|member| member.version).collect();
@@ -227,15 +230,20 @@ fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let mut line = Line::from(format!("   Version       {etcd:<19}   Database   {size}"));
     // A full database takes no writes.
     if quota.is_some_and(|quota| largest > quota / 5 * 4) {
-        line.push_span(Span::styled(" !", theme.look));
+        line.push_span(Span::styled(" !", theme.warn));
     }
     writer.line(line);
 }
 
 /// When the certificates expire, and how fast the slowest disk is.
-fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, separate_rows: bool) {
+fn draw_expiry_and_disk(
+    cx: &Context,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    separate_rows: bool,
+) {
     let mut line = Line::default();
-    if let Some((day, days_left)) = cx.certificates_end() {
+    if let Some((day, days_left)) = cx.certificate_expiry() {
         let soon = days_left < i64::from(SOON);
         line.push_span("   Certificates  ");
         line.push_span(match days_left {
@@ -243,7 +251,7 @@ fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, separate_rows: 
             _ if soon => format!("expire {day}, in {days_left} days").into(),
             _ => format!("expire {day}").into(),
         });
-        line.push_span(if soon { Span::styled("  ! ", theme.look) } else { "    ".into() });
+        line.push_span(if soon { Span::styled("  ! ", theme.warn) } else { "    ".into() });
     }
     if let Some((us, _)) = cx.run.nodes.iter().filter_map(|n| n.fsync).max() {
         if separate_rows && !line.spans.is_empty() {
@@ -252,7 +260,7 @@ fn kept(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, separate_rows: 
         line.push_span(if line.spans.is_empty() { "   Disk          " } else { "Disk  " });
         line.push_span(format!("99% of writes within {}", text::millis(us)));
         if us > 10_000 {
-            line.push_span(Span::styled(" !", theme.look));
+            line.push_span(Span::styled(" !", theme.warn));
             if separate_rows {
                 let fine = if cx.practice() { "; fine for practice" } else { "" };
                 line.push_span(format!(" (goal: 10 ms{fine})"));
@@ -270,25 +278,25 @@ pub(crate) fn kubernetes(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>
     let available = writer.width().saturating_sub(4);
     let lines = page.kubernetes.lines().flat_map(|line| match line {
         "" => vec![String::new()],
-        _ if line.starts_with(' ') => text::broken(line, available),
+        _ if line.starts_with(' ') => text::wrap_code(line, available),
         _ => text::wrap(line, available, "", ""),
     });
     writer.blank();
-    for line in lines.skip(cx.scrolled) {
+    for line in lines.skip(cx.scroll_offset) {
         writer.line(format!("   {line}"));
     }
-    writer.where_the_rest_is("   … PgDn: more");
+    writer.overflow_hint("   … PgDn: more");
 }
 
 /// The sidebar: what to type next, on a node and for Kubernetes.
-pub(super) fn next(cx: &Context) -> Vec<String> {
+pub(super) fn next_steps(cx: &Context) -> Vec<String> {
     let mut lines = kubernetes::refusal(cx.version());
     lines.extend([
         "On any node, as root:".to_owned(),
         "  etcdctl member list -w table".to_owned(),
         String::new(),
         "For Kubernetes: a client certificate, and what to do with it.".to_owned(),
-        format!("  quorate kubernetes {}", cx.called()),
+        format!("  quorate kubernetes {}", cx.cluster_arg()),
         String::new(),
     ]);
     lines.push("Make your first backup now:".to_owned());

@@ -29,7 +29,7 @@ const CELLS_BEFORE_STOP: usize = 8;
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let roomy = cx.run.nodes.len() <= 5;
     writer.blank();
-    fear(page, cx, &mut writer);
+    draw_intro(page, cx, &mut writer);
     if roomy {
         writer.blank();
     }
@@ -39,7 +39,7 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWri
     writer.blank();
     if let Some(drill) = &cx.run.drill {
         let quorum_lost = drill.most > cx.run.nodes.len() - cx.run.quorum();
-        bars(drill, quorum_lost, theme, &mut writer);
+        draw_bars(drill, quorum_lost, theme, &mut writer);
         if roomy {
             writer.blank();
         }
@@ -47,7 +47,7 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWri
             writer.line(Span::styled(format!("   {text}"), theme.strong));
         }
     }
-    writer.down_to(1);
+    writer.skip_to_last(1);
     let mut line = Line::default();
     for (index, action) in choices(cx).into_iter().enumerate() {
         let (pointer, style) = theme.pointer(index == page.choice);
@@ -59,7 +59,7 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWri
 }
 
 /// Says what can happen, and that a timer restarts the member.
-fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
+fn draw_intro(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
     let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
     let drill = cx.run.drill.as_ref().filter(|d| !d.ended);
     let stopped = drill.map_or(0, |d| d.stopped().count()).max(1);
@@ -67,7 +67,7 @@ fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
     let target = drill.and_then(|d| d.stopped().last().map(|m| m.node.clone()));
     let target = target.or_else(|| leader(cx)).map(|n| n.to_string()).unwrap_or_default();
     let verdict = if stopped <= tolerance { "safe" } else { "no quorum" };
-    writer.line(if page.breaks {
+    writer.line(if page.breaks_quorum {
         "   Stop members one by one while clients read and write. What happens?"
     } else {
         "   Stop the leader while one client writes and one reads, ten times a second."
@@ -78,7 +78,7 @@ fn fear(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
         &format!(
             "{} can fail and you stop {}: {verdict}. A timer on {target} restarts it after 60 s, even \
              if you close this window.",
-            text::capital(&number(tolerance)),
+            text::capitalize(&number(tolerance)),
             number(stopped)
         ),
         Style::new(),
@@ -96,7 +96,7 @@ fn member(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
     let state = drill.and_then(|d| d.member(&node.plan.name));
     let leadership = drill.and_then(|d| d.leads.as_ref());
     if let Some((state, (ms, was_leader))) = state.and_then(|s| Some((s, s.stopped?))) {
-        line.push_span(theme.wrong());
+        line.push_span(theme.error());
         let label = if state.starting { "starting" } else { "stopped by you" };
         line.push_span(Span::styled(
             format!(" {} {}", text::fill(label, 15), clock(ms)),
@@ -171,7 +171,7 @@ fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
     (start, cells)
 }
 
-fn bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (start, cells) = window(drill);
     let cell_of = |ms: u64| {
         let index = usize::try_from(ms.checked_sub(start)? / 100).ok()?;

@@ -11,7 +11,8 @@ use crate::{
         Context,
         answers::{
             etcd::{
-                Machine, PURPOSE, Purpose, SOURCE, Standing, machines, notes, predicted, purpose,
+                Machine, PURPOSE, Purpose, SOURCE, SurveyState, machines, notes, predict_ids,
+                purpose,
             },
             nodes,
         },
@@ -38,7 +39,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
     for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
-        let (pointer, _) = theme.pointer(form.at == index);
+        let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::fill(label, 17).into()]);
         if index == PURPOSE {
             line.extend(purposes(cx, theme));
@@ -47,7 +48,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         }
         let available = FIELD_WIDTH + writer.width().saturating_sub(80);
         line.extend(field::spans(form, index, available, theme));
-        let package = index == SOURCE && purpose::chosen(&cx.etcd) == Ok(Purpose::Lab);
+        let package = index == SOURCE && purpose::current(&cx.etcd) == Ok(Purpose::Lab);
         let description = if package { "not needed for the package" } else { description };
         line.push_span(text::fit(description, writer.width().saturating_sub(20 + available)));
         writer.line(line);
@@ -56,12 +57,12 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     table(cx, theme, &mut writer);
     for (verdict, message) in notes(cx) {
         // Leave a row for the button.
-        if writer.left() <= 1 {
+        if writer.rows_left() <= 1 {
             break;
         }
         writer.put(3, theme.verdict(verdict));
         let lines = text::wrap(&message, writer.width().saturating_sub(1), "     ", "     ");
-        let available = writer.left().saturating_sub(1);
+        let available = writer.rows_left().saturating_sub(1);
         for line in lines.into_iter().take(available) {
             let text = line.get(5..).unwrap_or_default().to_owned();
             writer.put(5, text);
@@ -74,8 +75,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 /// What the cluster can be used for, with the choice in brackets.
 fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
-    let selected = form.at == PURPOSE;
-    let chosen = purpose::chosen(&cx.etcd);
+    let selected = form.focus == PURPOSE;
+    let chosen = purpose::current(&cx.etcd);
     let mut spans = Vec::new();
     for choice in Purpose::ALL {
         let is_version = matches!(choice, Purpose::Release(_));
@@ -91,7 +92,7 @@ fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
             spans.extend(field::spans(form, PURPOSE, VERSION_WIDTH, theme));
             spans.push("]".into());
         } else {
-            let style = if selected { theme.marked } else { theme.strong };
+            let style = if selected { theme.selected } else { theme.strong };
             spans.extend(["[".into(), Span::styled(choice.title(), style), "]  ".into()]);
         }
     }
@@ -114,12 +115,12 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(Span::styled(head, theme.strong));
     // Leave room for the button, even with seven nodes.
     for machine in &machines {
-        if writer.left() <= 2 {
+        if writer.rows_left() <= 2 {
             break;
         }
         writer.line(row(machine, name_width, theme));
     }
-    if writer.width() < 108 && predicted(cx).is_none() {
+    if writer.width() < 108 && predict_ids(cx).is_none() {
         let message = nodes::members(&cx.nodes.form).err();
         if let Some(message) = message {
             writer.line(format!("   {}", text::fit(&message, writer.width().saturating_sub(4))));
@@ -129,14 +130,14 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 
 fn row(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
     let mut line = Line::from(format!("   {}", text::fill(machine.name.as_str(), name_width)));
-    let summary = match &machine.standing {
-        Standing::Seen(summary) => summary,
-        Standing::Asked => {
+    let summary = match &machine.survey {
+        SurveyState::Done(summary) => summary,
+        SurveyState::Pending => {
             line.push_span(theme.running());
             line.push_span(" checking");
             return line;
         }
-        Standing::Unknown(reason) => {
+        SurveyState::Unknown(reason) => {
             line.push_span(format!("· {}", text::fit(reason, 55)));
             return line;
         }
@@ -147,18 +148,18 @@ fn row(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static>
     line.push_span(text::fill(&summary.free, 9));
     line.push_span(symbol(!summary.skewed));
     line.push_span(format!(" {}", text::fill(&summary.clock, 8)));
-    let style = if summary.foreign { theme.look } else { Style::new() };
-    line.push_span(Span::styled(text::fit(&summary.there, 18), style));
+    let style = if summary.foreign { theme.warn } else { Style::new() };
+    line.push_span(Span::styled(text::fit(&summary.existing, 18), style));
     line
 }
 
 /// Whether the selected field is about the release rather than the cluster.
-pub(super) fn about_releases(cx: &Context) -> bool {
-    matches!(cx.etcd.form.at, PURPOSE | SOURCE)
+pub(super) fn is_release_field(cx: &Context) -> bool {
+    matches!(cx.etcd.form.focus, PURPOSE | SOURCE)
 }
 
 /// Why Kubernetes needs a newer etcd than Debian has, and where to get it.
-pub(super) fn releases() -> Vec<String> {
+pub(super) fn release_help() -> Vec<String> {
     vec![
         format!(
             "Kubernetes needs etcd {} or newer, and no Debian release has it. With an older one, \
@@ -183,14 +184,14 @@ pub(super) fn releases() -> Vec<String> {
 }
 
 /// What the token is for, and the IDs calculated from it.
-pub(super) fn token(cx: &Context) -> Vec<String> {
+pub(super) fn token_help(cx: &Context) -> Vec<String> {
     let mut lines: Vec<String> = vec![
         "etcd calculates every ID from the token and the addresses. If two clusters share both, their \
          members can mistake each other for their own."
             .to_owned(),
         String::new(),
     ];
-    if let Some(identity) = predicted(cx) {
+    if let Some(identity) = predict_ids(cx) {
         lines.push("With this token, the IDs will be".to_owned());
         lines.extend(
             identity.members.iter().map(|(name_width, id)| format!("  {id}  {name_width}")),

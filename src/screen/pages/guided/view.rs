@@ -33,10 +33,10 @@ pub(crate) fn draw(
     mut writer: RowWriter<'_>,
     log_below: bool,
 ) {
-    let choices = page.ways(cx);
-    let free = writer.left().saturating_sub(choices.len());
+    let choices = page.choices(cx);
+    let free = writer.rows_left().saturating_sub(choices.len());
     let below = if free > grid::rows(cx) { CHOICE_ROWS } else { choices.len() };
-    let above = writer.left().saturating_sub(below);
+    let above = writer.rows_left().saturating_sub(below);
     // A blank line above and below the grid.
     let rows = above.saturating_sub(grid::rows(cx) + 2);
     let step = page.step(cx);
@@ -44,7 +44,7 @@ pub(crate) fn draw(
     let file = settings(cx).filter(|_| step == Step::Configure);
     let lesson_of_step = match file {
         Some(file) => with_file(&lesson(step), &file, cells_left, rows),
-        None => told_of(step, &lesson(step), cells_left, rows).into(),
+        None => lesson_sections(step, &lesson(step), cells_left, rows).into(),
     };
     for (label, lines) in lesson_of_step {
         for (index, line) in lines.into_iter().enumerate() {
@@ -54,13 +54,13 @@ pub(crate) fn draw(
         }
     }
     let max_rows = above.min(grid::rows(cx));
-    writer.down_to(cells(below + max_rows + usize::from(above > max_rows)));
+    writer.skip_to_last(cells(below + max_rows + usize::from(above > max_rows)));
     grid::draw(cx, theme, &mut writer, max_rows);
-    writer.down_to(cells(below));
-    if choices.is_empty() && page.under_way(cx) {
-        return log::beside_the_grid(cx, theme, writer, log_below);
+    writer.skip_to_last(cells(below));
+    if choices.is_empty() && page.is_running(cx) {
+        return log::draw_below_grid(cx, theme, writer, log_below);
     }
-    let entry: Vec<_> = choices.iter().map(|option| told(page, cx, option)).collect();
+    let entry: Vec<_> = choices.iter().map(|option| describe_choice(page, cx, option)).collect();
     let widest = entry.iter().map(|(title, _)| text::width(title) + 2).max().unwrap_or_default();
     for (index, entry) in entry.into_iter().enumerate() {
         choice(&mut writer, theme, index == page.choice, entry, widest.clamp(30, MAX_TITLE_WIDTH));
@@ -68,7 +68,7 @@ pub(crate) fn draw(
 }
 
 /// The lab's command for a step, and what quorate does instead.
-fn in_short(step: Step) -> (&'static str, &'static str) {
+fn step_summary(step: Step) -> (&'static str, &'static str) {
     match step {
         Step::Preflight => (
             "takes five working machines for granted",
@@ -102,7 +102,7 @@ fn in_short(step: Step) -> (&'static str, &'static str) {
 
 /// The parts of a lesson, in at most `rows` rows: why, what the lab types and what quorate does. If
 /// there is room, also why the two differ. `w` shows the whole lesson.
-fn told_of(
+fn lesson_sections(
     step: Step,
     lesson: &Lesson<'_>,
     width: usize,
@@ -114,12 +114,13 @@ fn told_of(
         remaining -= lines.len();
         lines
     };
-    let (lab, quorate) = in_short(step);
+    let (lab, quorate) = step_summary(step);
     let (lab, quorate) = (vec![Line::raw(lab)], vec![Line::raw(quorate)]);
-    let why = take(sentences(&lesson.why, width, rows.saturating_sub(lab.len() + quorate.len())));
+    let why =
+        take(sentences(&lesson.purpose, width, rows.saturating_sub(lab.len() + quorate.len())));
     let (lab, quorate) = (take(lab), take(quorate));
     let because =
-        if remaining > 1 { sentences(&lesson.because, width, remaining) } else { Vec::new() };
+        if remaining > 1 { sentences(&lesson.rationale, width, remaining) } else { Vec::new() };
     [("Why", why), ("The lab", lab), ("quorate", quorate), ("Because", because)]
 }
 
@@ -137,7 +138,7 @@ fn with_file(
     width: usize,
     rows: usize,
 ) -> Vec<(&'static str, Vec<Line<'static>>)> {
-    let why = sentences(&lesson.why, width, 2);
+    let why = sentences(&lesson.purpose, width, 2);
     let available = rows.saturating_sub(why.len());
     let shown = if file.len() > available { available.saturating_sub(1) } else { file.len() };
     let mut lines: Vec<_> = file.iter().take(shown).map(|l| text::fit(l, width).into()).collect();
@@ -160,17 +161,17 @@ fn sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'s
     })
 }
 
-fn told(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) {
+fn describe_choice(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) {
     let total = cx.run.nodes.len();
     match option {
-        GuidedChoice::Do(nodes) if nodes.len() == total => {
+        GuidedChoice::Run(nodes) if nodes.len() == total => {
             (format!("Run it on all {}", number(total)), "checked before and after".to_owned())
         }
-        GuidedChoice::Do(nodes) if nodes.len() == 1 => {
+        GuidedChoice::Run(nodes) if nodes.len() == 1 => {
             let node = nodes.first().map(ToString::to_string).unwrap_or_default();
             (format!("Run it on {node} first"), "then decide".to_owned())
         }
-        GuidedChoice::Do(nodes) => {
+        GuidedChoice::Run(nodes) => {
             let text = match first_done(cx, page.step(cx)) {
                 Some((name, true)) => format!("as you did on {name}"),
                 Some((name, false)) => format!("as on {name}"),
@@ -184,7 +185,7 @@ fn told(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) 
         GuidedChoice::Next(next) => {
             (format!("Next: {}", next.title()), "explained first; nothing runs yet".to_owned())
         }
-        GuidedChoice::Rest => {
+        GuidedChoice::RunRemaining => {
             // The step shown may be done already.
             let first = cx.step().unwrap_or(page.step(cx));
             let index =
@@ -196,7 +197,7 @@ fn told(page: &Guided, cx: &Context, option: &GuidedChoice) -> (String, String) 
             };
             ("Run all remaining steps".to_owned(), format!("{steps}p pauses"))
         }
-        GuidedChoice::Look(node) => {
+        GuidedChoice::Preview(node) => {
             ("Show the commands first".to_owned(), format!("and what they would change on {node}"))
         }
     }
@@ -212,7 +213,7 @@ mod tests {
     #[test]
     fn the_labs_command_is_in_the_lesson() {
         for step in Step::BOOTSTRAP.into_iter().skip(1) {
-            let line = in_short(step).0.split('…');
+            let line = step_summary(step).0.split('…');
             let code = lesson(step).lab.iter().fold(String::new(), |total, block| match block {
                 Block::Code(code) => total + code,
                 Block::Text(_) => total,
@@ -225,7 +226,7 @@ mod tests {
     fn at_80_columns_each_lesson_says_why_what_the_lab_types_and_what_quorate_does() {
         for step in Step::BOOTSTRAP {
             let (cells, rows) = SMALL;
-            let [why, lab, quorate, _] = told_of(step, &lesson(step), cells, rows);
+            let [why, lab, quorate, _] = lesson_sections(step, &lesson(step), cells, rows);
             assert!(why.1.last().unwrap().to_string().ends_with('.'), "{step:?}: {why:?}");
             let short = lab.1.iter().chain(&quorate.1).filter(|line| line.width() <= cells);
             assert_eq!(short.count(), 2, "{lab:?} {quorate:?}");

@@ -6,7 +6,9 @@ use crate::{
     event::words::number,
     screen::{
         Context,
-        answers::nodes::{COLUMNS, Gate, Tried, Wrong, count, member, members, rows},
+        answers::nodes::{
+            COLUMNS, LoginResult, LoginStage, RowError, describe_tolerance, member, members, rows,
+        },
         widgets::{buttons::buttons, field, row_writer::RowWriter, text, theme::Theme},
     },
 };
@@ -40,22 +42,26 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
             line.extend(field::spans(form, row * COLUMNS + column, width, theme));
         }
         let available = writer.width().saturating_sub(line.width() + 1);
-        line.extend(standing(cx, row, available, theme));
+        line.extend(row_status(cx, row, available, theme));
         writer.line(line);
     }
     let more = if hidden > 0 { format!(" ({hidden} more: ↑↓)") } else { String::new() };
     let hint = "type a name, or paste a list, SSH hosts or the lab's INITIAL_CLUSTER";
     writer.line(format!("   +  {}", text::fit(&format!("{hint}{more}"), 73)));
     writer.blank();
-    pointed_at(cx, theme, &mut writer);
-    writer.line(format!("   SSH         {}", way_in(cx)));
+    draw_typo_hint(cx, theme, &mut writer);
+    writer.line(format!("   SSH         {}", describe_route(cx)));
     let login_note = match cx.access.user() {
         "" => String::new(),
         user => format!("; quorate logs in as {user}"),
     };
     let peer_note = format!("reach each other at ADDRESS{login_note}");
     writer.line(format!("   Members     {}", text::fit(&peer_note, 65)));
-    writer.line(format!("   {:<12}{}.", text::capital(&number(total)), count(total)));
+    writer.line(format!(
+        "   {:<12}{}.",
+        text::capitalize(&number(total)),
+        describe_tolerance(total)
+    ));
     let missing = (0..total).filter(|row| member(form, *row).is_err()).count();
     let text = match (missing, members(form)) {
         (0, Err(_)) => "Continue (duplicate row)".to_owned(),
@@ -67,8 +73,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 /// The jump hosts from the user's SSH configuration, if there are any.
-fn way_in(cx: &Context) -> String {
-    let mut via: Vec<_> = cx.nodes.ways.values().flat_map(|route| &route.via).collect();
+fn describe_route(cx: &Context) -> String {
+    let mut via: Vec<_> = cx.nodes.routes.values().flat_map(|route| &route.via).collect();
     via.sort_unstable();
     via.dedup();
     let hosts: Vec<_> = via.into_iter().map(String::as_str).collect();
@@ -80,22 +86,22 @@ fn way_in(cx: &Context) -> String {
 }
 
 /// The row's status: the mistake in it, or how far the login got.
-fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Span<'static>> {
+fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.nodes.form;
     let address = match member(form, row) {
-        Err(Wrong::Empty) => {
+        Err(RowError::Empty) => {
             let looked_up = form.text(row * COLUMNS).parse().ok();
-            let looked_up = looked_up.is_some_and(|name| cx.nodes.ways.contains_key(&name));
+            let looked_up = looked_up.is_some_and(|name| cx.nodes.routes.contains_key(&name));
             return if looked_up && form.text(row * COLUMNS + 1).is_empty() {
                 vec!["· your SSH config has no address for it".into()]
             } else {
                 vec!["·".into()]
             };
         }
-        Err(Wrong::Typo(..)) => return vec![theme.wrong(), " not an address".into()],
-        Err(Wrong::Says(message)) => {
+        Err(RowError::Typo(..)) => return vec![theme.error(), " not an address".into()],
+        Err(RowError::Invalid(message)) => {
             return vec![
-                theme.wrong(),
+                theme.error(),
                 format!(" {}", text::fit(&message, available.saturating_sub(2))).into(),
             ];
         }
@@ -105,9 +111,9 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
         vec![symbol, format!(" {}", text::fill(text, width.saturating_sub(2))).into()]
     };
     let pending = |width: usize| vec![Span::raw(text::fill("·", width))];
-    match cx.nodes.tried.get(&address) {
+    match cx.nodes.logins.get(&address) {
         None => vec!["·".into()],
-        Some(Tried::Trying) => [
+        Some(LoginResult::Pending) => [
             cell(theme.running(), "trying", REACHED_WIDTH),
             pending(KEY_WIDTH),
             pending(LOGIN_WIDTH),
@@ -115,7 +121,7 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
             vec!["·".into()],
         ]
         .concat(),
-        Some(Tried::In { user, root, took_ms, facts, .. }) => {
+        Some(LoginResult::LoggedIn { user, root, took_ms, facts, .. }) => {
             let root_method = if root.starts_with("sudo") { "sudo" } else { root.as_str() };
             [
                 cell(
@@ -126,29 +132,34 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
                 cell(theme.ok(), "known", KEY_WIDTH),
                 cell(theme.ok(), user, LOGIN_WIDTH),
                 cell(theme.ok(), root_method, ROOT_WIDTH),
-                vec![facts.as_ref().map_or_else(|| "?".to_owned(), |f| short(&f.system())).into()],
+                vec![
+                    facts
+                        .as_ref()
+                        .map_or_else(|| "?".to_owned(), |f| abbreviate(&f.system()))
+                        .into(),
+                ],
             ]
             .concat()
         }
-        Some(Tried::Out { at: Gate::Reach, reason }) => {
+        Some(LoginResult::Failed { stage: LoginStage::Connect, reason }) => {
             vec![
-                theme.wrong(),
+                theme.error(),
                 format!(" {}", text::fit(reason, available.saturating_sub(2))).into(),
             ]
         }
-        Some(Tried::Out { at: failed_at, .. }) => {
-            let stage_cell = |stage: Gate, text: &str, width: usize| {
-                cell_at(*failed_at, stage, text, width, theme)
+        Some(LoginResult::Failed { stage: failed_at, .. }) => {
+            let stage_cell = |stage: LoginStage, text: &str, width: usize| {
+                login_stage_cell(*failed_at, stage, text, width, theme)
             };
             [
                 cell(theme.ok(), "yes", REACHED_WIDTH),
                 match failed_at {
-                    Gate::NewKey => cell(theme.warning(), "new", KEY_WIDTH),
-                    Gate::WrongKey => cell(theme.wrong(), "changed", KEY_WIDTH),
+                    LoginStage::NewKey => cell(theme.warning(), "new", KEY_WIDTH),
+                    LoginStage::ChangedKey => cell(theme.error(), "changed", KEY_WIDTH),
                     _ => cell(theme.ok(), "known", KEY_WIDTH),
                 },
-                stage_cell(Gate::Login, "yes", LOGIN_WIDTH),
-                stage_cell(Gate::Root, "yes", ROOT_WIDTH),
+                stage_cell(LoginStage::Login, "yes", LOGIN_WIDTH),
+                stage_cell(LoginStage::Root, "yes", ROOT_WIDTH),
                 vec!["·".into()],
             ]
             .concat()
@@ -157,23 +168,23 @@ fn standing(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<Sp
 }
 
 /// A stage of the login that succeeded, failed, or was not reached.
-fn cell_at(
-    failed_at: Gate,
-    stage: Gate,
+fn login_stage_cell(
+    failed_at: LoginStage,
+    stage: LoginStage,
     text: &str,
     width: usize,
     theme: &Theme,
 ) -> Vec<Span<'static>> {
     let (symbol, text) = match failed_at.cmp(&stage) {
         std::cmp::Ordering::Less => (Span::raw("·"), ""),
-        std::cmp::Ordering::Equal => (theme.wrong(), "no"),
+        std::cmp::Ordering::Equal => (theme.error(), "no"),
         std::cmp::Ordering::Greater => (theme.ok(), text),
     };
     vec![symbol, format!(" {}", text::fill(text, width.saturating_sub(2))).into()]
 }
 
 /// Shortens the system's name for a narrow column: `Deb 12`.
-fn short(system: &str) -> String {
+fn abbreviate(system: &str) -> String {
     match system.split_once(' ') {
         Some((os, version)) => format!("{} {version}", os.chars().take(3).collect::<String>()),
         None => system.to_owned(),
@@ -181,10 +192,10 @@ fn short(system: &str) -> String {
 }
 
 /// Sums up the pasted text, and points at the typo in the selected row.
-fn pointed_at(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_typo_hint(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.nodes.form;
-    let typos = (0..rows(form)).filter(|row| matches!(member(form, *row), Err(Wrong::Typo(..))));
-    if let Some(pasted) = &cx.nodes.pasted {
+    let typos = (0..rows(form)).filter(|row| matches!(member(form, *row), Err(RowError::Typo(..))));
+    if let Some(pasted) = &cx.nodes.paste_summary {
         let typos = match typos.count() {
             0 => String::new(),
             1 => ", 1 typo".to_owned(),
@@ -192,7 +203,7 @@ fn pointed_at(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         };
         writer.line(format!("   {}", text::fit(&format!("{pasted}{typos}"), 76)));
     }
-    if let Err(Wrong::Typo(corrected, _)) = member(form, form.row())
+    if let Err(RowError::Typo(corrected, _)) = member(form, form.row())
         && !form.on_button()
     {
         let text = form.text(form.row() * COLUMNS + 1);
@@ -207,7 +218,7 @@ fn pointed_at(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 /// The sidebar: what is known about the selected row, and how to test it by hand.
-pub(super) fn this_row(cx: &Context) -> Vec<String> {
+pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
     let form = &cx.nodes.form;
     let mut lines = Vec::new();
     match member(form, form.row()) {
@@ -216,11 +227,11 @@ pub(super) fn this_row(cx: &Context) -> Vec<String> {
              keep you here: preflight checks all of them again."
                 .to_owned(),
         ),
-        Err(Wrong::Empty) => lines.push("This row is still empty.".to_owned()),
-        Err(Wrong::Says(message)) => lines.push(format!("{}.", text::capital(&message))),
-        Err(Wrong::Typo(corrected, message)) => lines.extend([
+        Err(RowError::Empty) => lines.push("This row is still empty.".to_owned()),
+        Err(RowError::Invalid(message)) => lines.push(format!("{}.", text::capitalize(&message))),
+        Err(RowError::Typo(corrected, message)) => lines.extend([
             // It ends with a question mark, so it needs no period.
-            text::capital(&message),
+            text::capitalize(&message),
             String::new(),
             "The lab's own text has this typo: the colon between address and port is missing. etcd \
              would fail with"
@@ -233,22 +244,22 @@ pub(super) fn this_row(cx: &Context) -> Vec<String> {
             format!("Press Enter to change it to {corrected}."),
         ]),
         Ok((name, address)) => {
-            match cx.nodes.tried.get(&address) {
-                Some(Tried::Out { at: Gate::NewKey, .. }) => lines.extend([
+            match cx.nodes.logins.get(&address) {
+                Some(LoginResult::Failed { stage: LoginStage::NewKey, .. }) => lines.extend([
                     format!("{name} has a host key that is new to this computer. Nothing secret was sent."),
                     String::new(),
                     "You will be asked to compare it with the key shown on the machine's console."
                         .to_owned(),
                 ]),
-                Some(Tried::Out { reason, .. }) => {
+                Some(LoginResult::Failed { reason, .. }) => {
                     lines.push(format!("Cannot log in to {name}: {reason}."));
                 }
-                Some(Tried::In { user, root, .. }) => {
+                Some(LoginResult::LoggedIn { user, root, .. }) => {
                     lines.push(format!("Logged in as {user}, with root access ({root})."));
                 }
-                Some(Tried::Trying) | None => lines.push(format!("Connecting to {name}.")),
+                Some(LoginResult::Pending) | None => lines.push(format!("Connecting to {name}.")),
             }
-            let route = cx.nodes.ways.get(&name);
+            let route = cx.nodes.routes.get(&name);
             let host = route.and_then(|route| route.host.clone()).unwrap_or_else(|| address.to_string());
             lines.extend([
                 String::new(),

@@ -10,13 +10,13 @@ use crate::{
     event::{Intent, words::number},
     screen::{
         Context, kubernetes,
-        pages::review::{Review, looks},
+        pages::review::{Review, preflight_warnings},
         widgets::{diffs, row_writer::RowWriter, text, theme::Theme},
     },
     steps::{
         certificates,
         configure::{env_file, etcdctl_profile},
-        reconcile::COSTS,
+        reconcile::COST_FINDING_IDS,
     },
 };
 
@@ -24,14 +24,14 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
     if page.is_short(cx) {
         steps(cx, theme, &mut writer);
     } else {
-        in_full(cx, theme, &mut writer);
+        draw_full_plan(cx, theme, &mut writer);
     }
-    writer.down_to(1);
+    writer.skip_to_last(1);
     let mut line = Line::default();
-    for (index, action) in page.verdicts(cx).into_iter().enumerate() {
+    for (index, action) in page.actions(cx).into_iter().enumerate() {
         let (pointer, style) = theme.pointer(index == page.choice);
         line.push_span(pointer);
-        line.push_span(Span::styled(action.title(cx.can.back.is_some()), style));
+        line.push_span(Span::styled(action.title(cx.capabilities.back.is_some()), style));
         line.push_span("  ");
     }
     writer.line(line);
@@ -42,7 +42,7 @@ fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
-        total => format!("{} machines become", text::capital(&number(total))),
+        total => format!("{} machines become", text::capitalize(&number(total))),
     };
     writer.line(Span::styled(format!("   {machines} a cluster, in five steps"), theme.strong));
     writer.blank();
@@ -66,7 +66,7 @@ fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line("   d shows the whole plan: its number, the files, and the IDs.");
 }
 
-fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = cx.run.nodes.len();
     writer.blank();
     let planned = &cx.changes;
@@ -83,7 +83,7 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         " ".repeat(pad).into(),
         Span::styled(plan, theme.strong),
     ]));
-    for line in one_at_a_time(planned) {
+    for line in rolling_changes(planned) {
         if planned.len() > 2 {
             writer.line(format!("   {}", text::fit(&line, writer.width().saturating_sub(4))));
             continue;
@@ -96,28 +96,29 @@ fn in_full(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let label = text::fill(label, 15);
         writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
-    let costs: Vec<_> = cx.run.findings.iter().filter(|f| COSTS.contains(&f.id.as_str())).collect();
+    let costs: Vec<_> =
+        cx.run.findings.iter().filter(|f| COST_FINDING_IDS.contains(&f.id.as_str())).collect();
     for cost in &costs {
         writer.put(3, Line::from(theme.warning()));
         writer.wrapped("     ", "     ", &format!("{} {}", cost.says, cost.remedy), Style::new());
     }
     // What the user agrees to matters more than the member table.
-    if !costs.is_empty() && writer.left() < total + 5 {
+    if !costs.is_empty() && writer.rows_left() < total + 5 {
         return;
     }
-    let deleted = if cleaned(cx).is_empty() { "Nothing" } else { "Nothing else" };
+    let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
     writer.line(format!(
         "   {deleted} is deleted. Anything in the way is renamed, with the date added."
     ));
     // Leave room for the members, three lines around them, and the choices.
-    if writer.left() > total + 4 {
+    if writer.rows_left() > total + 4 {
         writer.blank();
     }
     outcome(cx, theme, writer);
 }
 
 /// As many changes as fit in the rows of the steps; the plan lists the rest.
-fn one_at_a_time(changes: &[String]) -> Vec<String> {
+fn rolling_changes(changes: &[String]) -> Vec<String> {
     const MAX_CHANGES: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
     let (available, more) = match changes.len() {
@@ -147,7 +148,7 @@ fn changes(cx: &Context) -> Vec<(&'static str, String)> {
     let installed = !cx.run.nodes.is_empty() && surveys().all(|s| s.installed.is_some());
     let version = cx.version();
     let install = match version {
-        _ if !cleaned(cx).is_empty() => match cleaned(cx).as_slice() {
+        _ if !nodes_to_clean(cx).is_empty() => match nodes_to_clean(cx).as_slice() {
             [node] => format!("cleans apt's cache: the disk of {node} is full"),
             nodes => format!("cleans apt's cache: the disks of {} are full", nodes.join(", ")),
         },
@@ -172,7 +173,7 @@ fn changes(cx: &Context) -> Vec<(&'static str, String)> {
         (_, 0) => "started together, and at every boot".to_owned(),
     };
     let mut changes = vec![
-        ("Certificates", copied(cx)),
+        ("Certificates", describe_certificates(cx)),
         ("Install", install),
         ("Configure", settings(cx)),
         ("Start", start),
@@ -194,13 +195,13 @@ fn disks(us: u64, slowest: &MemberName) -> String {
 }
 
 /// The nodes where apt's package cache has to make room for etcd.
-fn cleaned(cx: &Context) -> Vec<&str> {
+fn nodes_to_clean(cx: &Context) -> Vec<&str> {
     let findings = cx.run.findings.iter().filter(|finding| finding.id == "apt-cache-full");
     findings.filter_map(|finding| finding.node.as_ref()).map(MemberName::as_str).collect()
 }
 
 /// How many certificate files are new, who signed them, and until when they are valid.
-fn copied(cx: &Context) -> String {
+fn describe_certificates(cx: &Context) -> String {
     let paths = [certificates::CA, certificates::CERT, certificates::KEY];
     if cx.run.files.is_empty() {
         let names: Vec<_> = paths.iter().filter_map(|f| f.rsplit('/').next()).collect();
@@ -213,7 +214,7 @@ fn copied(cx: &Context) -> String {
         1 => "1 new file".to_owned(),
         n => format!("{n} new files"),
     };
-    let Some((signer, (day, _))) = cx.signer.as_ref().zip(cx.certificates_end()) else {
+    let Some((signer, (day, _))) = cx.signer.as_ref().zip(cx.certificate_expiry()) else {
         return files + " in /etc/etcd, key readable only by root and etcd";
     };
     format!("{files}; signed by {signer}, expire {day}")
@@ -223,7 +224,7 @@ fn copied(cx: &Context) -> String {
 fn settings(cx: &Context) -> String {
     let path = env_file::PATH;
     let env_files = cx.run.files.iter().filter(|file| file.path == path);
-    let mut summaries: Vec<_> = env_files.map(diffs::counted).collect();
+    let mut summaries: Vec<_> = env_files.map(diffs::summarize).collect();
     summaries.dedup();
     match summaries.as_slice() {
         [] => format!("{path} and {}", etcdctl_profile::PROFILE),
@@ -252,7 +253,7 @@ fn outcome(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     line.push_span("preflight: ");
     line.push_span(theme.ok());
     line.push_span(format!(" {total} of {total}"));
-    if let [first, rest @ ..] = looks(cx).as_slice() {
+    if let [first, rest @ ..] = preflight_warnings(cx).as_slice() {
         line.push_span("   ");
         line.push_span(theme.warning());
         let more = if rest.is_empty() { String::new() } else { format!(" (+{})", rest.len()) };
@@ -263,7 +264,7 @@ fn outcome(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 /// The sidebar: what saving the plan is for, and how to undo a run.
-pub(super) fn about(page: &Review, cx: &Context) -> Vec<String> {
+pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     if page.is_short(cx) {
         return vec![
             "Every machine was checked with read-only commands. Nothing has been changed.".to_owned(),
@@ -272,13 +273,13 @@ pub(super) fn about(page: &Review, cx: &Context) -> Vec<String> {
              checklist."
                 .to_owned(),
             String::new(),
-            format!("To start over: quorate reset {}", cx.called()),
+            format!("To start over: quorate reset {}", cx.cluster_arg()),
         ];
     }
     let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
     let plan = cx.run.plan.clone().unwrap_or_default();
     let mut lines = kubernetes::refusal(cx.version());
-    if cx.saves_plan() {
+    if cx.can_save_plan() {
         lines.extend([
             "Save the plan writes".to_owned(),
             format!("  {name}/cluster.toml"),

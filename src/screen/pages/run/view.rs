@@ -7,8 +7,8 @@ use crate::screen::{
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>, log_below: bool) {
     writer.blank();
-    let max_rows = writer.left();
+    let max_rows = writer.rows_left();
     grid::draw(cx, theme, &mut writer, max_rows);
     writer.blank();
-    log::beside_the_grid(cx, theme, writer, log_below);
+    log::draw_below_grid(cx, theme, writer, log_below);
 }

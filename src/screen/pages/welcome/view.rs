@@ -13,7 +13,7 @@ use crate::{
     screen::{
         Context,
         navigation::wizard,
-        pages::welcome::{Chosen, Known, Welcome},
+        pages::welcome::{ClusterSummary, MenuItem, Welcome},
         widgets::{row_writer::RowWriter, text, theme::Theme},
     },
 };
@@ -39,32 +39,34 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
         writer.line(row(page, choice, index == selected, theme));
     }
     writer.blank();
-    earlier(page, theme, &mut writer, &choices, fixed_items);
-    writer.down_to(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
+    draw_clusters(page, theme, &mut writer, &choices, fixed_items);
+    writer.skip_to_last(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
     match page.selected(cx) {
-        Some(Chosen::Own | Chosen::Made(_)) => {
-            told(theme, &mut writer, "What you need", &OWN_SERVERS_HELP)
+        Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
+            draw_section(theme, &mut writer, "What you need", &OWN_SERVERS_HELP)
         }
-        Some(Chosen::Watch) => told(theme, &mut writer, "What you need", &WATCH_HELP),
-        Some(Chosen::GoOn) => told(theme, &mut writer, "Where you left off", &RESUME_HELP),
-        Some(Chosen::Known(..)) => known_below(page, cx, theme, &mut writer),
-        Some(Chosen::Practise) | None => {
+        Some(MenuItem::Watch) => draw_section(theme, &mut writer, "What you need", &WATCH_HELP),
+        Some(MenuItem::ResumeDraft) => {
+            draw_section(theme, &mut writer, "Where you left off", &RESUME_HELP)
+        }
+        Some(MenuItem::KnownCluster(..)) => draw_cluster_details(page, cx, theme, &mut writer),
+        Some(MenuItem::Practice) | None => {
             writer.rule("Practice on this computer: what you need", theme.strong);
             checks(page, theme, &mut writer);
         }
     }
 }
 
-fn is_new(choice: &Chosen) -> bool {
-    matches!(choice, Chosen::Practise | Chosen::Own | Chosen::Watch)
+fn is_new(choice: &MenuItem) -> bool {
+    matches!(choice, MenuItem::Practice | MenuItem::OwnServers | MenuItem::Watch)
 }
 
 /// Your clusters: as many as there is room for, around the selected one.
-fn earlier(
+fn draw_clusters(
     page: &Welcome,
     theme: &Theme,
     writer: &mut RowWriter<'_>,
-    choices: &[Chosen],
+    choices: &[MenuItem],
     fixed_items: usize,
 ) {
     let rest = choices.len() - fixed_items;
@@ -87,30 +89,32 @@ fn earlier(
     }
 }
 
-fn row(page: &Welcome, choice: &Chosen, selected: bool, theme: &Theme) -> Line<'static> {
+fn row(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -> Line<'static> {
     let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
     let (title, text, duration) = match choice {
-        Chosen::Practise => {
+        MenuItem::Practice => {
             ("Practice on this computer", "five disposable Debian machines", "~2 min")
         }
-        Chosen::Own => ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min"),
-        Chosen::Watch => ("Watch a recorded run", "no machines, no network, no root", "~2 min"),
-        Chosen::GoOn => {
+        MenuItem::OwnServers => {
+            ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min")
+        }
+        MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~2 min"),
+        MenuItem::ResumeDraft => {
             line.extend(draft(page, style, theme));
             return line;
         }
-        Chosen::Known(name, _) => {
+        MenuItem::KnownCluster(name, _) => {
             let known = page.known.iter().find(|known| known.name == *name);
-            line.extend(known.map(|known| news(known, style, theme)).unwrap_or_default());
+            line.extend(known.map(|known| cluster_spans(known, style, theme)).unwrap_or_default());
             return line;
         }
-        Chosen::Made(_) => return line,
+        MenuItem::NewCluster(_) => return line,
     };
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
     line.push_span(text::fill(text, 38));
-    line.push_span(text::right(duration, 8));
+    line.push_span(text::align_right(duration, 8));
     line
 }
 
@@ -123,7 +127,7 @@ fn draft(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     vec![Span::styled(title, style), pad.into(), theme.running(), format!(" {message}").into()]
 }
 
-fn news(known: &Known, style: Style, theme: &Theme) -> Vec<Span<'static>> {
+fn cluster_spans(known: &ClusterSummary, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let symbol = match known.verdict {
         Verdict::Ok if known.unfinished => Span::raw("·"),
         verdict => theme.verdict(verdict),
@@ -136,8 +140,8 @@ fn news(known: &Known, style: Style, theme: &Theme) -> Vec<Span<'static>> {
         pad.into(),
         format!("{mode:<9}").into(),
         symbol,
-        format!(" {}", text::fill(&known.says, 33)).into(),
-        text::right(&known.when, 18).into(),
+        format!(" {}", text::fill(&known.summary, 33)).into(),
+        text::align_right(&known.time_label, 18).into(),
     ]
 }
 
@@ -153,18 +157,18 @@ fn checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     let failed = |check: &&Check| check.verdict == Verdict::Wrong;
     let is_listed = |check: &&Check| {
-        !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.what))
+        !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label))
     };
     let all = &page.checks;
     for check in all.iter().filter(failed).chain(all.iter().filter(is_listed)) {
         let symbol = theme.verdict(check.verdict);
         let available = writer.width().saturating_sub(18);
-        let label = text::fill(check.what, 12);
-        let text = text::fit(&check.says, available);
+        let label = text::fill(check.label, 12);
+        let text = text::fit(&check.message, available);
         writer.line(Line::from(vec!["   ".into(), symbol, format!(" {label} {text}").into()]));
         if check.verdict == Verdict::Wrong {
             let lead = " ".repeat(18);
-            writer.wrapped(&lead, &lead, &check.way_out, theme.strong);
+            writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
         }
     }
     let undo_hint = Line::from(vec![
@@ -175,8 +179,8 @@ fn checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(undo_hint);
 }
 
-fn known_below(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let Some(Chosen::Known(name, unfinished)) = page.selected(cx) else { return };
+fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let Some(MenuItem::KnownCluster(name, unfinished)) = page.selected(cx) else { return };
     let Some(known) = page.known.iter().find(|known| known.name == name) else { return };
     writer.rule(&format!("Open {name}"), theme.strong);
     let available = writer.width().saturating_sub(18);
@@ -199,7 +203,7 @@ fn known_below(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
     }
 }
 
-fn told(theme: &Theme, writer: &mut RowWriter<'_>, title: &str, lines: &[&str]) {
+fn draw_section(theme: &Theme, writer: &mut RowWriter<'_>, title: &str, lines: &[&str]) {
     writer.rule(title, theme.strong);
     for text in lines {
         writer.line(format!("   {text}"));

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::{Deb, Donation};
+use super::{Deb, PeerCopy};
 use crate::{
     cluster::MemberName,
     event::Step,
     steps::{
         Facts, LocalFile, Script, Task,
-        certificates::{same_content, written},
-        install::apt::{self, INSTALLED, OPTIONS},
+        certificates::{probe_content, write_atomically},
+        install::apt::{self, INSTALLED_PROBE, OPTIONS},
         task::{
             move_aside,
             script::{fill, quote},
@@ -25,7 +25,7 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_mins(20);
 /// Prints the donor's packages, one after the other, as base64: from apt's cache, or downloaded into
 /// a temporary folder.
 #[must_use]
-pub fn fetched(debs: &[Deb], to: &MemberName) -> Task {
+pub fn send_packages(debs: &[Deb], to: &MemberName) -> Task {
     let mut change = include_str!("send_packages.sh").to_owned();
     for Deb { package, version, content } in debs {
         let spec = format!("{package}={version}");
@@ -43,36 +43,39 @@ pub fn fetched(debs: &[Deb], to: &MemberName) -> Task {
         "lend",
         &format!("Send the packages to {to}"),
         Script::new(probe),
-        Script::new(change).within(TRANSFER_TIMEOUT),
+        Script::new(change).with_timeout(TRANSFER_TIMEOUT),
     )
 }
 
 /// Copies the packages into apt's cache, then installs them offline.
 #[must_use]
-pub fn packages(from: &MemberName, debs: &[Deb]) -> Vec<Task> {
-    debs.iter().map(|deb| taken(from, deb)).chain([installed(from, debs)]).collect()
+pub fn receive_packages(from: &MemberName, debs: &[Deb]) -> Vec<Task> {
+    debs.iter().map(|deb| copy_package(from, deb)).chain([install_offline(from, debs)]).collect()
 }
 
-fn taken(from: &MemberName, deb: &Deb) -> Task {
+fn copy_package(from: &MemberName, deb: &Deb) -> Task {
     let content = &deb.content;
     let path = format!("{CACHE}/{}", content.name);
     // apt may clean its cache once the packages are installed.
-    let probe =
-        format!("( {INSTALLED} ) >/dev/null && exit 0\n{}", same_content(&path, &content.digest));
-    let change =
-        written(&path, "root:root", "0644", &Facts::default(), |temp| decoded(content, temp));
+    let probe = format!(
+        "( {INSTALLED_PROBE} ) >/dev/null && exit 0\n{}",
+        probe_content(&path, &content.digest)
+    );
+    let change = write_atomically(&path, "root:root", "0644", &Facts::default(), |temp| {
+        decode_script(content, temp)
+    });
     Task::new(
         Step::Install,
         &format!("take-{}", deb.package),
         &format!("Copy {} from {from}", deb.package),
         Script::new(probe),
-        Script::new(change).with(content.clone()).within(TRANSFER_TIMEOUT),
+        Script::new(change).with_inline_file(content.clone()).with_timeout(TRANSFER_TIMEOUT),
     )
-    .undone_by(format!("rm -f {path}\n"))
+    .with_undo(format!("rm -f {path}\n"))
 }
 
 /// Writes the file's content to `temp`. It is sent as base64, because scripts are text.
-pub(super) fn decoded(content: &LocalFile, temp: &str) -> String {
+pub(super) fn decode_script(content: &LocalFile, temp: &str) -> String {
     format!(
         "base64 -d >{temp} <<'EOF'\n{}\nEOF\n\
          echo \"{}  {temp}\" | sha256sum -c --quiet\n",
@@ -81,7 +84,7 @@ pub(super) fn decoded(content: &LocalFile, temp: &str) -> String {
     )
 }
 
-fn installed(from: &MemberName, debs: &[Deb]) -> Task {
+fn install_offline(from: &MemberName, debs: &[Deb]) -> Task {
     let files: Vec<_> = debs.iter().map(|d| format!("{CACHE}/{}", d.content.name)).collect();
     let names: Vec<_> = debs.iter().map(|d| d.package.as_str()).collect();
     // A dry run first: apt must not install, replace or remove anything else.
@@ -93,29 +96,29 @@ fn installed(from: &MemberName, debs: &[Deb]) -> Task {
         Step::Install,
         "packages",
         &format!("Install {} from {from}", names.join(", ")),
-        Script::new(INSTALLED),
-        Script::new(change).within(TRANSFER_TIMEOUT),
+        Script::new(INSTALLED_PROBE),
+        Script::new(change).with_timeout(TRANSFER_TIMEOUT),
     )
-    .undone_by(apt::removed())
-    .and_learns()
+    .with_undo(apt::remove_script())
+    .with_resurvey()
 }
 
 /// Writes the donor's apt configuration file. Returns `None` for a copy of packages.
 #[must_use]
-pub fn file(copy: &Donation) -> Option<Task> {
-    let Donation::File { from, path, owner, mode, content } = copy else { return None };
+pub fn copy_file(copy: &PeerCopy) -> Option<Task> {
+    let PeerCopy::File { from, path, owner, mode, content } = copy else { return None };
     let probe = format!(
         "{}[ \"$(stat -c '%U:%G %a' {path})\" = '{owner} {mode}' ] || \
          {{ echo '{path} has a different owner or mode'; exit 1; }}\n",
-        same_content(path, &content.digest)
+        probe_content(path, &content.digest)
     );
     let facts = Facts::default();
     let change = format!(
         "[ ! -e {path} ] || {{ echo '{path} already exists, with other content'; exit 1; }}\n{}",
-        written(path, owner, mode, &facts, |temp| decoded(content, temp))
+        write_atomically(path, owner, mode, &facts, |temp| decode_script(content, temp))
     );
     let title = format!("Copy {path} from {from}");
-    let change = Script::new(change).with(content.clone());
+    let change = Script::new(change).with_inline_file(content.clone());
     let task = Task::new(Step::Install, "file", &title, Script::new(probe), change);
-    Some(task.undone_by(move_aside::take_away(path)))
+    Some(task.with_undo(move_aside::rename(path)))
 }

@@ -6,8 +6,8 @@ fn donor() -> MemberName {
     "icc-etcd-1".parse().unwrap()
 }
 
-fn parse_packages(lines: &str) -> Option<Donation> {
-    read(&Missing::Packages, &donor(), &format!("{lines}whole")).map(|(copy, _)| copy)
+fn parse_packages(lines: &str) -> Option<PeerCopy> {
+    parse_offer(&MissingItem::Packages, &donor(), &format!("{lines}whole")).map(|(copy, _)| copy)
 }
 
 #[test]
@@ -17,7 +17,7 @@ fn package_lists_must_be_complete_and_valid() {
     let copy = parse_packages(&format!("{server}{client}")).unwrap();
     assert_eq!(copy.remedy(&[]), Remedy::Packages { from: donor(), bytes: 13_082_616 });
     assert_eq!(copy.remedy(&[]).cost(), "13 MB over SSH, checked against apt");
-    let Donation::Packages { debs, .. } = copy else { panic!() };
+    let PeerCopy::Packages { debs, .. } = copy else { panic!() };
     assert_eq!(debs[0].content.name, "etcd-server_1%3a3.4.23-4+b4_amd64.deb");
     for bad in [
         server.clone(),
@@ -29,29 +29,36 @@ fn package_lists_must_be_complete_and_valid() {
     ] {
         assert_eq!(parse_packages(&bad), None, "{bad}");
     }
-    assert!(read(&Missing::Packages, &donor(), &format!("{server}{client}")).is_none(), "cut off");
+    assert!(
+        parse_offer(&MissingItem::Packages, &donor(), &format!("{server}{client}")).is_none(),
+        "cut off"
+    );
 }
 
 #[test]
 fn a_file_must_match_its_checksum_and_is_shown_redacted() {
     let path = "/etc/apt/apt.conf.d/95proxy".to_owned();
-    let missing = |sum: &str| Missing::File { path: path.clone(), sum: sum.to_owned() };
+    let missing = |sum: &str| MissingItem::File { path: path.clone(), sum: sum.to_owned() };
     let stdout = format!("file root:root 600 61 {SUM}  -\nQUJD\nREVG\nwhole");
-    let (copy, content) = read(&missing("3a9445d4"), &donor(), &stdout).unwrap();
+    let (copy, content) = parse_offer(&missing("3a9445d4"), &donor(), &stdout).unwrap();
     assert_eq!(content, "QUJDREVG");
     let text = [r#"Acquire::http::Proxy "http://ops:s3/cr@t@proxy:3128";"#.to_owned()];
     let Remedy::File { owner, lines, .. } = copy.remedy(&text) else { panic!() };
     assert_eq!(owner, "root:root 600");
     assert_eq!(lines, [r#"Acquire::http::Proxy "http://…@proxy:3128";"#]);
-    let task = file(&copy).unwrap();
+    let task = copy_file(&copy).unwrap();
     assert!(!task.change.text.contains("QUJD"), "its content is not in the text");
-    assert!(task.change.around_file().is_some(), "{}", task.change.text);
-    assert!(read(&missing("3a9445d5"), &donor(), &stdout).is_none(), "not the one that all have");
+    assert!(task.change.split_at_placeholder().is_some(), "{}", task.change.text);
+    assert!(
+        parse_offer(&missing("3a9445d5"), &donor(), &stdout).is_none(),
+        "not the one that all have"
+    );
     for bad in [stdout.replace("root:root", "root:$(x)"), stdout.replace("600", "6;0")] {
-        assert!(read(&missing("3a9445d4"), &donor(), &bad).is_none(), "{bad}");
+        assert!(parse_offer(&missing("3a9445d4"), &donor(), &bad).is_none(), "{bad}");
     }
-    let elsewhere = Missing::File { path: "/etc/passwd".to_owned(), sum: "3a9445d4".to_owned() };
-    assert!(read(&elsewhere, &donor(), &stdout).is_none());
+    let elsewhere =
+        MissingItem::File { path: "/etc/passwd".to_owned(), sum: "3a9445d4".to_owned() };
+    assert!(parse_offer(&elsewhere, &donor(), &stdout).is_none());
 }
 
 #[test]
@@ -62,19 +69,20 @@ fn proxy_credentials_are_redacted() {
         ("Proxy u:p@w@proxy;", "Proxy …@proxy;"),
         ("http://a:b@c http://d:e@f", "http://…@c http://…@f"),
     ] {
-        assert_eq!(masked(line), expected);
+        assert_eq!(redact_credentials(line), expected);
     }
 }
 
 #[test]
 fn scripts_are_valid_sh() {
-    let deb =
-        |package: &str| deb(&format!("deb {package} 3.4.23-4+b4 amd64 8438488 {SUM}")).unwrap();
+    let deb = |package: &str| {
+        parse_deb(&format!("deb {package} 3.4.23-4+b4 amd64 8438488 {SUM}")).unwrap()
+    };
     let debs = [deb("etcd-server"), deb("etcd-client")];
-    let mut tasks = packages(&donor(), &debs);
-    tasks.push(fetched(&debs, &donor()));
+    let mut tasks = receive_packages(&donor(), &debs);
+    tasks.push(send_packages(&debs, &donor()));
     for task in &tasks {
-        for script in [&task.holds, &task.change] {
+        for script in [&task.probe, &task.change] {
             let mut sh = std::process::Command::new("sh");
             let output = sh.args(["-n", "-c", &script.text]).output().unwrap();
             assert!(output.status.success(), "{}: {output:?}", script.text);
@@ -86,11 +94,11 @@ fn scripts_are_valid_sh() {
 fn a_copied_file_is_checked_where_it_is_written() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("95proxy");
-    let temp = crate::steps::certificates::beside(&path.display().to_string());
+    let temp = crate::steps::certificates::temp_path(&path.display().to_string());
     let content =
         LocalFile { path, name: "95proxy".to_owned(), bytes: 3, digest: Digest::of(b"abc") };
     for (sent, is_valid) in [("YWJj", true), ("YWJk", false)] {
-        let text = tasks::decoded(&content, &temp).replace(&content.placeholder(), sent);
+        let text = tasks::decode_script(&content, &temp).replace(&content.placeholder(), sent);
         let output = std::process::Command::new("sh").args(["-c", &text]).output().unwrap();
         assert_eq!(output.status.success(), is_valid, "{output:?}");
     }
@@ -98,8 +106,8 @@ fn a_copied_file_is_checked_where_it_is_written() {
 
 /// Runs the install script with `apt` as the body of a mock `apt-get`.
 fn install(apt: &str) -> std::process::Output {
-    let deb = |package: &str| deb(&format!("deb {package} 3.4 amd64 8438488 {SUM}")).unwrap();
-    let task = packages(&donor(), &[deb("etcd-server"), deb("etcd-client")]).pop().unwrap();
+    let deb = |package: &str| parse_deb(&format!("deb {package} 3.4 amd64 8438488 {SUM}")).unwrap();
+    let task = receive_packages(&donor(), &[deb("etcd-server"), deb("etcd-client")]).pop().unwrap();
     let dir = tempfile::tempdir().unwrap();
     let program = dir.path().join("apt-get");
     std::fs::write(&program, format!("#!/bin/sh\n{apt}")).unwrap();

@@ -1,14 +1,15 @@
 //! Scripts that download, verify and unpack a release archive on a node.
 
-use super::{ROOT, STAGING_DIR, archive};
+use super::{ROOT, STAGING_DIR, archive_name};
 use crate::{
     cluster::{Digest, EtcdVersion},
     steps::task::{move_aside, script::fill},
 };
 
-pub(super) const UPSTREAM: &str = "https://github.com/etcd-io/etcd/releases/download/v{version}";
+pub(super) const UPSTREAM_URL: &str =
+    "https://github.com/etcd-io/etcd/releases/download/v{version}";
 /// Marks a directory as created by quorate. Contains the archive's name and SHA-256.
-pub(super) const MARK: &str = ".quorate";
+pub(super) const MARKER_FILE: &str = ".quorate";
 
 /// The archive's URL, with `$arch` left for the shell to expand. A source that does not end in
 /// `.tar.gz` is treated as a directory.
@@ -17,7 +18,7 @@ pub(super) fn url(source: &str, version: EtcdVersion) -> String {
     if filled.ends_with(".tar.gz") {
         return filled;
     }
-    format!("{}/{}", filled.trim_end_matches('/'), archive(version, "$arch"))
+    format!("{}/{}", filled.trim_end_matches('/'), archive_name(version, "$arch"))
 }
 
 /// Defines `refuse MESSAGE`, which removes partial files and fails.
@@ -30,7 +31,7 @@ const DEFINE_REFUSE: &str = r#"refuse() {
 "#;
 
 /// Sets `$url` for the node's architecture, the staging directory `$new`, and the target `$file`.
-fn address(url: &str, staging_dir: &str) -> String {
+fn define_variables(url: &str, staging_dir: &str) -> String {
     format!(
         r#"arch=$(uname -m)
 case $arch in x86_64) arch=amd64 ;; aarch64) arch=arm64 ;; esac
@@ -63,7 +64,7 @@ pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> Str
     fill(
         include_str!("scripts/trial.sh"),
         &[
-            ("VARIABLES", &address(url, "$(mktemp -d -p /var/tmp)")),
+            ("VARIABLES", &define_variables(url, "$(mktemp -d -p /var/tmp)")),
             ("APT_HELPER", &APT_HELPER),
             ("EXTRACT_ERROR", &EXTRACT_ERROR),
             ("FETCH_CHECKSUM", &FETCH_CHECKSUM),
@@ -74,11 +75,11 @@ pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> Str
 
 /// Downloads the archive, verifies and unpacks it. The downloader can resume, reports its progress on
 /// fd 3, and stops at 1 GB.
-pub(super) fn downloaded(url: &str, version: EtcdVersion) -> String {
+pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
     fill(
         include_str!("scripts/download.sh"),
         &[
-            ("VARIABLES", &address(url, STAGING_DIR)),
+            ("VARIABLES", &define_variables(url, STAGING_DIR)),
             ("DEFINE_REFUSE", &DEFINE_REFUSE),
             ("APT_HELPER", &APT_HELPER),
             ("EXTRACT_ERROR", &EXTRACT_ERROR),
@@ -90,7 +91,7 @@ pub(super) fn downloaded(url: &str, version: EtcdVersion) -> String {
 }
 
 /// Verifies and unpacks an uploaded archive.
-pub(super) fn sent(file: &str, digest: &Digest, version: EtcdVersion) -> String {
+pub(super) fn install_from_upload(file: &str, digest: &Digest, version: EtcdVersion) -> String {
     format!(
         "new={STAGING_DIR}\nfile={file}\nwanted={digest}\n{DEFINE_REFUSE}install -d -m 0755 {ROOT}\n{}",
         install_archive(version)
@@ -108,13 +109,13 @@ fn install_archive(version: EtcdVersion) -> String {
     let dir = format!("{ROOT}/{version}");
     format!(
         r#"{verify_archive}set -e
-echo "$wanted  ${{file##*/}}" >$new/etcd/{MARK}
+echo "$wanted  ${{file##*/}}" >$new/etcd/{MARKER_FILE}
 sync $new/etcd/etcd*
 {aside}mv -T $new/etcd {dir}
 rm -r $new
 "#,
         verify_archive = verify_archive(version),
-        aside = move_aside::take_away(&dir),
+        aside = move_aside::rename(&dir),
     )
 }
 

@@ -6,15 +6,15 @@ use crate::{
     event::Step,
     steps::{
         NodeContext, Script, Task,
-        certificates::{same_content, written},
+        certificates::{probe_content, write_atomically},
         install::drop_in,
-        preflight::obstacles::UNIT,
+        preflight::obstacles::LOCAL_UNIT_PATH,
         task::{move_aside, script::here_doc},
     },
 };
 
 /// Identifies a unit written by any version of quorate.
-pub const BEGINS: &str = "# etcd from an upstream release, set up by quorate";
+pub const UNIT_HEADER: &str = "# etcd from an upstream release, set up by quorate";
 
 /// etcd has no capabilities, and can write only to its data. `ProtectHome`, `PrivateTmp` and the like
 /// would add little to that, and made `up` 0.1 to 0.2 s slower on five machines.
@@ -28,7 +28,7 @@ pub(in crate::steps) fn content(cluster: &Cluster) -> String {
     };
     format!(
         "\
-{BEGINS}. For settings of your own: systemctl edit etcd
+{UNIT_HEADER}. For settings of your own: systemctl edit etcd
 [Unit]
 Description=etcd
 Documentation=https://etcd.io/docs/
@@ -69,44 +69,44 @@ WantedBy=multi-user.target
 /// Writes the unit, and removes the package's drop-in, which would also apply to it.
 pub(super) fn task(node: &NodeContext<'_>) -> Task {
     let content = content(node.cluster);
-    let check_content = same_content(UNIT, &Digest::of(content.as_bytes()));
+    let check_content = probe_content(LOCAL_UNIT_PATH, &Digest::of(content.as_bytes()));
     let probe = format!(
         "{check_content}[ ! -e {0} ] || {{ echo '{0} is for the package'; exit 1; }}\n",
         drop_in::PATH
     );
     // Back up an existing unit, unless it is only a mask.
-    let write = written(UNIT, "root:root", "0644", node.facts, |temp| {
+    let write = write_atomically(LOCAL_UNIT_PATH, "root:root", "0644", node.facts, |temp| {
         format!(
-            "cat >{temp} {}\n[ ! -e {UNIT} ] || [ {UNIT} -ef /dev/null ] || {}",
+            "cat >{temp} {}\n[ ! -e {LOCAL_UNIT_PATH} ] || [ {LOCAL_UNIT_PATH} -ef /dev/null ] || {}",
             here_doc(&content),
-            move_aside::keep(UNIT)
+            move_aside::back_up(LOCAL_UNIT_PATH)
         )
     });
     let change = format!(
         "{write}[ ! -e {} ] || {{\n{}}}\nsystemctl daemon-reload\n",
         drop_in::PATH,
-        drop_in::removed(node.cluster, node.member)
+        drop_in::remove_script(node.cluster, node.member)
     );
     let title = "Create etcd's service";
     Task::new(Step::Install, "unit", title, Script::new(probe), Script::new(change))
-        .undone_by(removed(node.cluster))
+        .with_undo(remove_script(node.cluster))
 }
 
-fn removed(cluster: &Cluster) -> String {
-    let check_content = same_content(UNIT, &Digest::of(content(cluster).as_bytes()));
+fn remove_script(cluster: &Cluster) -> String {
+    let check_content = probe_content(LOCAL_UNIT_PATH, &Digest::of(content(cluster).as_bytes()));
     format!(
-        "if (\n{check_content}) >/dev/null; then rm {UNIT}; fi\n\
+        "if (\n{check_content}) >/dev/null; then rm {LOCAL_UNIT_PATH}; fi\n\
          {changed}\
          systemctl daemon-reload\n",
-        changed = move_aside::take_away(UNIT),
+        changed = move_aside::rename(LOCAL_UNIT_PATH),
     )
 }
 
 /// Deletes the unit, or moves it aside if it was edited.
 pub(super) fn reset(cluster: &Cluster) -> Task {
     let probe = format!(
-        "[ ! -e {UNIT} ] || ! grep -q '^{BEGINS}' {UNIT} || {{ echo '{UNIT} is there'; exit 1; }}\n"
+        "[ ! -e {LOCAL_UNIT_PATH} ] || ! grep -q '^{UNIT_HEADER}' {LOCAL_UNIT_PATH} || {{ echo '{LOCAL_UNIT_PATH} is there'; exit 1; }}\n"
     );
     let title = "Remove etcd's service";
-    Task::new(Step::Reset, "unit", title, Script::new(probe), Script::new(removed(cluster)))
+    Task::new(Step::Reset, "unit", title, Script::new(probe), Script::new(remove_script(cluster)))
 }

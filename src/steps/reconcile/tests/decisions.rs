@@ -1,13 +1,13 @@
 //! From facts to a plan or a refusal.
 
 use super::*;
-use crate::plan::{Authority, Decision, Reconciler};
+use crate::plan::{CaStage, Decision, Reconciler};
 
 fn refusal(world: &mut World) -> Option<Reason> {
     world.assess().plan().refusal()
 }
 
-fn one_by_one(kind: Kind, numbers: &[usize]) -> Vec<(Kind, Vec<usize>)> {
+fn one_by_one(kind: ChangeKind, numbers: &[usize]) -> Vec<(ChangeKind, Vec<usize>)> {
     numbers.iter().map(|number| (kind, vec![*number])).collect()
 }
 
@@ -20,7 +20,7 @@ fn install(world: &mut World, number: usize, version: &str) {
 fn upgrade(from: &str, to: &str) -> World {
     serving(|w| {
         (1..=5).for_each(|number| install(w, number, from));
-        w.want(to);
+        w.set_target_version(to);
     })
 }
 
@@ -37,13 +37,13 @@ fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
     for (from, to, reason) in [
         ("3.5.16", "3.6.17", Reason::PatchFirst(version("3.5.32"))),
         ("3.6.4", "3.7.4", Reason::PatchFirst(version("3.6.11"))),
-        ("3.5.36", "3.7.4", Reason::OtherVersion(version("3.5.36"))),
-        ("3.6.17", "3.5.36", Reason::OtherVersion(version("3.6.17"))),
+        ("3.5.36", "3.7.4", Reason::IncompatibleVersion(version("3.5.36"))),
+        ("3.6.17", "3.5.36", Reason::IncompatibleVersion(version("3.6.17"))),
     ] {
         assert_eq!(refusal(&mut upgrade(from, to)), Some(reason), "{from} to {to}");
     }
     for (from, to) in [("3.5.16", "3.5.36"), ("3.5.32", "3.6.17"), ("3.4.23", "3.5.36")] {
-        assert_eq!(upgrade(from, to).changes(), one_by_one(Kind::Upgrade, &[2, 3, 4, 5, 1]));
+        assert_eq!(upgrade(from, to).changes(), one_by_one(ChangeKind::Upgrade, &[2, 3, 4, 5, 1]));
     }
 }
 
@@ -51,7 +51,7 @@ fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
 fn users_prevent_the_upgrade_from_3_4() {
     let mut world = upgrade("3.4.23", "3.5.36");
     world.etcd(1).access = Access::Granted;
-    assert_eq!(refusal(&mut world), Some(Reason::UpgradeWithUsers));
+    assert_eq!(refusal(&mut world), Some(Reason::UpgradeWithAuth));
 }
 
 #[test]
@@ -65,9 +65,9 @@ fn v2_keys_prevent_the_upgrade_to_3_6() {
 fn an_unfinished_upgrade_can_go_back_or_continue() {
     let mut world = upgrade("3.5.36", "3.5.36");
     install(&mut world, 2, "3.6.17");
-    assert_eq!(world.changes(), one_by_one(Kind::Upgrade, &[2]));
-    world.want("3.6.17");
-    assert_eq!(world.changes(), one_by_one(Kind::Upgrade, &[3, 4, 5, 1]));
+    assert_eq!(world.changes(), one_by_one(ChangeKind::Upgrade, &[2]));
+    world.set_target_version("3.6.17");
+    assert_eq!(world.changes(), one_by_one(ChangeKind::Upgrade, &[3, 4, 5, 1]));
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn no_member_restarts_under_the_alarm_corrupt() {
 fn denied_access_prevents_only_changes_to_the_member_list() {
     let mut world = serving(|w| w.etcd(1).access = Access::Denied);
     world.stop([2]);
-    assert_eq!(world.changes(), one_by_one(Kind::Start, &[2]));
+    assert_eq!(world.changes(), one_by_one(ChangeKind::Start, &[2]));
     lose_data(&mut world, &[2]);
     assert_eq!(refusal(&mut world), Some(Reason::AccessDenied));
 }
@@ -113,7 +113,7 @@ fn recover_needs_every_missing_machine_declared_gone() {
     (3..=5).for_each(|number| world.power_off(number));
     world.cluster.members.truncate(2);
     for number in 3..=5 {
-        assert_eq!(refusal(&mut world), Some(Reason::Unclear(None)));
+        assert_eq!(refusal(&mut world), Some(Reason::DataUnknown(None)));
         world.request.gone.push(format!("icc-etcd-{number}"));
     }
     assert_eq!(world.assess().plan().survivor(), Some(0));
@@ -143,7 +143,8 @@ fn damaged_data_is_replaced_only_once_its_node_is_named() {
     world.request.move_aside.insert("icc-etcd-2".parse().unwrap());
     assert_eq!(
         world.changes(),
-        [Kind::Remove, Kind::JoinAsLearner, Kind::Promote].map(|kind| (kind, vec![2]))
+        [ChangeKind::Remove, ChangeKind::JoinAsLearner, ChangeKind::Promote]
+            .map(|kind| (kind, vec![2]))
     );
 }
 
@@ -171,11 +172,11 @@ fn a_stopped_cluster_starts_before_it_grows() {
         let (plan, case) = (world.assess().plan(), format!("{members}, lock: {has_lock}"));
         if members < 3 && !has_lock {
             // A minority of the file's nodes does not show whose cluster it is.
-            assert!(matches!(plan.refusal(), Some(Reason::SomeoneElses { .. })), "{case}");
+            assert!(matches!(plan.refusal(), Some(Reason::ForeignData { .. })), "{case}");
             continue;
         }
-        assert_eq!((plan.changes[0].kind, plan.left), (Kind::StartQuorum, None), "{case}");
-        assert!(!plan.has(Kind::Remove), "{case}");
+        assert_eq!((plan.changes[0].kind, plan.blocker), (ChangeKind::StartQuorum, None), "{case}");
+        assert!(!plan.has(ChangeKind::Remove), "{case}");
         let joins = plan.changes.iter().filter(|change| change.kind.joins());
         assert_eq!(joins.count(), 5 - members, "{case}");
     }
@@ -194,8 +195,8 @@ fn the_old_ca_stays_while_a_member_is_off() {
     };
     assert_eq!(plan(3).refusal(), Some(Reason::TooFewHealthy { healthy: 1, needed: 2 }));
     let five = plan(5);
-    assert!(five.has(Kind::Restart) && five.left.is_some());
-    assert!(five.changes.iter().all(|change| change.authority != Authority::OnlyNew));
+    assert!(five.has(ChangeKind::Restart) && five.blocker.is_some());
+    assert!(five.changes.iter().all(|change| change.ca_stage != CaStage::OnlyNew));
 }
 
 #[test]
@@ -220,10 +221,10 @@ fn a_takeover_keeps_the_version_and_takes_the_leader_last() {
     });
     let cluster = "3.5.36".parse().unwrap();
     for other in ["none", "3.5.16", "3.6.17"] {
-        world.want(other);
+        world.set_target_version(other);
         assert_eq!(refusal(&mut world), Some(Reason::NeedsVersion { node: 1, cluster }), "{other}");
     }
-    world.want("3.5.36");
-    assert_eq!(world.changes()[..5], one_by_one(Kind::TakeOver, &[2, 3, 4, 5, 1]));
+    world.set_target_version("3.5.36");
+    assert_eq!(world.changes()[..5], one_by_one(ChangeKind::TakeOver, &[2, 3, 4, 5, 1]));
     assert_eq!(world.assess().plan().changes[0].version, Some(cluster));
 }

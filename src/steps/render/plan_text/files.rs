@@ -21,7 +21,7 @@ pub(super) fn changes(node: &NodeContext<'_>) -> Vec<FileChange> {
     let summarize = |path: &str, bytes: usize, digest: &Digest| {
         let name = path.rsplit('/').next().unwrap_or(path);
         let line = format!("+ <{name}: {bytes} bytes, sha256 {}…>", digest.short());
-        change(path, whole(node.facts, path, digest, vec![line]))
+        change(path, replacement_diff(node.facts, path, digest, vec![line]))
     };
     let text = |path: &str, text: &str| summarize(path, text.len(), &Digest::of(text.as_bytes()));
     let etcdctl = etcdctl_profile::profile(node);
@@ -39,17 +39,22 @@ pub(super) fn changes(node: &NodeContext<'_>) -> Vec<FileChange> {
         ]);
     }
     diffs.extend([
-        change(env_file::PATH, settings(node)),
+        change(env_file::PATH, settings_diff(node)),
         change(
             etcdctl_profile::PROFILE,
-            whole(node.facts, etcdctl_profile::PROFILE, &Digest::of(etcdctl.as_bytes()), lines),
+            replacement_diff(
+                node.facts,
+                etcdctl_profile::PROFILE,
+                &Digest::of(etcdctl.as_bytes()),
+                lines,
+            ),
         ),
     ]);
     diffs
 }
 
 /// The diff of a file that is replaced as a whole. Empty if the file is already up to date.
-fn whole(facts: &Facts, path: &str, wanted: &Digest, new: Vec<String>) -> Vec<String> {
+fn replacement_diff(facts: &Facts, path: &str, wanted: &Digest, new: Vec<String>) -> Vec<String> {
     match facts.files.get(path) {
         Some(actual) if actual == wanted.as_str() => Vec::new(),
         Some(actual) => {
@@ -62,8 +67,8 @@ fn whole(facts: &Facts, path: &str, wanted: &Digest, new: Vec<String>) -> Vec<St
 }
 
 /// The diff of the settings as systemd parses them. The user's own settings appear as context.
-fn settings(node: &NodeContext<'_>) -> Vec<String> {
-    let planned = env_file::planned(node.cluster, node.member, node.facts);
+fn settings_diff(node: &NodeContext<'_>) -> Vec<String> {
+    let planned = env_file::planned_settings(node.cluster, node.member, node.facts);
     let is_managed = |line: &String| {
         line.split_once('=').is_some_and(|(key, _)| {
             planned.iter().any(|(known, _)| *known == key) || node.facts.set_by_file.contains(key)
@@ -89,7 +94,7 @@ fn settings(node: &NodeContext<'_>) -> Vec<String> {
 }
 
 /// Renders all diffs. A diff shared by several nodes is shown once.
-pub(super) fn text(files: &[FileChange]) -> String {
+pub(super) fn render(files: &[FileChange]) -> String {
     let named = files.iter().map(|file| (&file.node, file));
     let mut groups = super::group_nodes(named, |a, b| a.path == b.path && a.diff == b.diff);
     groups.sort_by(|(a, _), (b, _)| a.path.cmp(&b.path));
@@ -113,7 +118,7 @@ mod tests {
     use super::*;
     use crate::{
         cluster::{Cluster, Release, file::tests::lab},
-        steps::{Facts, Material},
+        steps::{Facts, NodeFiles},
     };
 
     fn lines(cluster: &Cluster) -> Vec<String> {
@@ -125,8 +130,10 @@ mod tests {
         let cluster = lab();
         let mut facts = Facts::assumed(Release::Bookworm);
         customize(&cluster, &mut facts);
-        let files =
-            Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), std::sync::Arc::default());
+        let files = NodeFiles::placeholder(
+            PathBuf::from("/lab/kubernetes-key.pem"),
+            std::sync::Arc::default(),
+        );
         let (member, files, facts) = (&cluster.members[0], &files, &facts);
         changes(&NodeContext { cluster: &cluster, member, files, facts })
     }
@@ -163,7 +170,7 @@ mod tests {
         twice.extend(
             files.into_iter().map(|f| FileChange { node: "icc-etcd-2".parse().unwrap(), ..f }),
         );
-        let text = text(&twice);
+        let text = render(&twice);
         assert_eq!(
             text.matches("/etc/etcd/ca.pem on icc-etcd-1, icc-etcd-2\n").count(),
             1,

@@ -6,7 +6,7 @@ use crate::{
     steps::{
         Facts, NodeContext,
         configure::{data_dir, env_file, etcdctl_profile},
-        preflight::whole_files,
+        preflight::expected_digests,
         start,
     },
 };
@@ -18,14 +18,14 @@ pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
                { echo 'this is not Debian or Ubuntu with systemd'; exit 1; }\n";
     vec![
         ("preflight.system", apt.to_owned()),
-        ("preflight.address", address(node.member)),
-        ("preflight.files", files(node)),
-        ("preflight.data", data(node.cluster, node.facts)),
-        ("preflight.restart", restart(node)),
+        ("preflight.address", check_address(node.member)),
+        ("preflight.files", check_files(node)),
+        ("preflight.data", check_data(node.cluster, node.facts)),
+        ("preflight.restart", check_no_restart(node)),
     ]
 }
 
-fn address(member: &Member) -> String {
+fn check_address(member: &Member) -> String {
     let ip = member.address;
     format!(
         "command -v ip >/dev/null || exit 0\n\
@@ -34,12 +34,12 @@ fn address(member: &Member) -> String {
 }
 
 /// Fails if a file would be replaced that the user has not agreed to move aside.
-fn files(node: &NodeContext<'_>) -> String {
-    let probes: String = whole_files(node)
+fn check_files(node: &NodeContext<'_>) -> String {
+    let probes: String = expected_digests(node)
         .iter()
-        .filter(|(path, _)| !(node.facts.aside_agreed && node.facts.has_file(path)))
+        .filter(|(path, _)| !(node.facts.may_move_aside && node.facts.has_file(path)))
         .map(|(path, digest)| {
-            let is_managed = if *path == etcdctl_profile::PROFILE { etcdctl_profile::is_ours() } else { "false".to_owned() };
+            let is_managed = if *path == etcdctl_profile::PROFILE { etcdctl_profile::profile_is_managed() } else { "false".to_owned() };
             format!(
                 "if [ -e {path} ] && ! {is_managed}; then\n\
                  \x20 sum=$(sha256sum <{path})\n\
@@ -48,31 +48,31 @@ fn files(node: &NodeContext<'_>) -> String {
             )
         })
         .collect();
-    if node.facts.aside_agreed && node.facts.has_settings() {
+    if node.facts.may_move_aside && node.facts.has_settings() {
         return probes + ":\n";
     }
-    let (path, read) = (env_file::PATH, env_file::READ);
-    let compared = env_file::compared(node, "is:        ", &[]);
-    let is_unconfigured = env_file::has_none_of_ours(node.facts);
+    let (path, read) = (env_file::PATH, env_file::READ_COMMAND);
+    let compared = env_file::compare_command(node, "is:        ", &[]);
+    let is_unconfigured = env_file::probe_unconfigured(node.facts);
     format!("{probes}( {is_unconfigured}) >/dev/null && exit 0\n{read} {path} | {compared}")
 }
 
 /// The script works on all nodes at once, so it must not restart members that serve.
-fn restart(node: &NodeContext<'_>) -> String {
+fn check_no_restart(node: &NodeContext<'_>) -> String {
     let started = start::tasks(node).into_iter().find(|task| task.id.name == "started");
-    let probe = started.map(|task| task.holds.text).unwrap_or_default();
+    let probe = started.map(|task| task.probe.text).unwrap_or_default();
     format!(
         "{has_log} && systemctl is-active -q etcd || exit 0\n\
          ( {probe}) && exit 0\n\
          echo 'etcd would have to restart; quorate up restarts one member at a time'\n\
          exit 1\n",
-        has_log = data_dir::has_log(node.cluster),
+        has_log = data_dir::has_wal(node.cluster),
     )
 }
 
-fn data(cluster: &Cluster, facts: &Facts) -> String {
-    if facts.aside_agreed && facts.foreign_data(cluster).is_some() {
+fn check_data(cluster: &Cluster, facts: &Facts) -> String {
+    if facts.may_move_aside && facts.foreign_data(cluster).is_some() {
         return ": its data is known, and will be moved aside\n".to_owned();
     }
-    data_dir::no_other_data(cluster, facts.cluster(cluster), None)
+    data_dir::probe_no_foreign_data(cluster, facts.cluster(cluster), None)
 }

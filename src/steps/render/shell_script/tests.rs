@@ -25,14 +25,14 @@ fn assert_valid_sh(text: &str) {
 
 const KEY: &str = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n";
 
-fn node_files(key: &Path) -> Material {
+fn node_files(key: &Path) -> NodeFiles {
     let file = LocalFile {
         path: key.to_owned(),
         name: "kubernetes-key.pem".to_owned(),
         bytes: KEY.len(),
         digest: Digest::of(KEY.as_bytes()),
     };
-    Material {
+    NodeFiles {
         ca: "ca\nEOF\n".to_owned(),
         cert: "cert\n".to_owned(),
         key: file,
@@ -55,12 +55,14 @@ fn every_task_script_is_valid_sh() {
     let mut scripts = BTreeSet::new();
     for release in Release::ALL {
         let assumed = Facts::assumed(release);
-        let mut busy = Facts { has_lists: false, dpkg_broken: true, ..assumed.clone() };
+        let mut busy = Facts { has_apt_lists: false, dpkg_broken: true, ..assumed.clone() };
         busy.data = Some(crate::steps::survey::facts::Data::Unknown);
         busy.settings_lines = vec!["ETCD_NAME=other".to_owned()];
-        busy.obstacles.unit = Some(crate::steps::preflight::obstacles::OwnUnit::Other);
-        busy.request =
-            std::sync::Arc::new(crate::steps::Request { packages: true, ..Default::default() });
+        busy.obstacles.unit = Some(crate::steps::preflight::obstacles::LocalUnit::Foreign);
+        busy.request = std::sync::Arc::new(crate::steps::Request {
+            remove_packages: true,
+            ..Default::default()
+        });
         busy.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
         for facts in &[assumed, busy] {
             for member in &cluster.members {
@@ -69,7 +71,7 @@ fn every_task_script_is_valid_sh() {
                     for task in
                         tasks(step, &NodeContext { cluster: &cluster, member, files, facts })
                     {
-                        for text in [Some(&task.holds), Some(&task.change), task.undo.as_ref()] {
+                        for text in [Some(&task.probe), Some(&task.change), task.undo.as_ref()] {
                             let text = text.map_or("", |script| script.text.as_str());
                             assert!(text.is_empty() || text.ends_with('\n'), "{text}");
                             scripts.insert(text.to_owned());
@@ -96,7 +98,7 @@ fn node_scripts_match_the_snapshot() {
         for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
             for task in tasks(step, &node) {
                 let undo = task.undo.map(|undo| format!("# {} undo\n{}", task.id, undo.text));
-                let (probe, change) = (task.holds.text, task.change.text);
+                let (probe, change) = (task.probe.text, task.change.text);
                 let all = [
                     format!("# {} holds\n{probe}", task.id),
                     format!("# {} change\n{change}", task.id),
@@ -229,7 +231,7 @@ fn own_data_is_never_moved_aside() {
     c.data_dir = dir.path().join("etcd");
     let own = Identity::predict(&c).cluster;
     let probe = |cluster: ClusterId| {
-        let text = crate::steps::configure::data_dir::no_other_data(&c, cluster, None);
+        let text = crate::steps::configure::data_dir::probe_no_foreign_data(&c, cluster, None);
         Command::new("/bin/sh")
             .args(["-c", &text])
             .stdout(Stdio::null())
@@ -306,7 +308,7 @@ fn uploads_are_sent_with_the_script() {
     let probe = Script::new(format!("[ -e {} ]\n", quote(&to)));
     let change = Script::new("echo changed\n").with_upload(file, to.clone());
     let task = Task::new(Step::Install, "release", "Install etcd", probe, change);
-    let commands = super::task(&task);
+    let commands = super::print_task(&task);
     let text = Command::new("/bin/sh").args(["-c", &commands]).output().unwrap();
     assert!(text.stderr.is_empty(), "{text:?}");
     let text = format!("node=n\n{FRAME}{}", String::from_utf8(text.stdout).unwrap());

@@ -11,7 +11,7 @@ use crate::{
 const CHECK_MEMBER: &str = include_str!("verify.sh");
 
 /// Prints the member table at the end of the script.
-pub(super) const TABLE: &str =
+pub(super) const PRINT_MEMBER_TABLE: &str =
     "( . /etc/profile.d/etcdctl.sh; etcdctl member list -w table ) </dev/null\n";
 
 /// Returns each check's name and its probe. All run on one node, with the `etcdctl` from

@@ -3,14 +3,14 @@
 use super::*;
 use crate::{
     cluster::file::tests::lab,
-    steps::{Material, NodeContext},
+    steps::{NodeContext, NodeFiles},
 };
 
 const FRESH: &str = include_str!("../../samples/survey-fresh.txt");
 const RUNNING: &str = include_str!("../../samples/survey-running.txt");
 
 /// The cluster that the samples were recorded from.
-fn theirs() -> Cluster {
+fn sample_cluster() -> Cluster {
     let mut cluster = lab();
     cluster.token = "lsn-0".parse().unwrap();
     for (member, last) in cluster.members.iter_mut().zip(32..) {
@@ -21,24 +21,27 @@ fn theirs() -> Cluster {
 
 #[test]
 fn reads_a_fresh_machine() {
-    let facts = Facts::read(FRESH, 1_795_391_364_000).unwrap();
+    let facts = Facts::parse(FRESH, 1_795_391_364_000).unwrap();
     assert_eq!((facts.system().as_str(), facts.hostname.as_str()), ("Debian 12", "icc-etcd-1"));
     assert_eq!((facts.ahead_ms, facts.arch.as_str()), (298, "x86_64"));
     assert_eq!(facts.addresses, ["198.19.40.32".parse::<IpAddr>().unwrap()]);
     assert_eq!(facts.disk, Some((73_597_312, "overlay".to_owned())));
-    assert_eq!(facts.reach.len(), 4);
-    assert!(facts.reach.values().all(|result| *result == Reach::Refused));
+    assert_eq!(facts.peer_ports.len(), 4);
+    assert!(facts.peer_ports.values().all(|result| *result == PortState::Refused));
     assert_eq!((facts.installed, facts.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
     // apt knows the name `etcd` and has no candidate for it.
-    assert!(facts.has_lists && !facts.dpkg_broken && !facts.offers_etcd);
-    assert_eq!((facts.lock.clone(), facts.listeners.clone(), facts.data), (None, Vec::new(), None));
+    assert!(facts.has_apt_lists && !facts.dpkg_broken && !facts.offers_etcd);
+    assert_eq!(
+        (facts.apt_lock.clone(), facts.listeners.clone(), facts.data),
+        (None, Vec::new(), None)
+    );
     assert!(facts.files.is_empty() && !facts.has_settings() && !facts.etcd_runs());
 }
 
 #[test]
 fn reads_a_running_member() {
-    let facts = Facts::read(RUNNING, 0).unwrap();
-    let cluster = theirs();
+    let facts = Facts::parse(RUNNING, 0).unwrap();
+    let cluster = sample_cluster();
     let member = cluster.members.first().unwrap();
     assert_eq!(facts.installed, Some(EtcdVersion::new(3, 4, 23)));
     assert!(facts.etcd_runs());
@@ -46,10 +49,10 @@ fn reads_a_running_member() {
     assert_eq!(facts.files.len(), 4);
     assert_eq!(facts.settings_lines.len(), 17);
     assert!(!env_file::differs(&cluster, member, &facts));
-    assert!(facts.ours.contains(crate::steps::configure::etcdctl_profile::PROFILE));
+    assert!(facts.managed_files.contains(crate::steps::configure::etcdctl_profile::PROFILE));
     assert_eq!(facts.foreign_data(&cluster), None);
     // A different token gives a different cluster ID, so the data is foreign.
-    assert!(matches!(facts.foreign_data(&lab()), Some(Data::Of(..))));
+    assert!(matches!(facts.foreign_data(&lab()), Some(Data::Member(..))));
     // A changed token matters only if the node has no data.
     assert!(env_file::differs(&lab(), member, &Facts { data: None, ..facts.clone() }));
 }
@@ -57,10 +60,10 @@ fn reads_a_running_member() {
 /// After `kill -9` of apt and dpkg, the binaries exist but the packages are not installed.
 #[test]
 fn an_interrupted_install_does_not_count_as_installed() {
-    let facts = &Facts::read(include_str!("../../samples/survey-interrupted.txt"), 0).unwrap();
+    let facts = &Facts::parse(include_str!("../../samples/survey-interrupted.txt"), 0).unwrap();
     assert!(facts.dpkg_broken);
     assert_eq!((facts.installed, facts.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
-    let files = &Material::assumed("/lab/key.pem".into(), std::sync::Arc::default());
+    let files = &NodeFiles::placeholder("/lab/key.pem".into(), std::sync::Arc::default());
     let cluster = &lab();
     let node = NodeContext { cluster, member: &cluster.members[0], files, facts };
     let tasks = crate::steps::install::tasks(&node);
@@ -73,10 +76,13 @@ fn rejects_truncated_and_unexpected_output() {
     let whole: Vec<_> = RUNNING.lines().collect();
     for end in 1..whole.len() {
         let cut = whole.iter().take(end).copied().collect::<Vec<_>>().join("\n");
-        assert!(matches!(Facts::read(&cut, 0), Err(BadAnswer::Cut(_))), "{cut}");
+        assert!(matches!(Facts::parse(&cut, 0), Err(ParseFactsError::Truncated(_))), "{cut}");
     }
     for foreign in ["", "This account is not available.", "\u{1b}[2Jsurvey 1"] {
-        assert_eq!(Facts::read(foreign, 0), Err(BadAnswer::Foreign(foreign.to_owned())));
+        assert_eq!(
+            Facts::parse(foreign, 0),
+            Err(ParseFactsError::UnexpectedOutput(foreign.to_owned()))
+        );
     }
 }
 
@@ -85,7 +91,7 @@ fn ignores_malformed_lines() {
     let text = "survey 1\nclock x\naddress \ndisk -1 x\nreach a b\nlock x y\nport\nfile\n\
                 data zz\noffer etcd\nunit\npackage etcd-server installed x\n\
                 survey ends\n";
-    let facts = Facts::read(text, 0).unwrap();
+    let facts = Facts::parse(text, 0).unwrap();
     let nothing = Facts { data: Some(Data::Unknown), ..Facts::default() };
     assert_eq!(facts, nothing);
 }
@@ -93,12 +99,16 @@ fn ignores_malformed_lines() {
 #[test]
 fn parses_the_usage_of_a_full_disk() {
     let text = "survey 1\ndisk 0 ext4\ncached 2048\nlarge 9216 /srv/old films\nsurvey ends\n";
-    let facts = Facts::read(text, 0).unwrap();
-    assert_eq!((facts.apt_cache, facts.largest), (2048, vec![(9216, "/srv/old films".to_owned())]));
+    let facts = Facts::parse(text, 0).unwrap();
+    assert_eq!(
+        (facts.apt_cache_kib, facts.largest_dirs),
+        (2048, vec![(9216, "/srv/old films".to_owned())])
+    );
 }
 
 #[test]
 fn a_host_name_is_compared_without_its_domain() {
-    let facts = Facts::read("survey 1\nhostname icc-etcd-1.example.org\nsurvey ends\n", 0).unwrap();
+    let facts =
+        Facts::parse("survey 1\nhostname icc-etcd-1.example.org\nsurvey ends\n", 0).unwrap();
     assert_eq!(facts.hostname, "icc-etcd-1");
 }

@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     cluster::{Release, file::tests::lab},
     steps::{
-        Facts, Material, NodeContext,
+        Facts, NodeContext, NodeFiles,
         render::{plan_text::Basis, shell_script},
         survey, tasks,
     },
@@ -24,11 +24,11 @@ fn code<'a>(blocks: &[Block<'a>]) -> Vec<&'a str> {
 
 fn prose<'a>(lesson: &Lesson<'a>) -> Vec<&'a str> {
     let fields = [
-        &lesson.why,
+        &lesson.purpose,
         &lesson.lab,
         &lesson.commands,
-        &lesson.because,
-        &lesson.more,
+        &lesson.rationale,
+        &lesson.background,
         &lesson.try_it,
         &lesson.question,
     ];
@@ -36,7 +36,7 @@ fn prose<'a>(lesson: &Lesson<'a>) -> Vec<&'a str> {
         Block::Text(text) => Some(*text),
         Block::Code(_) => None,
     });
-    passages.chain(lesson.defects.iter().flat_map(|d| [d.says, d.handled_by])).collect()
+    passages.chain(lesson.defects.iter().flat_map(|d| [d.description, d.handled_by])).collect()
 }
 
 #[test]
@@ -44,17 +44,17 @@ fn every_field_of_every_lesson_is_filled() {
     for (step, lesson) in all() {
         assert_eq!(lesson.title, step.title());
         for (field, blocks) in [
-            ("why", &lesson.why),
+            ("why", &lesson.purpose),
             ("lab", &lesson.lab),
             ("commands", &lesson.commands),
-            ("because", &lesson.because),
-            ("more", &lesson.more),
+            ("because", &lesson.rationale),
+            ("more", &lesson.background),
             ("try it", &lesson.try_it),
             ("question", &lesson.question),
         ] {
             assert!(!blocks.is_empty(), "{step}: {field} is empty");
         }
-        assert_eq!(lesson.why.len(), 1, "{step}: the reason is one paragraph");
+        assert_eq!(lesson.purpose.len(), 1, "{step}: the reason is one paragraph");
         assert!(!code(&lesson.commands).is_empty(), "{step}");
     }
 }
@@ -65,7 +65,7 @@ fn every_defect_of_the_lab_is_named_once_and_handled() {
     numbers.sort_unstable_by_key(|defect| defect.number);
     for (defect, number) in numbers.iter().zip(1..) {
         assert_eq!(defect.number, number);
-        assert!(!defect.says.is_empty() && !defect.handled_by.is_empty(), "{number}");
+        assert!(!defect.description.is_empty() && !defect.handled_by.is_empty(), "{number}");
     }
     assert_eq!(numbers.len(), 13);
 }
@@ -76,7 +76,7 @@ fn quoted_commands_appear_in_the_real_scripts() {
     let cluster = lab();
     let member = cluster.members.first().unwrap();
     let files =
-        Material::assumed(PathBuf::from("/lab/kubernetes-key.pem"), std::sync::Arc::default());
+        NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), std::sync::Arc::default());
     let facts = Facts::assumed(Release::Bookworm);
     let all_files = [(member.name.clone(), files.clone())].into();
     let all_facts = [(member.name.clone(), facts.clone())].into();
@@ -92,7 +92,7 @@ fn quoted_commands_appear_in_the_real_scripts() {
             _ => {
                 let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts };
                 let tasks = tasks(step, &node);
-                tasks.iter().map(|t| format!("{}{}", t.holds.text, t.change.text)).collect()
+                tasks.iter().map(|t| format!("{}{}", t.probe.text, t.change.text)).collect()
             }
         };
         for line in code(&lesson.commands) {
@@ -113,7 +113,7 @@ fn quoted_commands_appear_in_the_real_scripts() {
 fn lessons_explain_every_setting() {
     let cluster = lab();
     let lesson = lesson(Step::Configure);
-    let quoted = code(&lesson.more);
+    let quoted = code(&lesson.background);
     for (key, value) in
         crate::steps::configure::env_file::settings(&cluster, cluster.members.first().unwrap())
     {
@@ -145,10 +145,10 @@ fn lessons_avoid_filler_words_and_long_sentences() {
 
 #[test]
 fn lessons_use_all_ten_glossary_terms() {
-    assert_eq!(words().len(), 10);
+    assert_eq!(glossary().len(), 10);
     let text: String =
         all().flat_map(|(_, lesson)| prose(&lesson)).collect::<Vec<_>>().join(" ").to_lowercase();
-    for (word, definition) in words() {
+    for (word, definition) in glossary() {
         assert!(definition.ends_with('.'), "{word}");
         assert!(text.contains(&word.to_lowercase()), "{word}");
     }

@@ -14,41 +14,41 @@ use rustix::io::Errno;
 use zeroize::Zeroizing;
 
 use crate::{
-    cli::support::artifacts::numbered,
+    cli::support::artifacts::numbered_paths,
     cluster::Secret,
     pki::{parse::may_hold, sort::File},
     sanitize,
 };
 
 /// Larger than any real certificate file.
-const LONGEST: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 1 << 20;
 /// A certificate or key must start within this many bytes.
-const HEAD: u64 = 1 << 16;
+const SNIFF_BYTES: u64 = 1 << 16;
 /// A deeper or larger tree is unlikely to be a certificate folder.
-const DEEPEST: usize = 3;
-const MOST: usize = 10_000;
+const MAX_DEPTH: usize = 3;
+const MAX_FILES: usize = 10_000;
 /// How many files with the same problem are listed by name.
-const NAMED: usize = 3;
+const MAX_LISTED_FILES: usize = 3;
 
 #[derive(Default)]
-pub(crate) struct Folder {
+pub(crate) struct FolderScan {
     /// Possible certificates and keys, named by their relative paths.
     pub files: Vec<File>,
     /// The name of each skipped file, and the reason.
-    pub left_out: Vec<(String, String)>,
+    pub skipped: Vec<(String, String)>,
 }
 
 /// Scans a folder recursively.
 ///
 /// # Errors
 /// If the folder itself is unreadable. The error is a full sentence.
-pub(crate) fn read(folder: &Path) -> Result<Folder, String> {
-    read_some(folder, MOST)
+pub(crate) fn read(folder: &Path) -> Result<FolderScan, String> {
+    read_limited(folder, MAX_FILES)
 }
 
-fn read_some(folder: &Path, max_files: usize) -> Result<Folder, String> {
-    let mut scan = Folder::default();
-    let root = fs::metadata(folder).map_err(|error| unread(folder, &error))?;
+fn read_limited(folder: &Path, max_files: usize) -> Result<FolderScan, String> {
+    let mut scan = FolderScan::default();
+    let root = fs::metadata(folder).map_err(|error| describe_read_error(folder, &error))?;
     let (mut seen, mut file_count) = (HashSet::from([(root.dev(), root.ino())]), 0);
     // Breadth-first, so that a file with several names is listed under the shallowest.
     let mut folders = VecDeque::from([(PathBuf::new(), 0)]);
@@ -58,9 +58,11 @@ fn read_some(folder: &Path, max_files: usize) -> Result<Folder, String> {
         });
         let mut entries = match listing {
             Ok(entries) => entries,
-            Err(error) if subdir.as_os_str().is_empty() => return Err(unread(folder, &error)),
+            Err(error) if subdir.as_os_str().is_empty() => {
+                return Err(describe_read_error(folder, &error));
+            }
             Err(error) => {
-                scan.leave_out(&subdir, &error);
+                scan.skip_unreadable(&subdir, &error);
                 continue;
             }
         };
@@ -68,81 +70,81 @@ fn read_some(folder: &Path, max_files: usize) -> Result<Folder, String> {
         for path in entries {
             let Some(name) = path.file_name().map(|name| subdir.join(name)) else { continue };
             let display_name = name.display().to_string();
-            let sanitized = sanitize::words(&display_name, 255);
+            let sanitized = sanitize::truncated_line(&display_name, 255);
             if sanitized != display_name {
                 // The sanitized name would no longer resolve to this file.
                 let message = "has characters in its name that cannot be shown; rename it";
-                scan.say(Path::new(&sanitized), message);
+                scan.skip(Path::new(&sanitized), message);
                 continue;
             }
             let metadata = match fs::metadata(&path) {
                 Ok(metadata) => metadata,
                 Err(error) => {
-                    scan.leave_out(&name, &error);
+                    scan.skip_unreadable(&name, &error);
                     continue;
                 }
             };
             if !seen.insert((metadata.dev(), metadata.ino())) {
                 continue;
             }
-            if metadata.is_dir() && depth < DEEPEST {
+            if metadata.is_dir() && depth < MAX_DEPTH {
                 folders.push_back((name, depth + 1));
             } else if metadata.is_dir() {
-                scan.say(&name, "was skipped: it is too many folders down");
+                scan.skip(&name, "was skipped: it is too many folders down");
             } else if metadata.is_file() {
                 file_count += 1;
                 if file_count > max_files {
                     let message = format!("was skipped: there are more than {max_files} files");
-                    scan.say(&name, &message);
+                    scan.skip(&name, &message);
                     return Ok(scan);
                 }
-                scan.file(&path, &name, &metadata);
+                scan.add_file(&path, &name, &metadata);
             }
         }
     }
     Ok(scan)
 }
 
-impl Folder {
-    fn file(&mut self, path: &Path, name: &Path, metadata: &fs::Metadata) {
+impl FolderScan {
+    fn add_file(&mut self, path: &Path, name: &Path, metadata: &fs::Metadata) {
         match content(path) {
             Ok(Content::Other) => {}
-            Ok(Content::TooLong) => self.say(
+            Ok(Content::TooLong) => self.skip(
                 name,
                 "was skipped: it is too large for a \
                                                     certificate",
             ),
-            Ok(Content::MayHold(bytes)) => self.files.push(File {
+            Ok(Content::Candidate(bytes)) => self.files.push(File {
                 name: name.display().to_string(),
                 bytes,
                 open_to_others: metadata.permissions().mode() & 0o077 != 0,
             }),
-            Err(error) => self.leave_out(name, &error),
+            Err(error) => self.skip_unreadable(name, &error),
         }
     }
 
-    fn leave_out(&mut self, name: &Path, error: &io::Error) {
+    fn skip_unreadable(&mut self, name: &Path, error: &io::Error) {
         match error.kind() {
-            io::ErrorKind::NotFound => self.say(name, "is a broken link"),
+            io::ErrorKind::NotFound => self.skip(name, "is a broken link"),
             // An unreadable file is most likely a private key, so list it first.
             io::ErrorKind::PermissionDenied => {
                 let message = "cannot be read: permission denied".to_owned();
-                self.left_out.insert(0, (name.display().to_string(), message));
+                self.skipped.insert(0, (name.display().to_string(), message));
             }
             _ if error.raw_os_error() == Some(Errno::LOOP.raw_os_error()) => {
-                self.say(name, "is a link to itself");
+                self.skip(name, "is a link to itself");
             }
-            _ => self.say(name, &format!("cannot be read: {error}")),
+            _ => self.skip(name, &format!("cannot be read: {error}")),
         }
     }
 
-    fn say(&mut self, name: &Path, message: &str) {
-        self.left_out.push((name.display().to_string(), message.to_owned()));
+    fn skip(&mut self, name: &Path, message: &str) {
+        self.skipped.push((name.display().to_string(), message.to_owned()));
     }
 }
 
 enum Content {
-    MayHold(Secret),
+    Candidate(Secret),
     TooLong,
     Other,
 }
@@ -151,25 +153,26 @@ enum Content {
 fn content(path: &Path) -> io::Result<Content> {
     let mut file = fs::File::open(path)?;
     // Allocate once: a reallocation would leave part of a key in freed memory.
-    let capacity = usize::try_from(file.metadata()?.len().min(LONGEST)).unwrap_or_default() + 2;
+    let capacity =
+        usize::try_from(file.metadata()?.len().min(MAX_FILE_BYTES)).unwrap_or_default() + 2;
     let mut bytes = Zeroizing::new(Vec::with_capacity(capacity));
-    (&mut file).take(HEAD).read_to_end(&mut bytes)?;
+    (&mut file).take(SNIFF_BYTES).read_to_end(&mut bytes)?;
     if !may_hold(&bytes) {
         return Ok(Content::Other);
     }
-    let rest = LONGEST + 1 - u64::try_from(bytes.len()).unwrap_or(LONGEST);
+    let rest = MAX_FILE_BYTES + 1 - u64::try_from(bytes.len()).unwrap_or(MAX_FILE_BYTES);
     file.take(rest).read_to_end(&mut bytes)?;
-    let too_large = bytes.len() > usize::try_from(LONGEST).unwrap_or(usize::MAX);
+    let too_large = bytes.len() > usize::try_from(MAX_FILE_BYTES).unwrap_or(usize::MAX);
     Ok(if too_large {
         Content::TooLong
     } else {
-        Content::MayHold(Secret::new(std::mem::take(&mut *bytes)))
+        Content::Candidate(Secret::new(std::mem::take(&mut *bytes)))
     })
 }
 
 /// Yields the candidate directories for signing requests: `requests`, `requests-2` and so on.
-fn requests(cluster_dir: &Path) -> impl Iterator<Item = PathBuf> {
-    numbered(move |suffix| cluster_dir.join(format!("requests{suffix}")))
+fn request_dirs(cluster_dir: &Path) -> impl Iterator<Item = PathBuf> {
+    numbered_paths(move |suffix| cluster_dir.join(format!("requests{suffix}")))
 }
 
 /// Returns an unused directory for signing requests. Earlier ones are kept, because the CA may
@@ -177,16 +180,16 @@ fn requests(cluster_dir: &Path) -> impl Iterator<Item = PathBuf> {
 ///
 /// # Errors
 /// If all candidate names are taken.
-pub(crate) fn for_requests(cluster_dir: &Path) -> Result<PathBuf, &'static str> {
-    let mut free = requests(cluster_dir).filter(|folder| folder.symlink_metadata().is_err());
+pub(crate) fn next_request_dir(cluster_dir: &Path) -> Result<PathBuf, &'static str> {
+    let mut free = request_dirs(cluster_dir).filter(|folder| folder.symlink_metadata().is_err());
     free.next().ok_or("there are already a hundred folders with requests; delete old ones")
 }
 
 /// Reads the keys of earlier signing requests, named by their absolute paths.
-pub(crate) fn requested(cluster_dir: &Path) -> Vec<File> {
+pub(crate) fn read_request_keys(cluster_dir: &Path) -> Vec<File> {
     let Ok(cluster_dir) = std::path::absolute(cluster_dir) else { return Vec::new() };
     let read =
-        requests(&cluster_dir).filter_map(|folder| Some((read(&folder).ok()?.files, folder)));
+        request_dirs(&cluster_dir).filter_map(|folder| Some((read(&folder).ok()?.files, folder)));
     read.flat_map(|(files, folder)| {
         files.into_iter().map(move |file| {
             let name = folder.join(&file.name).display().to_string();
@@ -197,7 +200,7 @@ pub(crate) fn requested(cluster_dir: &Path) -> Vec<File> {
 }
 
 /// Explains in one sentence why a folder cannot be read.
-pub(crate) fn unread(folder: &Path, error: &io::Error) -> String {
+pub(crate) fn describe_read_error(folder: &Path, error: &io::Error) -> String {
     let folder = folder.display();
     match error.kind() {
         io::ErrorKind::NotFound => format!("No folder {folder}."),
@@ -213,8 +216,8 @@ pub(crate) fn unread(folder: &Path, error: &io::Error) -> String {
     }
 }
 
-/// Lists at most [`NAMED`] files per message, and counts the rest.
-pub(crate) fn grouped(problems: &[(String, String)]) -> Vec<(String, String)> {
+/// Lists at most [`MAX_LISTED_FILES`] files per message, and counts the rest.
+pub(crate) fn collapse_repeats(problems: &[(String, String)]) -> Vec<(String, String)> {
     let mut totals: HashMap<&str, usize> = HashMap::new();
     for (_, message) in problems {
         *totals.entry(message).or_default() += 1;
@@ -223,9 +226,12 @@ pub(crate) fn grouped(problems: &[(String, String)]) -> Vec<(String, String)> {
     let entries = problems.iter().filter_map(|(file, message)| {
         let count = counts.entry(message).or_default();
         *count += 1;
-        let others =
-            totals.get(message.as_str()).copied().unwrap_or_default().saturating_sub(NAMED);
-        match (*count).cmp(&NAMED) {
+        let others = totals
+            .get(message.as_str())
+            .copied()
+            .unwrap_or_default()
+            .saturating_sub(MAX_LISTED_FILES);
+        match (*count).cmp(&MAX_LISTED_FILES) {
             Ordering::Equal if others > 0 => {
                 Some((format!("{file} and {others} more:"), message.clone()))
             }
@@ -242,7 +248,7 @@ mod tests {
 
     use super::*;
 
-    fn names(folder: &Folder) -> Vec<&str> {
+    fn names(folder: &FolderScan) -> Vec<&str> {
         folder.files.iter().map(|file| file.name.as_str()).collect()
     }
 
@@ -266,7 +272,7 @@ mod tests {
         symlink("nowhere", path("gone.key")).unwrap();
         let scan = read(dir.path()).unwrap();
         assert_eq!(names(&scan), ["again.pem", "b.der", "a/b/deep.pem"]);
-        let entries: Vec<_> = scan.left_out.iter().map(|(f, s)| format!("{f} {s}")).collect();
+        let entries: Vec<_> = scan.skipped.iter().map(|(f, s)| format!("{f} {s}")).collect();
         assert_eq!(
             entries,
             [
@@ -284,10 +290,10 @@ mod tests {
         for n in 0..=5 {
             fs::write(dir.path().join(n.to_string()), [0x30]).unwrap();
         }
-        let scan = read_some(dir.path(), 4).unwrap();
+        let scan = read_limited(dir.path(), 4).unwrap();
         assert_eq!(names(&scan), ["0", "1", "2", "3"]);
         let message = "was skipped: there are more than 4 files".to_owned();
-        assert_eq!(scan.left_out, [("4".to_owned(), message)]);
+        assert_eq!(scan.skipped, [("4".to_owned(), message)]);
     }
 
     #[test]
@@ -298,11 +304,11 @@ mod tests {
             let key = dir.path().join(folder).join("n1-key.pem");
             fs::write(key, "-----BEGIN PRIVATE KEY-----\n").unwrap();
         }
-        let scan = requested(dir.path());
+        let scan = read_request_keys(dir.path());
         let expected = ["requests", "requests-3"]
             .map(|folder| dir.path().join(folder).join("n1-key.pem").display().to_string());
         assert_eq!(scan.iter().map(|file| file.name.clone()).collect::<Vec<_>>(), expected);
-        assert!(requested(&dir.path().join("nowhere")).is_empty());
+        assert!(read_request_keys(&dir.path().join("nowhere")).is_empty());
     }
 
     #[test]
@@ -321,9 +327,9 @@ mod tests {
         let same = |n: usize| (format!("{n}.key"), "cannot be read: permission denied".to_owned());
         let other = ("x".to_owned(), "is odd".to_owned());
         let few: Vec<_> = (1..=3).map(same).chain([other.clone()]).collect();
-        assert_eq!(grouped(&few), few);
+        assert_eq!(collapse_repeats(&few), few);
         let many: Vec<_> = (1..=2).map(same).chain([other]).chain((3..=9).map(same)).collect();
-        let files: Vec<_> = grouped(&many).into_iter().map(|(file, _)| file).collect();
+        let files: Vec<_> = collapse_repeats(&many).into_iter().map(|(file, _)| file).collect();
         assert_eq!(files, ["1.key", "2.key", "x", "3.key and 6 more:"]);
     }
 }

@@ -6,14 +6,14 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     screen::{
-        Asked, Context,
+        Context, PendingPrompt,
         answers::{
-            access::{At, Row, member_called, refused, typing},
-            nodes::Tried,
+            access::{Focus, Row, is_refused, is_typing_secret, member_by_host},
+            nodes::LoginResult,
         },
         widgets::{field, row_writer::RowWriter, text, theme::Theme},
     },
-    ssh::{connect::With, prompt::Prompt, ssh_config::UserBy},
+    ssh::{connect::AuthMethod, prompt::Prompt, ssh_config::UserSource},
 };
 
 /// Width of a label, in cells.
@@ -22,21 +22,21 @@ const LABEL_WIDTH: usize = 14;
 const FIELD_WIDTH: usize = 21;
 
 pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut RowWriter<'_>) {
-    let members = || rows.iter().filter(|row| row.member);
-    let users = members().filter_map(|row| row.key?.seen.user.as_ref());
-    writer.line(log_in_as(cx, most(users), theme));
+    let members = || rows.iter().filter(|row| row.is_member);
+    let users = members().filter_map(|row| row.key?.presented.user.as_ref());
+    writer.line(user_line(cx, most_common(users), theme));
     let logged_in = || {
-        members().filter_map(|row| match row.tried {
-            Some(Tried::In { with: method, root, .. }) => Some((method, root)),
+        members().filter_map(|row| match row.login {
+            Some(LoginResult::LoggedIn { auth_method: method, root, .. }) => Some((method, root)),
             _ => None,
         })
     };
-    if let Some((method, others)) = most(logged_in().map(|(method, _)| method)) {
-        let (value, text) = means(cx, method);
-        let symbol = if *method == With::Nothing { theme.warning() } else { theme.ok() };
-        writer.line(fact("With", &value, symbol, &format!("{text}{others}")));
+    if let Some((method, others)) = most_common(logged_in().map(|(method, _)| method)) {
+        let (value, text) = describe_auth(cx, method);
+        let symbol = if *method == AuthMethod::NotRequired { theme.warning() } else { theme.ok() };
+        writer.line(labeled_line("With", &value, symbol, &format!("{text}{others}")));
     }
-    if let Some((root, others)) = most(logged_in().map(|(_, root)| root)) {
+    if let Some((root, others)) = most_common(logged_in().map(|(_, root)| root)) {
         let text = match root.as_str() {
             "root" => "logged in as root",
             "sudo" => "no password needed",
@@ -47,10 +47,10 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
         writer.line(format!("   {}{value}{text}{others}", text::fill("Root access", LABEL_WIDTH)));
     }
     let pending = cx.access.secrets.front();
-    for given in given(cx, pending) {
+    for given in answered_prompts(cx, pending) {
         // Leave room for the prompt: it matters more than earlier answers.
-        if writer.left() > 1 + pending.map_or(0, |_| 2) {
-            writer.line(tried(cx, given, rows, theme));
+        if writer.rows_left() > 1 + pending.map_or(0, |_| 2) {
+            writer.line(answer_status(cx, given, rows, theme));
         }
     }
     if let Some(pending) = pending {
@@ -59,13 +59,13 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
 }
 
 /// The SSH user, which can be edited, and where it comes from.
-fn log_in_as(
+fn user_line(
     cx: &Context,
-    common_user: Option<(&(String, UserBy), String)>,
+    common_user: Option<(&(String, UserSource), String)>,
     theme: &Theme,
 ) -> Line<'static> {
     let form = &cx.access.form;
-    let (pointer, style) = theme.pointer(cx.access.at == At::Login);
+    let (pointer, style) = theme.pointer(cx.access.focus == Focus::Login);
     let mut line = Line::from(vec![pointer, text::fill("Log in as", LABEL_WIDTH).into()]);
     if form.editing() {
         line.extend(field::spans(form, 0, FIELD_WIDTH, theme));
@@ -77,9 +77,9 @@ fn log_in_as(
         ("", None) => ("…", "as ssh does".to_owned()),
         ("", Some(((user, origin), others))) => {
             let text = match origin {
-                UserBy::Config(file) => format!("from {}", cx.path(file)),
-                UserBy::Cluster => typed,
-                UserBy::Computer => "your name on this computer".to_owned(),
+                UserSource::Config(file) => format!("from {}", cx.path(file)),
+                UserSource::Cluster => typed,
+                UserSource::LocalUser => "your name on this computer".to_owned(),
             };
             (user.as_str(), text + &others)
         }
@@ -87,13 +87,13 @@ fn log_in_as(
     };
     let value = text::fit_end(value, FIELD_WIDTH - 1);
     let pad = " ".repeat(FIELD_WIDTH.saturating_sub(text::width(&value)));
-    let symbol = if refused(cx) { theme.warning() } else { theme.ok() };
+    let symbol = if is_refused(cx) { theme.warning() } else { theme.ok() };
     line.extend([Span::styled(value, style), pad.into(), symbol, format!(" {text}").into()]);
     line
 }
 
 /// The most common value, and on how many machines if not on all.
-fn most<'a, T: Ord>(values: impl Iterator<Item = &'a T>) -> Option<(&'a T, String)> {
+fn most_common<'a, T: Ord>(values: impl Iterator<Item = &'a T>) -> Option<(&'a T, String)> {
     let mut counts = BTreeMap::<&T, usize>::new();
     values.for_each(|value| *counts.entry(value).or_default() += 1);
     let total: usize = counts.values().sum();
@@ -102,20 +102,20 @@ fn most<'a, T: Ord>(values: impl Iterator<Item = &'a T>) -> Option<(&'a T, Strin
 }
 
 /// What the login used, and where that came from.
-fn means(cx: &Context, method: &With) -> (String, &'static str) {
+fn describe_auth(cx: &Context, method: &AuthMethod) -> (String, &'static str) {
     let path = |file: &std::path::Path| cx.path(file);
     match method {
-        With::Agent { file: Some(file), .. } => (path(file), "from your SSH agent"),
-        With::Agent { file: None, comment } => (comment.clone(), "from your SSH agent"),
-        With::Key { file, passphrase: true } => (path(file), "passphrase asked once"),
-        With::Key { file, passphrase: false } => (path(file), "key without a passphrase"),
-        With::Password => ("a password".to_owned(), "asked once, kept in memory"),
-        With::Answers => ("answers".to_owned(), "to the machine's questions"),
-        With::Nothing => ("nothing".to_owned(), "needed: anyone can log in"),
+        AuthMethod::Agent { file: Some(file), .. } => (path(file), "from your SSH agent"),
+        AuthMethod::Agent { file: None, comment } => (comment.clone(), "from your SSH agent"),
+        AuthMethod::Key { file, passphrase: true } => (path(file), "passphrase asked once"),
+        AuthMethod::Key { file, passphrase: false } => (path(file), "key without a passphrase"),
+        AuthMethod::Password => ("a password".to_owned(), "asked once, kept in memory"),
+        AuthMethod::KeyboardInteractive => ("answers".to_owned(), "to the machine's questions"),
+        AuthMethod::NotRequired => ("nothing".to_owned(), "needed: anyone can log in"),
     }
 }
 
-fn fact(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
+fn labeled_line(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
     Line::from(vec![
         format!("   {}", text::fill(label, LABEL_WIDTH)).into(),
         // The end of a path says the most, so keep that.
@@ -126,12 +126,12 @@ fn fact(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'st
 }
 
 /// Earlier answers: the latest of each kind, except the kind being asked for now.
-fn given<'a>(cx: &'a Context, pending: Option<&Asked>) -> Vec<&'a Prompt> {
+fn answered_prompts<'a>(cx: &'a Context, pending: Option<&PendingPrompt>) -> Vec<&'a Prompt> {
     let mut given: Vec<&Prompt> = Vec::new();
-    for prompt in cx.access.given.iter().rev() {
+    for prompt in cx.access.answered.iter().rev() {
         let same = |other: &Prompt| label(other) == label(prompt);
         if !given.iter().any(|other| same(other))
-            && !pending.is_some_and(|pending| same(&pending.ask))
+            && !pending.is_some_and(|pending| same(&pending.prompt))
         {
             given.insert(0, prompt);
         }
@@ -140,11 +140,11 @@ fn given<'a>(cx: &'a Context, pending: Option<&Asked>) -> Vec<&'a Prompt> {
 }
 
 /// Whether an answer worked.
-fn tried(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'static> {
+fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'static> {
     let (host, suffix) = match prompt {
         Prompt::Passphrase { file, .. } => {
             let text = format!("given once, for {}", cx.path(file));
-            return fact(label(prompt), HIDDEN, theme.ok(), &text);
+            return labeled_line(label(prompt), HIDDEN, theme.ok(), &text);
         }
         Prompt::Password { host, .. } | Prompt::SudoPassword { host, .. } => {
             (name(cx, host), ", tried only there")
@@ -152,22 +152,27 @@ fn tried(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line
         Prompt::Interactive { host, .. } | Prompt::HostKey { host, .. } => (name(cx, host), ""),
     };
     // A prompt for the sudo password means that the login password worked.
-    let pending = cx.access.secrets.front().map(|pending| &pending.ask);
+    let pending = cx.access.secrets.front().map(|pending| &pending.prompt);
     let for_root = |prompt: &Prompt| match prompt {
         Prompt::SudoPassword { host: sudo_host, .. } => name(cx, sudo_host) == host,
         _ => false,
     };
     let logged_in = matches!(prompt, Prompt::Password { .. })
-        && cx.access.given.iter().chain(pending).any(for_root);
-    let row = rows.iter().find(|row| row.name == host).and_then(|row| row.tried);
+        && cx.access.answered.iter().chain(pending).any(for_root);
+    let row = rows.iter().find(|row| row.name == host).and_then(|row| row.login);
     match row {
-        login if logged_in || matches!(login, Some(Tried::In { .. })) => {
-            fact(label(prompt), HIDDEN, theme.ok(), &format!("works on {host}{suffix}"))
+        login if logged_in || matches!(login, Some(LoginResult::LoggedIn { .. })) => {
+            labeled_line(label(prompt), HIDDEN, theme.ok(), &format!("works on {host}{suffix}"))
         }
-        Some(Tried::Out { .. }) => {
-            fact(label(prompt), HIDDEN, theme.warning(), &format!("{host} rejected it"))
+        Some(LoginResult::Failed { .. }) => {
+            labeled_line(label(prompt), HIDDEN, theme.warning(), &format!("{host} rejected it"))
         }
-        _ => fact(label(prompt), HIDDEN, theme.running(), &format!("trying it on {host} only")),
+        _ => labeled_line(
+            label(prompt),
+            HIDDEN,
+            theme.running(),
+            &format!("trying it on {host} only"),
+        ),
     }
 }
 
@@ -175,19 +180,20 @@ fn tried(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line
 const HIDDEN: &str = "••••••••";
 
 /// The prompt, with what has been typed so far.
-fn field(cx: &Context, pending: &Asked, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let selected = cx.access.at == At::Secret;
+fn field(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mut RowWriter<'_>) {
+    let selected = cx.access.focus == Focus::Secret;
     let (pointer, _) = theme.pointer(selected);
-    let cursor_style = if selected && typing(cx) { theme.marked } else { theme.strong };
-    let (shown, cursor) = (field::seen(pending), pending.typed.0.cursor());
-    let mut line = Line::from(vec![pointer, text::fill(label(&pending.ask), LABEL_WIDTH).into()]);
-    line.extend(field::edited(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));
+    let cursor_style = if selected && is_typing_secret(cx) { theme.selected } else { theme.strong };
+    let (shown, cursor) = (field::masked_input(pending), pending.input.0.cursor());
+    let mut line =
+        Line::from(vec![pointer, text::fill(label(&pending.prompt), LABEL_WIDTH).into()]);
+    line.extend(field::editing_spans(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));
     let available = writer.width().saturating_sub(line.width() + 1);
-    line.push_span(text::fit(&whose(cx, &pending.ask), available));
+    line.push_span(text::fit(&prompt_target(cx, &pending.prompt), available));
     writer.line(line);
-    if again(&pending.ask) {
+    if is_retry(&pending.prompt) {
         let text = "That did not work. Type it again.";
-        writer.line(Span::styled(format!("   {}{text}", " ".repeat(LABEL_WIDTH)), theme.look));
+        writer.line(Span::styled(format!("   {}{text}", " ".repeat(LABEL_WIDTH)), theme.warn));
     }
 }
 
@@ -202,10 +208,10 @@ fn label(prompt: &Prompt) -> &'static str {
 }
 
 /// What the secret is for, and which machine it is tried on first.
-fn whose(cx: &Context, ask: &Prompt) -> String {
+fn prompt_target(cx: &Context, ask: &Prompt) -> String {
     match ask {
         Prompt::Passphrase { file, .. } => format!("for {}", cx.path(file)),
-        Prompt::Password { user, host, hop: true, .. } => {
+        Prompt::Password { user, host, is_jump_host: true, .. } => {
             format!("for {user} on {host}, the jump host")
         }
         Prompt::Password { user, host, .. } | Prompt::SudoPassword { user, host, .. } => {
@@ -218,15 +224,15 @@ fn whose(cx: &Context, ask: &Prompt) -> String {
 
 /// The member's name, or the SSH host name for other machines, such as a jump host.
 fn name(cx: &Context, host: &str) -> String {
-    member_called(cx, host).map_or_else(|| host.to_owned(), |name| name.to_string())
+    member_by_host(cx, host).map_or_else(|| host.to_owned(), |name| name.to_string())
 }
 
-fn again(prompt: &Prompt) -> bool {
+fn is_retry(prompt: &Prompt) -> bool {
     matches!(
         prompt,
-        Prompt::Passphrase { again: true, .. }
-            | Prompt::Password { again: true, .. }
-            | Prompt::SudoPassword { again: true, .. }
-            | Prompt::Interactive { again: true, .. }
+        Prompt::Passphrase { is_retry: true, .. }
+            | Prompt::Password { is_retry: true, .. }
+            | Prompt::SudoPassword { is_retry: true, .. }
+            | Prompt::Interactive { is_retry: true, .. }
     )
 }

@@ -3,12 +3,12 @@
 
 use ratatui::{style::Style, text::Line};
 
-use super::{Trouble, WayOut};
+use super::{FailureAction, FailurePanel};
 use crate::{
     event::Step,
     screen::{
         Context,
-        faults::{Fault, changed, faults, headline},
+        faults::{Fault, describe_changes, faults, headline},
         live,
         pages::cluster::view,
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
@@ -21,14 +21,14 @@ const MAX_EVIDENCE_LINES: usize = 4;
 /// Maximum lines of evidence about how the node differs from the others.
 const MAX_DIFFERENCE_LINES: usize = 2;
 
-pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let fault = page.fault(cx);
     writer.blank();
-    let message = fault.as_ref().map_or(headline(cx), |f| f.says.as_str());
-    let symbol = if fault.is_some() { theme.wrong() } else { theme.warning() };
-    if let Some(status) = live::ill(cx) {
+    let message = fault.as_ref().map_or(headline(cx), |f| f.message.as_str());
+    let symbol = if fault.is_some() { theme.error() } else { theme.warning() };
+    if let Some(status) = live::if_unhealthy(cx) {
         // The impact on the cluster comes first.
-        view::now(status, theme, &mut writer);
+        view::draw_health(status, theme, &mut writer);
         writer.wrapped("     ", "     ", message, Style::new());
     } else {
         writer.put(3, Line::from(symbol));
@@ -36,28 +36,33 @@ pub(crate) fn draw(page: &Trouble, cx: &Context, theme: &Theme, mut writer: RowW
     }
     writer.blank();
     // Leave room for the choices and the last line.
-    let available = writer.left().saturating_sub(page.ways(cx).len() + 1);
-    for line in told_of(fault.as_ref(), cx, writer.width(), available) {
+    let available = writer.rows_left().saturating_sub(page.actions(cx).len() + 1);
+    for line in describe_fault(fault.as_ref(), cx, writer.width(), available) {
         writer.line(line);
     }
-    for (index, action) in page.ways(cx).into_iter().enumerate() {
-        choice(&mut writer, theme, index == page.way, told(page, action, cx), 34);
+    for (index, action) in page.actions(cx).into_iter().enumerate() {
+        choice(&mut writer, theme, index == page.choice, describe_action(page, action, cx), 34);
     }
     let count = faults(cx).len();
     let id = fault.map(|f| f.id).unwrap_or_default();
-    writer.down_to(1);
+    writer.skip_to_last(1);
     let footer = match count {
         0 | 1 if id.is_empty() => String::new(),
         0 | 1 => format!("quorate explain {id}"),
         total => format!("problem {} of {total} (←→)", page.fault + 1),
     };
-    let bundle = if cx.can.keep { "   b: save a support bundle" } else { "" };
+    let bundle = if cx.capabilities.save { "   b: save a support bundle" } else { "" };
     writer.line(format!("   {footer:<40}l: log{bundle}"));
 }
 
 /// The paragraphs, in at most `available` lines. If space is short, evidence is left out first, then the
 /// remedy, and the blank line last. The log has all of it.
-fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) -> Vec<String> {
+fn describe_fault(
+    fault: Option<&Fault>,
+    cx: &Context,
+    width: usize,
+    available: usize,
+) -> Vec<String> {
     let cells = width.saturating_sub(1);
     let labeled = |label: &str, text: &str| match text {
         "" => Vec::new(),
@@ -68,9 +73,9 @@ fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) 
     let ruled_out = fault.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
     let ruled_out = labeled("Ruled out", &text::fit(&ruled_out, cells.saturating_sub(13)));
     let mut remedy = labeled("Remedy", field(|f| &f.remedy));
-    let changed = labeled("Changed", &changed(cx));
+    let changed = labeled("Changed", &describe_changes(cx));
     let safe_to_leave =
-        format!("Safe to leave? Yes. `quorate up {}` continues from here.", cx.called());
+        format!("Safe to leave? Yes. `quorate up {}` continues from here.", cx.cluster_arg());
     let safe_to_leave = text::wrap(&safe_to_leave, cells, "   ", "   ");
     let others = cause.len() + ruled_out.len() + changed.len() + safe_to_leave.len();
     if others + remedy.len() + 3 > available {
@@ -79,9 +84,9 @@ fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) 
     let max_evidence = available.saturating_sub(others + remedy.len() + 1).min(MAX_EVIDENCE_LINES);
     // How the node differs from the others is the best clue, so it is never left out.
     let differences =
-        || fault.iter().flat_map(|f| &f.unlike).take(MAX_DIFFERENCE_LINES.min(max_evidence));
+        || fault.iter().flat_map(|f| &f.differences).take(MAX_DIFFERENCE_LINES.min(max_evidence));
     let remaining = max_evidence - differences().count();
-    let evidence = fault.iter().flat_map(|f| &f.seen).take(remaining).chain(differences());
+    let evidence = fault.iter().flat_map(|f| &f.evidence).take(remaining).chain(differences());
     let evidence = evidence.enumerate().map(|(index, line)| {
         let label = if index == 0 { "Evidence" } else { "" };
         format!("   {label:<10}{}", text::fit(line, cells.saturating_sub(13)))
@@ -98,45 +103,47 @@ fn told_of(fault: Option<&Fault>, cx: &Context, width: usize, available: usize) 
     lines
 }
 
-fn told(page: &Trouble, action: WayOut, cx: &Context) -> (String, String) {
+fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
     let (title, text) = match action {
-        WayOut::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
-        WayOut::Recover => (RECOVER.title.to_owned(), RECOVER.words),
-        WayOut::Repair => ("Repair".to_owned(), "shows the plan first"),
-        WayOut::Again => {
+        FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
+        FailureAction::Recover => (RECOVER.title.to_owned(), RECOVER.description),
+        FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
+        FailureAction::Retry => {
             let text = "once you have fixed it";
             ("Try again".to_owned(), text)
         }
-        WayOut::Remedy(index) => {
+        FailureAction::Remedy(index) => {
             let remedy = page.remedies(cx).get(index);
             return remedy.map(|remedy| (remedy.title(), remedy.cost())).unwrap_or_default();
         }
-        WayOut::Shell => {
+        FailureAction::Shell => {
             let node = cx.selected().map(|n| n.plan.name.to_string()).unwrap_or_default();
             (format!("Shell on {node}"), "with a checklist above the shell")
         }
-        WayOut::Watch(step) => {
+        FailureAction::Watch(step) => {
             let text = match step {
                 Step::Preflight => "in a recorded run",
                 _ => "in a recorded run, from here",
             };
             ("See this step succeed".to_owned(), text)
         }
-        WayOut::Leave => ("Leave".to_owned(), "nothing changes; you can come back here"),
-        WayOut::TakeBack => ("Undo everything".to_owned(), "confirm by typing the cluster's name"),
+        FailureAction::Leave => ("Leave".to_owned(), "nothing changes; you can come back here"),
+        FailureAction::UndoAll => {
+            ("Undo everything".to_owned(), "confirm by typing the cluster's name")
+        }
     };
     (title, text.to_owned())
 }
 
 /// Text to paste into a support ticket.
-pub(crate) fn ticket(page: &Trouble, cx: &Context) -> Vec<String> {
+pub(crate) fn ticket(page: &FailurePanel, cx: &Context) -> Vec<String> {
     let mut lines = Vec::new();
     let time = cx.clock(cx.run.ms).unwrap_or_default();
     if let Some(fault) = page.fault(cx) {
-        lines.push(format!("{time}  {}", fault.says));
+        lines.push(format!("{time}  {}", fault.message));
         lines.push(fault.cause);
-        lines.extend(fault.seen.iter().take(4).map(|line| format!("  {line}")));
-        lines.extend(fault.unlike.iter().cloned());
+        lines.extend(fault.evidence.iter().take(4).map(|line| format!("  {line}")));
+        lines.extend(fault.differences.iter().cloned());
         lines.push(String::new());
         if !fault.remedy.is_empty() {
             lines.push(format!("Remedy: {}", fault.remedy));
@@ -146,7 +153,7 @@ pub(crate) fn ticket(page: &Trouble, cx: &Context) -> Vec<String> {
             lines.push(format!("More about it: quorate explain {}", fault.id));
         }
     }
-    lines.push(format!("Changed: {}", changed(cx)));
+    lines.push(format!("Changed: {}", describe_changes(cx)));
     if let Some(started) = &cx.run.started {
         let plan = cx.run.plan.as_ref().map(|plan| format!("Plan {plan}, ")).unwrap_or_default();
         lines.push(format!(

@@ -67,7 +67,7 @@ fn name() -> String {
     let machine = Command::new("uname").arg("-m").output().unwrap().stdout;
     let machine = String::from_utf8(machine).unwrap();
     let known = super::super::ARCHITECTURES.iter().find(|(_, uname)| *uname == machine.trim());
-    archive(VERSION, known.unwrap().0)
+    archive_name(VERSION, known.unwrap().0)
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn a_release_is_installed_atomically() {
             "{sums}: {trial_output}"
         );
         assert!(trial_output.contains(error.unwrap_or_default()), "{sums}: {trial_output}");
-        let (installed, output) = run(&downloaded(&url, VERSION), &root);
+        let (installed, output) = run(&install_from_url(&url, VERSION), &root);
         assert_eq!(installed, error.is_none(), "{sums}: {output}");
         assert!(output.contains(error.unwrap_or_default()), "{sums}: {output}");
         if installed {
