@@ -5,7 +5,7 @@
 
 pub mod anonymous;
 pub mod cast;
-pub mod film;
+pub mod frames;
 pub mod html;
 mod markdown;
 mod palette;

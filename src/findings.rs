@@ -9,11 +9,11 @@
 //!   add details that only the caller knows.
 //! - `[finding.variants.NAME]` overrides them again for a special case, selected as `ID/NAME`.
 
-pub mod catalogue;
+pub mod catalog;
 pub mod journal;
 mod pattern;
 
 pub use self::{
-    catalogue::{Explanation, explain, found, ids, nearest},
+    catalog::{Explanation, explain, found, ids, nearest},
     journal::{journal, scan_terminal},
 };

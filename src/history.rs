@@ -8,7 +8,7 @@ pub mod known;
 pub mod last;
 pub mod lock;
 pub mod narration;
-pub mod place;
+pub mod paths;
 pub mod run_log;
 pub mod run_log_reader;
 pub mod timeline;

@@ -2,10 +2,11 @@
 //!
 //! Pure, so that `tests/simulation.rs` can run it on random histories.
 
-mod authority;
+mod ca_rotation;
 mod change;
 mod differences;
 mod forecast;
+pub mod formatter;
 mod guard;
 mod next;
 mod observed;
@@ -16,10 +17,9 @@ mod rules;
 mod situation;
 mod state;
 mod version;
-pub mod words;
 
 pub use self::{
-    authority::CaStage,
+    ca_rotation::CaStage,
     change::{Action, Change, ChangeKind},
     forecast::{Plan, plan},
     observed::{

@@ -5,33 +5,33 @@
 //! links are read from the kernel on every call, so a killed machine is never reported as running.
 //! The module knows nothing about etcd except its package names.
 
-mod agree;
 mod check;
 mod command;
 mod error;
 mod image;
 mod keys;
 mod lab;
+mod lab_dir;
 mod machine;
 mod mounts;
 mod network;
-mod place;
 mod process;
 mod releases;
+mod settings;
 mod tools;
 
 use std::{fs, net::Ipv4Addr, path::PathBuf, thread};
 
-use self::{
-    agree::{resolve_settings, settings, validate},
-    error::PathContext,
-    machine::{Machine, MachineConfig},
-    place::{LabDir, Settings},
-};
 pub use self::{
     check::{Check, MACHINES_LABEL, Verdict, check, privileged_commands},
     error::Error,
     tools::{Package, install, missing_tools},
+};
+use self::{
+    error::PathContext,
+    lab_dir::{LabDir, Settings},
+    machine::{Machine, MachineConfig},
+    settings::{resolve_settings, settings, validate},
 };
 use crate::cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source};
 

@@ -41,7 +41,7 @@ use crate::{
     history::run_log_reader::RunLogReader,
     screen::{
         Appearance, Artifact, Effect, Exit, Model, Msg, ReplaySource, RunCommand, view,
-        widgets::farewell,
+        widgets::exit_summary,
     },
     steps::training::faults::InjectedFault,
 };
@@ -225,7 +225,7 @@ pub fn run_screen_with(
     })?;
     drop(shell);
     if matches!(exit, Exit::Quit | Exit::Saved) {
-        session.print_on_exit(farewell::lines(&model));
+        session.print_on_exit(exit_summary::lines(&model));
     }
     Ok(Outcome { exit, ended: model.run.ended })
 }

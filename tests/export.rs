@@ -18,7 +18,7 @@ use std::{
 use assert_cmd::cargo::cargo_bin;
 use quorate::{
     event::Stamped,
-    export::film::{RenderOptions, render_frames, render_still},
+    export::frames::{RenderOptions, render_frames, render_still},
 };
 use ratatui::buffer::Buffer;
 

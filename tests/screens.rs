@@ -34,7 +34,7 @@ mod wizard;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Stamped, Step},
-    screen::{Appearance, Model, Msg, RunMode, update, view, widgets::farewell},
+    screen::{Appearance, Model, Msg, RunMode, update, view, widgets::exit_summary},
     ssh::prompt::Prompt,
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -198,16 +198,19 @@ fn what_lies_over_a_page() {
 
 #[test]
 fn what_stays_in_the_terminal() {
-    insta::assert_snapshot!("farewell", farewell::lines(&model_at(HEALTHY, u64::MAX)).join("\n"));
+    insta::assert_snapshot!(
+        "farewell",
+        exit_summary::lines(&model_at(HEALTHY, u64::MAX)).join("\n")
+    );
     let mut elsewhere =
         model_at(&HEALTHY.replace("\"practice\":false", "\"practice\":true"), u64::MAX);
     elsewhere.practice_dir = Some("/srv/machines".into());
-    let lines = farewell::lines(&elsewhere);
+    let lines = exit_summary::lines(&elsewhere);
     let words = lines.iter().filter(|line| !line.starts_with(['+', '|']));
     assert!(words.clone().count() > 4 && words.clone().all(|line| line.len() <= 80), "{lines:?}");
     insta::assert_snapshot!("farewell-elsewhere", lines.join("\n"));
     insta::assert_snapshot!(
         "farewell-stopped",
-        farewell::lines(&model_at(NO_PACKAGES, u64::MAX)).join("\n")
+        exit_summary::lines(&model_at(NO_PACKAGES, u64::MAX)).join("\n")
     );
 }

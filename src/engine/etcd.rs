@@ -6,6 +6,5 @@ pub(super) mod discover;
 mod error;
 pub mod identity;
 pub mod quorum_monitor;
-pub(crate) mod response;
 
 pub use self::error::RequestError;

@@ -16,7 +16,6 @@ use super::{
     etcd::{
         client::{EtcdClient, MemberDetails},
         identity::TlsIdentity,
-        response::RangeResponse,
     },
     exec::{elapsed_micros, run_all},
     job::{JobResult, VerifyCheck},
@@ -28,7 +27,7 @@ use crate::{
     findings,
     pki::Bundle,
     ssh::{Cancel, Host, HostError},
-    steps::verify::{self, Query},
+    steps::verify::{self, Query, response::RangeResponse},
 };
 
 /// How long a ready member may take to learn about all the others.

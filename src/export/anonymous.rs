@@ -4,13 +4,13 @@
 //! scripts and node output. IDs are recomputed from the replacements. Times, versions, program
 //! paths and checksums are kept.
 
-mod words;
+mod replacer;
 
 use std::{collections::BTreeMap, net::IpAddr};
 
 use serde_json::Value;
 
-use self::words::Replacer;
+use self::replacer::Replacer;
 use crate::{
     cluster::{Address, Identity, MemberName, Token},
     event::{RunEvent, RunStarted, Stamped, observation::Observation},

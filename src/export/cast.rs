@@ -13,7 +13,7 @@ use ratatui::{
 };
 
 use super::{
-    film::{RenderOptions, render_frames},
+    frames::{RenderOptions, render_frames},
     palette,
 };
 use crate::{event::Stamped, history::run_log_reader::Chapter};

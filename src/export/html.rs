@@ -7,7 +7,7 @@ use std::{fmt::Write, io};
 
 use super::{
     cast,
-    film::{RenderOptions, render_frames, render_still},
+    frames::{RenderOptions, render_frames, render_still},
     palette, svg, transcript,
 };
 use crate::{event::Stamped, history::run_log_reader::Chapter, screen::widgets::text::elapsed};

@@ -4,7 +4,7 @@
 //! are shapes, so alignment does not depend on the font. There are no scripts or external
 //! resources.
 
-mod moving;
+mod animation;
 mod row;
 
 pub(crate) use self::row::escape;
@@ -13,7 +13,7 @@ use std::fmt::Write;
 
 use ratatui::buffer::{Buffer, Cell};
 
-pub use self::moving::Animation;
+pub use self::animation::Animation;
 use self::row::{Row, format_tenths};
 use super::palette;
 

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    catalogue::{Explanation, entries},
+    catalog::{Explanation, entries},
     pattern,
 };
 use crate::{cluster::MemberName, event::Finding};

@@ -7,7 +7,7 @@ use std::{
     path::PathBuf,
 };
 
-use super::place::state_dir;
+use super::paths::state_dir;
 use crate::{atomic_file, sanitize};
 
 /// Larger than any real draft.

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::place::state_dir;
+use super::paths::state_dir;
 
 /// No run log was found. Messages need no prefix.
 #[derive(Debug, thiserror::Error)]

@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::place::state_dir;
+use super::paths::state_dir;
 use crate::{atomic_file, cluster::ClusterName, sanitize};
 
 /// `PATH_MAX` on Linux.

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use super::{place::state_dir, run_log_reader};
+use super::{paths::state_dir, run_log_reader};
 use crate::{cluster::ClusterName, event::RunState};
 
 /// Returns the final state of the cluster's most recent run, if any.

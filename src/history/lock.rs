@@ -8,7 +8,7 @@ use std::{
 
 use rustix::fs::{FlockOperation, flock};
 
-use super::place::state_dir;
+use super::paths::state_dir;
 use crate::cluster::ClusterName;
 
 /// The lock cannot be acquired. Messages need no prefix.

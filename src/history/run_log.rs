@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{lock::RunLock, place::state_dir};
+use super::{lock::RunLock, paths::state_dir};
 use crate::{
     cluster::ClusterName,
     event::{RunEvent, Stamped},

@@ -1,7 +1,7 @@
 //! The changes a plan can consist of, and the actions of each.
 
 use super::{
-    authority::CaStage,
+    ca_rotation::CaStage,
     observed::{MemberEntry, NodeIndex},
 };
 use crate::cluster::{EtcdVersion, MemberId};

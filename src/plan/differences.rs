@@ -2,7 +2,7 @@
 //! resolved.
 
 use super::{
-    authority::{accepts_newcomers, is_refused, rotate_ca},
+    ca_rotation::{accepts_newcomers, is_refused, rotate_ca},
     change::{Change, ChangeKind},
     guard,
     observed::{

@@ -3,7 +3,7 @@
 //! This way, a foreseeable refusal comes before the first change.
 
 use super::{
-    authority::CaStage,
+    ca_rotation::CaStage,
     change::{Action, Change, ChangeKind},
     next::next,
     observed::{

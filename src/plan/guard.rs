@@ -1,7 +1,7 @@
 //! Checks whether a change is safe: while planning, and again right before the change.
 
 use super::{
-    authority::accepts_newcomers,
+    ca_rotation::accepts_newcomers,
     change::{Action, Change, ChangeKind},
     observed::{Access, MemberEntry, MemberLocation, NodeIndex, Space},
     reason::Reason,

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use super::{
-    authority,
+    ca_rotation,
     change::{Change, ChangeKind},
     differences, guard,
     observed::{Certificate, Data, MemberEntry, Node, NodeIndex, Unit},
@@ -11,7 +11,8 @@ use super::{
     reconnect,
     rules::Rule,
     situation::{Situation, voters},
-    state::{self, State},
+    state,
+    state::State,
     version::with_release,
 };
 use crate::cluster::quorum;
@@ -27,7 +28,7 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     let change = renew_instead(situation, change);
     let members = situation.members_or_last_known();
     let pauses_writes = change.kind.switches() && voters(&members) <= 2;
-    Ok(Some(Change { ca_stage: authority::stage(situation, &members), pauses_writes, ..change }))
+    Ok(Some(Change { ca_stage: ca_rotation::stage(situation, &members), pauses_writes, ..change }))
 }
 
 fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {

@@ -79,7 +79,7 @@ fn plan_lines(observed: &Observed) -> Vec<String> {
     assert_eq!(plan.blocker, None);
     plan.changes
         .iter()
-        .map(|change| words::PlanFormatter::new(&cluster).describe_change(change))
+        .map(|change| formatter::PlanFormatter::new(&cluster).describe_change(change))
         .collect()
 }
 
@@ -139,8 +139,8 @@ fn a_refusal_says_what_would_be_right() {
     for node in observed.nodes.iter_mut().take(3).flatten() {
         (node.unit, node.data) = (Unit::Failed, None);
     }
-    let (wrong, right) =
-        words::PlanFormatter::new(&lab()).describe_reason(planned(&observed).refusal().unwrap());
+    let (wrong, right) = formatter::PlanFormatter::new(&lab())
+        .describe_reason(planned(&observed).refusal().unwrap());
     let want = "too few members still have their data for a quorum; bring back their disks, or restore a \
                 snapshot";
     assert_eq!(format!("{wrong}; {right}"), want);

@@ -3,7 +3,7 @@
 
 use std::{fs, path::Path};
 
-use super::{Options, command, needs_root, network, place::LabDir, tools};
+use super::{Options, command, lab_dir::LabDir, needs_root, network, tools};
 use crate::cluster::Release;
 pub use crate::pki::Verdict;
 

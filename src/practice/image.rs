@@ -3,9 +3,9 @@
 //!
 //! The image contains no keys or host names. Each machine's identity is on its own disk.
 
+mod customize;
 mod gauge;
 mod repository;
-mod settle;
 
 use std::{
     fs,
@@ -17,7 +17,7 @@ use std::{
 use super::{
     Progress, command,
     error::{Error, PathContext},
-    place::{LabDir, remove},
+    lab_dir::{LabDir, remove},
 };
 use crate::{cluster::Release, sanitize};
 
@@ -55,7 +55,7 @@ pub(super) fn build(
     });
     repository::index(&staging_dir, release)?;
     progress(Progress { percent: 99, activity: "configuring the image".to_owned() });
-    settle::customize(&staging_dir)?;
+    customize::customize(&staging_dir)?;
     fs::rename(&staging_dir, place.image(release)).with_path(&staging_dir)?;
     progress(Progress { percent: 100, activity: format!("{} is ready", release.title()) });
     Ok(())

@@ -10,8 +10,8 @@ use std::{
 use super::{
     Options,
     error::{Error, PathContext},
+    lab_dir::{LabDir, Settings, remove},
     machine::Machine,
-    place::{LabDir, Settings, remove},
 };
 use crate::{
     cluster::{Address, Cluster, Etcd, EtcdVersion, Login, Member, TlsPaths, etcd::Source, file},

@@ -19,9 +19,9 @@ pub(super) use self::disk::MachineConfig;
 use super::{
     command,
     error::{Error, PathContext},
-    mounts,
-    place::remove,
-    process::{self, Process, Role, SUPERVISOR_NAME},
+    lab_dir::remove,
+    mounts, process,
+    process::{Process, Role, SUPERVISOR_NAME},
 };
 use crate::cluster::MemberName;
 

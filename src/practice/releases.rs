@@ -6,7 +6,7 @@ use std::{env, fs, path::PathBuf};
 use super::{
     command,
     error::{Error, PathContext},
-    place::{LabDir, remove},
+    lab_dir::{LabDir, remove},
 };
 use crate::cluster::EtcdVersion;
 

@@ -13,7 +13,7 @@ use super::{
     },
     input::form::Completion,
     pages::welcome::ClusterSummary,
-    replay::{SeekResult, inside::LoadedReplay},
+    replay::{SeekResult, nested::LoadedReplay},
 };
 use crate::{
     cluster::{Address, Cluster, MemberName},

@@ -1,7 +1,7 @@
 //! Replays a run on the pages of the run itself. The screen keeps a position on a timeline; the
 //! front end reads the events from the log.
 
-pub mod inside;
+pub mod nested;
 
 use std::time::Duration;
 
@@ -329,8 +329,8 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
             replay.manual_selection = true;
             model.select_next_node();
         }
-        Command::Back if replay.nested && !replay.manual_selection => inside::leave(model),
-        Command::Quit | Command::Interrupt if replay.nested => inside::leave(model),
+        Command::Back if replay.nested && !replay.manual_selection => nested::leave(model),
+        Command::Quit | Command::Interrupt if replay.nested => nested::leave(model),
         Command::Back => {
             replay.manual_selection = false;
             follow(model);

@@ -65,7 +65,7 @@ fn recorded_view(model: &Model) -> Option<Looked> {
 }
 
 fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    let msg = match replay::inside::forward_to_parent(model, msg) {
+    let msg = match replay::nested::forward_to_parent(model, msg) {
         ControlFlow::Continue(msg) => msg,
         ControlFlow::Break(effects) => return effects,
     };
@@ -82,7 +82,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.notice = Some(notes).filter(|notes| !notes.is_empty()).or(model.notice.take());
             return replay::on_log_extended(model, timeline, chapters, running);
         }
-        Msg::ReplayLoaded(Ok(opened)) => replay::inside::open(model, *opened),
+        Msg::ReplayLoaded(Ok(opened)) => replay::nested::open(model, *opened),
         Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
         Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
         Msg::FaultInjected(result) => live::on_fault_injected(&mut model.cx, result),

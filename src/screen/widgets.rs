@@ -4,7 +4,7 @@ pub(crate) mod ascii;
 pub(crate) mod buttons;
 pub(crate) mod dialog;
 pub(crate) mod diffs;
-pub mod farewell;
+pub mod exit_summary;
 pub(crate) mod field;
 pub(crate) mod grid;
 pub(crate) mod header;

@@ -4,7 +4,7 @@
 //! Every rejected key counts against `MaxAuthTries` (6), so the most likely key goes first.
 //! Decrypted keys are cached for the other hosts ([`super::keys`]).
 
-mod answers;
+mod responder;
 
 use std::{
     io::{self, Read, Write},
@@ -17,7 +17,7 @@ use std::{
 use ssh2::{Agent, ErrorCode};
 use zeroize::Zeroizing;
 
-use self::answers::{AbortReason, PromptKind, Responder};
+use self::responder::{AbortReason, PromptKind, Responder};
 use super::{
     connect::{AuthMethod, ConnectError},
     keys::{KeyCache, KeyFile},

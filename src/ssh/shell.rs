@@ -3,7 +3,7 @@
 //! This module relays raw bytes, and leaves terminal emulation to the caller. Each shell has its
 //! own SSH session, so heavy output slows nothing else down. [`owner`] runs the shell's thread.
 
-pub mod owner;
+pub mod handle;
 
 use std::{
     io::{ErrorKind, Read, Write},
@@ -15,7 +15,7 @@ use rustix::event::PollFlags;
 use ssh2::Channel;
 use zeroize::Zeroizing;
 
-pub use self::owner::{ShellEnd, ShellEvent, ShellHandle, ShellInput, spawn};
+pub use self::handle::{ShellEnd, ShellEvent, ShellHandle, ShellInput, spawn};
 use super::{
     HostError,
     script_runner::{self, REQUEST_TIMEOUT},

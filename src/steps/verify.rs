@@ -7,7 +7,8 @@
 mod findings;
 mod membership;
 mod paths;
-mod question;
+mod query;
+pub(crate) mod response;
 
 use openssl::base64::encode_block;
 
@@ -17,7 +18,7 @@ use crate::{cluster::EtcdVersion, event::Step};
 pub use self::{
     findings::{findings, has_key_access, may_drill},
     paths::PathFault,
-    question::{Query, pad_beyond_mtu},
+    query::{Query, pad_beyond_mtu},
 };
 
 /// The key used for the test write.

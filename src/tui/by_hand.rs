@@ -12,7 +12,7 @@ use crate::{
     cluster::{Cluster, MemberName},
     engine::{connector::ssh::SshConnector, diagnose::shell::ShellDiagnosis},
     screen::Msg,
-    ssh::shell::{ShellEnd, ShellEvent, ShellHandle, ShellInput, Size, owner},
+    ssh::shell::{ShellEnd, ShellEvent, ShellHandle, ShellInput, Size, handle},
 };
 
 /// The same diagnosis is not repeated within this time.
@@ -56,7 +56,7 @@ impl OpenShell {
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
         };
         let open = move |cancel: &_| connect.shell(&member, size, cancel);
-        owner::spawn(node.as_str(), open, emit).map(Self)
+        handle::spawn(node.as_str(), open, emit).map(Self)
     }
 
     pub(crate) fn send_keys(&self, bytes: Vec<u8>) {

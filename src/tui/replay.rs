@@ -16,8 +16,8 @@ use crate::{
         timeline::Timeline,
     },
     screen::{
-        Effect, Exit, Model, Msg,
-        replay::{self, SeekResult, State, StateUpdate, inside::LoadedReplay},
+        Effect, Exit, Model, Msg, replay,
+        replay::{SeekResult, State, StateUpdate, nested::LoadedReplay},
         view,
     },
 };

@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use quorate::export::film::{RenderOptions, render_frames};
+use quorate::export::frames::{RenderOptions, render_frames};
 
 use super::{HEALTHY, events, exported, last_screen, read, rows};
 

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use quorate::{
     event::{RunState, Stamped},
     export::{
-        film::{RenderOptions, render_frames, render_still},
+        frames::{RenderOptions, render_frames, render_still},
         report, transcript,
     },
     history::{
@@ -15,10 +15,7 @@ use quorate::{
         run_log_reader::{RunLogError, RunLogReader},
         timeline::Timeline,
     },
-    screen::{
-        Model,
-        replay::{self, State},
-    },
+    screen::{Model, replay, replay::State},
 };
 
 use super::draw;

@@ -10,9 +10,9 @@ use quorate::{
             cluster,
             drill::{DrillAction, choices},
         },
-        replay::{State, inside::LoadedReplay},
+        replay::{State, nested::LoadedReplay},
         update,
-        widgets::farewell,
+        widgets::exit_summary,
     },
 };
 
@@ -252,6 +252,6 @@ fn ui_hint(model: &Model) -> String {
 #[test]
 fn the_farewell_after_a_drill() {
     let model = drill(u64::MAX);
-    let lines = farewell::lines(&model).join("\n");
+    let lines = exit_summary::lines(&model).join("\n");
     assert!(lines.contains("healthy: 5 of 5"), "{lines}");
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Char, Down, Enter, Esc, F};
 use quorate::{
     event::{RunEvent, RunState, Stamped},
-    export::film::{RenderOptions, render_still},
+    export::frames::{RenderOptions, render_still},
     screen::{
         Capabilities, Effect, Model, Msg, PageId, RunCommand, RunMode,
         replay::{State, open},

@@ -6,7 +6,9 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Release, file},
     event::{Observation, RunEvent, Stamped, Step},
-    screen::{Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, update, widgets::farewell},
+    screen::{
+        Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, update, widgets::exit_summary,
+    },
     steps::{
         Facts, NodeFiles,
         reconcile::operation::RESTART,
@@ -130,7 +132,7 @@ fn saved_for_the_ticket() {
         effects.as_slice(),
         [Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
     ));
-    let output = farewell::lines(&model).join("\n");
+    let output = exit_summary::lines(&model).join("\n");
     assert!(output.contains("/home/ops/icc-etcd/plan.txt"), "{output}");
     assert!(output.contains(&format!("quorate up icc-etcd --plan {number}")), "{output}");
 }

@@ -5,7 +5,7 @@ use std::thread;
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Stamped},
-    screen::{Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::farewell},
+    screen::{Effect, Model, Msg, Overlay, PageId, pages::guided, update, widgets::exit_summary},
 };
 
 use super::{
@@ -174,6 +174,6 @@ fn every_moment_of_a_run_can_be_drawn() {
             update(&mut model, Msg::Run(Box::new(stamped)));
             draw(&model, 80, 24);
         }
-        assert!(!farewell::lines(&model).is_empty());
+        assert!(!exit_summary::lines(&model).is_empty());
     }
 }

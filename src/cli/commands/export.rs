@@ -18,7 +18,7 @@ use crate::{
     exit::Exit,
     export::{
         anonymous, cast,
-        film::{RenderOptions, render_frames, render_still},
+        frames::{RenderOptions, render_frames, render_still},
         html, report, start_event, svg, title, transcript,
     },
     history::run_log_reader::{Chapter, chapters},

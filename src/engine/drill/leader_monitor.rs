@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use super::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
-    engine::etcd::{connection::post, response::StatusResponse},
+    engine::etcd::connection::post,
     event::drill::Drilled,
     ssh::{Host, HostError, https::TlsClient},
-    steps::verify,
+    steps::{verify, verify::response::StatusResponse},
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]

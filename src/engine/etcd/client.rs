@@ -12,10 +12,6 @@ use super::{
     connection::{EtcdConnection, decode, get, post},
     error::RequestError,
     identity::TlsIdentity,
-    response::{
-        AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
-        VersionResponse,
-    },
 };
 use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
@@ -27,7 +23,17 @@ use crate::{
     plan::Access,
     sanitize,
     ssh::{Host, ScriptOutput, https::Request},
-    steps::{survey::facts::RunningEtcd, verify, verify::Query},
+    steps::{
+        survey::facts::RunningEtcd,
+        verify,
+        verify::{
+            Query,
+            response::{
+                AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
+                VersionResponse,
+            },
+        },
+    },
 };
 
 /// The timeout for connecting, and for each response.

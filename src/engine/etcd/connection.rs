@@ -5,14 +5,14 @@ use std::{net::SocketAddr, time::Duration};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{error::RequestError, response::VersionResponse};
+use super::error::RequestError;
 use crate::{
     sanitize,
     ssh::{
         ByteStream, Host,
         https::{Connection, PendingHandshake, Request, Response, TlsClient},
     },
-    steps::verify::ApiRequest,
+    steps::verify::{ApiRequest, response::VersionResponse},
 };
 
 /// A reusable connection to a member's client port or peer port. Requests are never retried.

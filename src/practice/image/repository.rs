@@ -5,9 +5,11 @@ use std::{fmt::Write as _, fs, path::Path};
 use super::super::{
     command,
     error::{Error, PathContext},
-    place::write_atomic,
 };
-use crate::cluster::{Digest, Release};
+use crate::{
+    cluster::{Digest, Release},
+    practice::lab_dir::write_atomic,
+};
 
 /// Relative to the image's root. `bootstrap.sh` downloads the packages there.
 const REPO: &str = "srv/quorate/repo";

@@ -6,13 +6,15 @@ use super::{
     super::{
         command,
         error::{Error, PathContext},
-        keys,
-        mounts::{self, Mount},
-        place::{remove, write_atomic},
+        keys, mounts,
+        mounts::Mount,
     },
     Machine,
 };
-use crate::cluster::{MemberName, Secret};
+use crate::{
+    cluster::{MemberName, Secret},
+    practice::lab_dir::{remove, write_atomic},
+};
 
 /// The hosts and credentials that are written to every new disk.
 #[derive(Clone)]

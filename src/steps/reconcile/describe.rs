@@ -7,7 +7,7 @@ use crate::{
     cluster::{Cluster, Member, MemberName},
     event::Finding,
     findings::found,
-    plan::{CaStage, Change, ChangeKind, Plan, Trust, words::PlanFormatter},
+    plan::{CaStage, Change, ChangeKind, Plan, Trust, formatter::PlanFormatter},
     steps::{Facts, configure::env_file},
 };
 

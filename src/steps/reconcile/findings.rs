@@ -14,7 +14,7 @@ use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
     event::{Finding, observation::KnownMember, words::capitalize},
     findings::found,
-    plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, voters, words::PlanFormatter},
+    plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, formatter::PlanFormatter, voters},
     steps::{Facts, task::script::quote},
 };
 

@@ -8,7 +8,6 @@ use serde::de::DeserializeOwned;
 use super::{facts::RunningEtcd, process::Process};
 use crate::{
     cluster::{Address, CLIENT_PORT},
-    engine::etcd::response::{EndpointStatus, MemberListResponse, RangeResponse, StatusResponse},
     event::observation::MemberSeen,
     plan::Access,
     sanitize,
@@ -19,6 +18,7 @@ use crate::{
         members::quorum_check,
         task::script::quote,
         verify,
+        verify::response::{EndpointStatus, MemberListResponse, RangeResponse, StatusResponse},
     },
 };
 

@@ -8,9 +8,11 @@ use openssl::base64::encode_block;
 
 use crate::{
     cluster::{EtcdVersion, quorum},
-    engine::etcd::response::RangeResponse,
     event::Step,
-    steps::{Script, Task, verify::ApiRequest},
+    steps::{
+        Script, Task,
+        verify::{ApiRequest, response::RangeResponse},
+    },
 };
 
 /// The prefix of all drill keys. Each drill appends its own ID, and deletes only its own keys.

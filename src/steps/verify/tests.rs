@@ -2,10 +2,12 @@
 
 use serde_json::Value;
 
-use super::*;
+use super::{
+    response::{RangeResponse, StatusResponse},
+    *,
+};
 use crate::{
     cluster::{Address, ClusterId, EtcdVersion, MemberId},
-    engine::etcd::response::{RangeResponse, StatusResponse},
     event::{
         Intent, MemberPlan, Observation, RunEvent, RunStarted, RunState, Severity, Step,
         observation::{MemberSeen, PathSeen},
@@ -190,9 +192,8 @@ const NOSPACE: &str = "memberID:1 alarm:NOSPACE ";
 #[test]
 fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
     let answer = json(r#"{"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
-    let alarms = |response: &crate::engine::etcd::response::AlarmResponse| {
-        response.status_errors().collect::<Vec<_>>()
-    };
+    let alarms =
+        |response: &super::response::AlarmResponse| response.status_errors().collect::<Vec<_>>();
     assert_eq!(alarms(&answer), [NOSPACE.trim()]);
     assert_eq!(alarms(&json("{}")), [""; 0]);
     assert_eq!(Query::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");

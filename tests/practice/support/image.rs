@@ -20,7 +20,7 @@ const RECIPE: &str = concat!(
     include_str!("../../../src/practice/image.rs"),
     include_str!("../../../src/practice/image/bootstrap.sh"),
     include_str!("../../../src/practice/image/repository.rs"),
-    include_str!("../../../src/practice/image/settle.rs"),
+    include_str!("../../../src/practice/image/customize.rs"),
 );
 
 /// Copies the image `$1` to `$2`, and installs etcd's packages there without starting or enabling etcd.

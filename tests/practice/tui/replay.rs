@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use quorate::export::film::{RenderOptions, render_still};
+use quorate::export::frames::{RenderOptions, render_still};
 use tempfile::TempDir;
 
 use crate::{

@@ -1,7 +1,7 @@
 //! Describes changes and refusals to the user.
 
 use super::{
-    authority::CaStage,
+    ca_rotation::CaStage,
     change::{Change, ChangeKind},
     observed::NodeIndex,
     reason::Reason,

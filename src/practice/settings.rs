@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use super::{
     DEFAULT_MACHINES, DEFAULT_SUBNET, Options,
     error::Error,
-    place::{LabDir, Settings},
+    lab_dir::{LabDir, Settings},
 };
 use crate::cluster::Release;
 

@@ -210,9 +210,9 @@ mod tests {
     #[test]
     fn parses_the_revision_and_index_in_each_version() {
         for (status, revision, index) in [
-            (include_str!("../../steps/samples/status-3.3.json"), 3, 14),
-            (include_str!("../../steps/samples/status-3.4.json"), 2, 13),
-            (include_str!("../../steps/samples/status-3.5.json"), 3, 14),
+            (include_str!("../samples/status-3.3.json"), 3, 14),
+            (include_str!("../samples/status-3.4.json"), 2, 13),
+            (include_str!("../samples/status-3.5.json"), 3, 14),
         ] {
             let status: StatusResponse = parse(status);
             assert_eq!((status.header.revision, status.raft_index), (revision, index));

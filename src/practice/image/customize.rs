@@ -2,10 +2,8 @@
 
 use std::{fs, os::unix::fs::symlink, path::Path};
 
-use super::super::{
-    error::{Error, PathContext},
-    place::{remove, write_atomic},
-};
+use super::super::error::{Error, PathContext};
+use crate::practice::lab_dir::{remove, write_atomic};
 
 /// Units that only delay booting a disposable machine with no network, console or clock of its own.
 const MASKED_UNITS: [&str; 18] = [
