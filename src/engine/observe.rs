@@ -143,7 +143,7 @@ pub fn survey_all(
             Ok(Err(finding)) => findings.push(*finding),
             // A panic fails only this node.
             Err(_) => {
-                findings.push(survey_failed(&member.name, "internal error; please report it"))
+                findings.push(survey_failed(&member.name, "internal error; please report it"));
             }
         }
     }

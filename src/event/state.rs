@@ -232,10 +232,10 @@ impl RunState {
             }),
             RunEvent::Probed { node, task, holds, says } => self.update_node(node, |n| {
                 if let Some(t) = n.task(task) {
-                    let anew = *holds && !t.holds;
+                    let newly_done = *holds && !t.holds;
                     t.holds = *holds;
                     t.says.clone_from(says);
-                    if anew {
+                    if newly_done {
                         n.overheard.clear();
                     }
                 }
@@ -253,7 +253,7 @@ impl RunState {
                 self.update_node(node, |n| n.hints.push((task.clone(), *hint)));
             }
             RunEvent::UndoStarted { node, step } => {
-                self.update_node(node, |n| n.undoing = Some(*step))
+                self.update_node(node, |n| n.undoing = Some(*step));
             }
             RunEvent::TaskStarted { node, task } => {
                 self.update_task(node, task, |t| t.running = true);
@@ -283,20 +283,13 @@ impl RunState {
                     n.by_hand.extend((*by == By::Person).then_some(*step));
                     n.ended.retain(|(s, ..)| s != step);
                     n.ended.push((*step, *outcome, *took_ms));
-                })
+                });
             }
             RunEvent::Watching { node, step, look } => self.update_node(node, |n| {
                 let (step, look) = (*step, look.clone());
                 n.watch = Some(WatchState { step, look, looked_ms: None, wrong: Vec::new() });
             }),
-            RunEvent::StepUndone { node, step } => self.update_node(node, |n| {
-                n.ended.retain(|(s, ..)| s < step);
-                n.by_hand.retain(|s| s < step);
-                n.tasks.retain(|t| t.plan.id.step < *step);
-                n.step = n.ended.last().map(|(s, ..)| *s);
-                (n.watch, n.undoing) = (None, None);
-                n.overheard.clear();
-            }),
+            RunEvent::StepUndone { node, step } => self.update_node(node, |n| n.undo_step(*step)),
             RunEvent::TaskUndone { node, outcome: TaskOutcome::Failed { error, tail }, .. } => {
                 self.update_node(node, |n| {
                     n.undoing = None;
@@ -313,7 +306,7 @@ impl RunState {
     fn apply_observation(&mut self, what: &Observation) {
         match what {
             Observation::Node(seen) => {
-                self.update_node(&seen.node, |n| n.seen = Some(seen.clone()))
+                self.update_node(&seen.node, |n| n.seen = Some(seen.clone()));
             }
             Observation::Member(seen) => {
                 self.update_node(&seen.node, |n| n.member = Some(seen.clone()));

@@ -114,7 +114,7 @@ pub(crate) fn inject_fault(cx: &mut Context, fault: InjectedFault) -> Vec<Effect
     cx.live.fault = Some(ActiveFault { kind: fault, nodes: nodes.clone(), since: None });
     cx.notice = Some("Something breaks now. It takes a moment to show.".to_owned());
     let mark = Effect::Send(RunCommand::Bookmark(format!("Fault: {}", fault.title())));
-    vec![mark, Effect::InjectFault { fault: fault, nodes }]
+    vec![mark, Effect::InjectFault { fault, nodes }]
 }
 
 pub(crate) fn on_fault_injected(cx: &mut Context, result: Result<(), String>) {

@@ -130,13 +130,13 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             return pages.review.on_saved(cx, result);
         }
         Msg::ArtifactSaved { artifact: Artifact::Kubernetes, result } => {
-            pages.cluster.on_kubernetes_saved(cx, result)
+            pages.cluster.on_kubernetes_saved(cx, result);
         }
         Msg::ArtifactSaved { artifact: Artifact::Certificates, result } => {
             return pages::cluster::on_renewed(cx, result);
         }
         Msg::ArtifactSaved { artifact: Artifact::Bundle, result } => {
-            pages::cluster::failure::on_bundle_saved(cx, result)
+            pages::cluster::failure::on_bundle_saved(cx, result);
         }
         Msg::Shell(bytes) => pages.by_hand.on_output(&bytes),
         Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, finding),
@@ -236,7 +236,7 @@ fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<
     let Some(form) = page.form(cx) else { return on_command(model, command) };
     if let (Command::Next, Some(prefix)) = (command, form.path_prefix()) {
         model.notice = Some("Looking for matching folders.".to_owned());
-        return vec![Effect::CompletePath { prefix: prefix }];
+        return vec![Effect::CompletePath { prefix }];
     }
     if command == Command::Back {
         form.undo();

@@ -36,7 +36,7 @@ const EVENTS: [(&str, Event); 33] = [
         operator.settings_version += 2 - operator.settings_version % 3;
     }),
     ("the database is full", |world, operator| {
-        world.exceeded_quota = Some(operator.settings_version)
+        world.exceeded_quota = Some(operator.settings_version);
     }),
     ("somebody runs up with an older file", run_up_with_older_file),
     ("two nodes swap addresses", swap_addresses),

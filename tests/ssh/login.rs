@@ -234,7 +234,7 @@ fn connection_errors_are_distinguished() {
     });
     match at(port, "127.0.0.1") {
         ConnectError::NotSsh { banner: output, .. } => {
-            assert_eq!(output, "HTTP/1.1 400 Bad Request")
+            assert_eq!(output, "HTTP/1.1 400 Bad Request");
         }
         other => panic!("{other}"),
     }

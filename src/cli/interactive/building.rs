@@ -103,7 +103,7 @@ fn forward_progress(
     for line in lines {
         match serde_json::from_str(&line) {
             Ok(BuildEvent::At { percent, doing }) => {
-                on_progress(percent, sanitize::truncated_line(&doing, 80))
+                on_progress(percent, sanitize::truncated_line(&doing, 80));
             }
             Ok(BuildEvent::Up { .. }) => return Ok(()),
             Ok(BuildEvent::Failed { why: reason }) => return Err(sanitize::text(&reason)),

@@ -110,7 +110,7 @@ fn initial_model(options: &Options, select_practice: bool) -> Model {
         // Cluster status is slow to load. List the names now, so that the menu does not default to
         // building machines.
         known_clusters::emit_placeholders(options, &mut |known| {
-            model.pages.welcome.known(&model.cx, known)
+            model.pages.welcome.known(&model.cx, known);
         });
         model.pages.welcome.select_most_urgent(&model.cx);
     }

@@ -128,7 +128,7 @@ pub(crate) fn run_engine<W: Write>(
             .and(reporter.report(&event).wrap_err("failed to write to standard output"));
         match &event.event {
             RunEvent::Ready if must_ask => {
-                result = result.and(confirm_start(global, loaded, &run.commands))
+                result = result.and(confirm_start(global, loaded, &run.commands));
             }
             RunEvent::RunEnded { ended: outcome } => {
                 ended = *outcome;

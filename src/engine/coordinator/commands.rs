@@ -39,7 +39,7 @@ impl Coordinator {
                 }
             }
             RunCommand::RecordHint { node, task, hint } => {
-                self.emit(RunEvent::Hinted { node, task, hint })
+                self.emit(RunEvent::Hinted { node, task, hint });
             }
             RunCommand::RecordShellFinding(finding) => self.emit(RunEvent::Overheard { finding }),
             RunCommand::Retry(node) => self.retry(node, None),

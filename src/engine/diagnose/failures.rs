@@ -96,10 +96,10 @@ pub(crate) fn unreadable_certificate(node: &MemberName, reason: String) -> Findi
     certificate_finding("certificate-unusable", node, reason)
 }
 
-/// `clause` is not a full headline yet: the caller adds the affected members.
-fn certificate_finding(id: &str, node: &MemberName, clause: String) -> Finding {
+/// `problem` is not a full headline yet: the caller adds the affected members.
+fn certificate_finding(id: &str, node: &MemberName, problem: String) -> Finding {
     let cause = "Members use it to prove who they are, in both directions.".to_owned();
-    Finding { says: clause, cause, ..found(id, Some(node), &[]) }
+    Finding { says: problem, cause, ..found(id, Some(node), &[]) }
 }
 
 /// The member does not respond to clients. `unit` is systemd's `ActiveState` for etcd, and `log` is

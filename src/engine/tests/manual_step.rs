@@ -83,7 +83,7 @@ fn all_members_are_verified_even_after_manual_verification() {
             commands.send(RunCommand::RunUntil { nodes, step }).unwrap();
         }
         RunEvent::StepEnded { node, step: Step::Verify, by, .. } => {
-            verified.push((node.clone(), *by))
+            verified.push((node.clone(), *by));
         }
         RunEvent::Judged { .. } => commands.send(RunCommand::Leave).unwrap(),
         _ => {}

@@ -96,6 +96,16 @@ pub struct TaskState {
 }
 
 impl NodeState {
+    /// Forgets `step` and all later steps.
+    pub(super) fn undo_step(&mut self, step: Step) {
+        self.ended.retain(|(ended, ..)| *ended < step);
+        self.by_hand.retain(|manual| *manual < step);
+        self.tasks.retain(|task| task.plan.id.step < step);
+        self.step = self.ended.last().map(|(ended, ..)| *ended);
+        (self.watch, self.undoing) = (None, None);
+        self.overheard.clear();
+    }
+
     /// The scrollback limit; the run log has more lines.
     pub const LOG_LINES: usize = 500;
     const MAX_SHELL_FINDINGS: usize = 8;

@@ -114,7 +114,7 @@ impl Inspection {
                 ("revision", _) => inspection.revision = rest.parse().ok(),
                 // Free pages may still have earlier versions.
                 ("data-version", _) => {
-                    inspection.data_version = inspection.data_version.max(rest.parse().ok())
+                    inspection.data_version = inspection.data_version.max(rest.parse().ok());
                 }
                 ("v2", _) => inspection.has_v2_keys = Some(rest == "found"),
                 ("failure", _) => inspection.failures.push(rest.to_owned()),

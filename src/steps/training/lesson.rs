@@ -103,7 +103,7 @@ fn parse(text: &str) -> Lesson<'_> {
             "Try it" => lesson.try_it = blocks(body),
             "Question for your report" => lesson.question = blocks(body),
             "Defects" => {
-                lesson.defects = body.split("- defect: ").filter_map(parse_defect).collect()
+                lesson.defects = body.split("- defect: ").filter_map(parse_defect).collect();
             }
             _ => {}
         }

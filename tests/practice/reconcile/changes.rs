@@ -198,7 +198,7 @@ pub(crate) fn a_machine_moves_or_is_replaced(lab: &Lab) {
         lab.change_address(node, &old, &new);
     });
     resolves(lab, "the old address", &five, &[ACCEPT_OLDER_FILE], || {
-        lab.change_address(node, &new, &old)
+        lab.change_address(node, &new, &old);
     });
 
     // A new machine has another host key.

@@ -42,7 +42,7 @@ impl Proxy {
                     (login.clone(), folder.clone(), Arc::clone(&access_log));
                 // A client may disconnect at any time.
                 thread::spawn(move || {
-                    serve(stream, &login, &folder, &access_log).unwrap_or_default()
+                    serve(stream, &login, &folder, &access_log).unwrap_or_default();
                 });
             }
         });

@@ -66,12 +66,7 @@ fn request(cx: &mut Context) -> Vec<Effect> {
     match etcd::cluster(cx) {
         Ok(cluster) => {
             let folder = cx.etcd.folder().to_owned();
-            vec![Effect::WriteCsrs {
-                cluster: Box::new(cluster),
-                folder,
-                members,
-                problems: problems,
-            }]
+            vec![Effect::WriteCsrs { cluster: Box::new(cluster), folder, members, problems }]
         }
         Err(message) => {
             cx.notice = Some(message);

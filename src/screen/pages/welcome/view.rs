@@ -43,11 +43,11 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     writer.skip_to_last(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
     match page.selected(cx) {
         Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
-            draw_section(theme, &mut writer, "What you need", &OWN_SERVERS_HELP)
+            draw_section(theme, &mut writer, "What you need", &OWN_SERVERS_HELP);
         }
         Some(MenuItem::Watch) => draw_section(theme, &mut writer, "What you need", &WATCH_HELP),
         Some(MenuItem::ResumeDraft) => {
-            draw_section(theme, &mut writer, "Where you left off", &RESUME_HELP)
+            draw_section(theme, &mut writer, "Where you left off", &RESUME_HELP);
         }
         Some(MenuItem::KnownCluster(..)) => draw_cluster_details(page, cx, theme, &mut writer),
         Some(MenuItem::Practice) | None => {
