@@ -214,7 +214,11 @@ fn what_changes_in_an_existing_cluster_comes_first() {
 fn cleaning_a_full_disk_is_in_the_review() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     let node = "icc-etcd-3".parse().expect("a name");
-    let finding = quorate::findings::found("apt-cache-full", Some(&node), &[]);
+    let finding = quorate::findings::found(
+        "apt-cache-full",
+        Some(&node),
+        &[("space", &"no space"), ("cache_mb", &900)],
+    );
     let ms = model.run.ms;
     let event = RunEvent::Found { finding };
     update(&mut model, Msg::Run(Box::new(Stamped { ms, event })));
