@@ -252,7 +252,7 @@ pub enum Exit {
         /// The selected node, counted from 0.
         node: usize,
     },
-    /// The user chose what to do next: [`super::Context::chosen`].
+    /// The user chose what to do next: [`super::Context::menu_choice`].
     MenuChoice,
     /// The terminal is gone, or the system asked quorate to exit.
     Terminated,

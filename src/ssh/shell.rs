@@ -1,7 +1,7 @@
 //! An interactive login shell on a node, with its own PTY.
 //!
 //! This module relays raw bytes, and leaves terminal emulation to the caller. Each shell has its
-//! own SSH session, so heavy output slows nothing else down. [`owner`] runs the shell's thread.
+//! own SSH session, so heavy output slows nothing else down. `handle` runs the shell's thread.
 
 pub mod handle;
 

@@ -28,7 +28,7 @@ enum Request {
 #[derive(Clone)]
 pub struct ScreenPrompter(Sender<Question>);
 
-/// A prompter, and the receiver for [`super::Link`].
+/// A prompter, and the receiver for [`super::RunLink`].
 #[must_use]
 pub fn prompter() -> (ScreenPrompter, Receiver<Question>) {
     let (sender, receiver) = channel();
