@@ -135,7 +135,7 @@ pub(crate) fn revision_without_quorum(
     query_peer_port::<HashKvResponse>(host, member, vault, &request, timeout)?.revision()
 }
 
-fn query_peer_port<T: DeserializeOwned + Default>(
+fn query_peer_port<T: DeserializeOwned>(
     host: &mut dyn Host,
     member: &Member,
     vault: &Vault,
@@ -210,7 +210,7 @@ impl EtcdClient<'_> {
     }
 
     /// Sends one request, through `etcdctl` if the gateway is unavailable.
-    pub(crate) fn call<T: DeserializeOwned + Default>(
+    pub(crate) fn call<T: DeserializeOwned>(
         &mut self,
         question: &Query<'_>,
     ) -> Result<T, RequestError> {
@@ -218,7 +218,7 @@ impl EtcdClient<'_> {
         match self.open(CLIENT_PORT).and_then(|mut connection| connection.call(&post(request))) {
             Err(error) if error.is_gateway_unavailable() => {
                 let mut responses = self.etcdctl(&[question])?;
-                responses.pop().unwrap_or_else(|| Err(no_json_error())).map(decode)
+                responses.pop().unwrap_or_else(|| Err(no_json_error())).and_then(decode)
             }
             other => other,
         }
@@ -283,7 +283,7 @@ impl EtcdClient<'_> {
         let questions = [&Query::Status, &Query::Read, &Query::Members];
         let mut responses = self.etcdctl(&questions)?.into_iter();
         let mut next = || responses.next().unwrap_or_else(|| Err(no_json_error()));
-        let (status, read, list) = (decode(next()?), next().map(decode), decode(next()?));
+        let (status, read, list) = (decode(next()?)?, next().and_then(decode), decode(next()?)?);
         let seen = observe_member(member, &status, list, Some(&read))?;
         let seen = MemberSeen { took_us: elapsed_micros(started_at), ..seen };
         Ok(MemberDetails {

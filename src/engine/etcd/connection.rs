@@ -36,7 +36,7 @@ impl<'h> EtcdConnection<'h> {
     }
 
     /// Sends a request and waits for its response.
-    pub(crate) fn call<T: DeserializeOwned + Default>(
+    pub(crate) fn call<T: DeserializeOwned>(
         &mut self,
         request: &Request,
     ) -> Result<T, RequestError> {
@@ -52,7 +52,7 @@ impl<'h> EtcdConnection<'h> {
     }
 
     /// Reads the response to the oldest pipelined request.
-    pub(crate) fn receive<T: DeserializeOwned + Default>(&mut self) -> Result<T, RequestError> {
+    pub(crate) fn receive<T: DeserializeOwned>(&mut self) -> Result<T, RequestError> {
         parse(&self.0.read_response()?)
     }
 
@@ -64,8 +64,7 @@ impl<'h> EtcdConnection<'h> {
     /// Whether the member has ever had a leader. Fails only if no HTTP response arrives.
     pub(super) fn has_seen_leader(&mut self) -> Result<bool, RequestError> {
         let response = self.0.send(&get("/version"))?;
-        let version: VersionResponse = parse(&response).unwrap_or_default();
-        Ok(response.status == 200 && version.is_decided())
+        Ok(parse::<VersionResponse>(&response).is_ok_and(|version| version.is_decided()))
     }
 }
 
@@ -77,12 +76,13 @@ pub(crate) fn post((path, body): ApiRequest) -> Request {
     Request { method: "POST", path, body: Some(body) }
 }
 
-/// Converts sanitized JSON to a response type. JSON of the wrong shape counts as an empty response.
-pub(super) fn decode<T: DeserializeOwned + Default>(json: Value) -> T {
-    serde_json::from_value(json).unwrap_or_default()
+/// Converts sanitized JSON to a response type.
+pub(super) fn decode<T: DeserializeOwned>(json: Value) -> Result<T, RequestError> {
+    serde_json::from_value(json)
+        .map_err(|error| RequestError::Unusable(format!("unexpected JSON: {error}")))
 }
 
-fn parse<T: DeserializeOwned + Default>(response: &Response) -> Result<T, RequestError> {
+fn parse<T: DeserializeOwned>(response: &Response) -> Result<T, RequestError> {
     let excerpt = || {
         sanitize::truncated_line(&String::from_utf8_lossy(&response.body), 200).trim().to_owned()
     };
@@ -91,6 +91,22 @@ fn parse<T: DeserializeOwned + Default>(response: &Response) -> Result<T, Reques
     }
     serde_json::from_slice(&response.body)
         .map(sanitize::json_response)
-        .map(decode)
         .map_err(|_| RequestError::Unusable(format!("no JSON: {}", excerpt())))
+        .and_then(decode)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::steps::verify::response::AlarmResponse;
+
+    #[test]
+    fn a_malformed_alarm_list_is_an_error_not_an_empty_list() {
+        let alarms =
+            |body: &str| parse::<AlarmResponse>(&Response { status: 200, body: body.into() });
+        assert_eq!(alarms("{}").unwrap().status_errors().count(), 0);
+        for body in ["<html>", r#"{"alarms":7}"#, r#"{"alarms":[{"memberID":"x"}]}"#] {
+            assert!(matches!(alarms(body), Err(RequestError::Unusable(_))), "{body}");
+        }
+    }
 }

@@ -4,7 +4,7 @@
 //! as numbers.
 
 use openssl::base64::{decode_block, encode_block};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::Value;
 
 use crate::{
@@ -191,12 +191,12 @@ impl HashKvResponse {
     }
 }
 
-/// Accepts a number or a decimal string. Anything else counts as 0.
+/// Accepts a number or a decimal string.
 fn integer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
-    Ok(match Value::deserialize(deserializer)? {
-        Value::String(digits) => digits.parse().unwrap_or_default(),
-        other => other.as_u64().unwrap_or_default(),
-    })
+    match Value::deserialize(deserializer)? {
+        Value::String(digits) => digits.parse().map_err(D::Error::custom),
+        number => u64::deserialize(number).map_err(D::Error::custom),
+    }
 }
 
 #[cfg(test)]
