@@ -4,16 +4,19 @@ pub(super) mod archives;
 pub(super) mod old_ca;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, btree_map::Entry},
     io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
 };
 
+use openssl::error::ErrorStack;
+
 use self::{archives::ArchiveError, old_ca::OldCa};
 use crate::{
     cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
     pki::{client::Client, files, pem::normalize},
+    ssh::https::TlsClient,
     steps::{ClientFiles, LocalFile, NodeFiles, Script},
 };
 
@@ -24,6 +27,8 @@ pub struct Vault {
     keys: BTreeMap<PathBuf, Secret>,
     /// Files copied from peers, base64-encoded and keyed by SHA-256.
     peer_files: Mutex<BTreeMap<String, Secret>>,
+    /// Keyed by the SHA-256 of the CA bundle, the certificate and the key.
+    tls_clients: Mutex<BTreeMap<[String; 3], TlsClient>>,
     pub(super) old_ca: OldCa,
 }
 
@@ -60,6 +65,7 @@ impl Vault {
             node_files: BTreeMap::new(),
             keys: BTreeMap::new(),
             peer_files: Mutex::default(),
+            tls_clients: Mutex::default(),
             old_ca: OldCa::default(),
         };
         let archives = match (&etcd.source, etcd.version) {
@@ -148,6 +154,22 @@ impl Vault {
     pub fn client(&self, member: &MemberName) -> Option<(&ClientFiles, &Secret)> {
         let client = self.node_files.get(member)?.client.as_ref()?;
         Some((client, self.keys.get(&client.key.path)?))
+    }
+
+    /// Returns a cached TLS client: OpenSSL 3 takes milliseconds to parse each key.
+    pub(super) fn tls_client(
+        &self,
+        ca: &str,
+        cert: &str,
+        key: &Secret,
+    ) -> Result<TlsClient, ErrorStack> {
+        let (ca, cert) = (ca.as_bytes(), cert.as_bytes());
+        let digests = [ca, cert, key.reveal()].map(|pem| Digest::of(pem).to_string());
+        let mut clients = self.tls_clients.lock().unwrap_or_else(PoisonError::into_inner);
+        Ok(match clients.entry(digests) {
+            Entry::Occupied(entry) => entry.get().clone(),
+            Entry::Vacant(entry) => entry.insert(TlsClient::new(ca, cert, key)?).clone(),
+        })
     }
 
     /// Stores a peer's file as line-wrapped base64. It is a secret because it may contain a proxy

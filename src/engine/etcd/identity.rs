@@ -27,10 +27,10 @@ impl TlsIdentity {
     pub fn for_member(vault: &Vault, member: &MemberName) -> Option<Result<Self, ErrorStack>> {
         let (files, key) = vault.tls(member)?;
         let ca = vault.old_ca.bundle_with(&files.ca);
-        let (ca, old_ca) = (ca.as_bytes(), vault.old_ca.is_known());
+        let old_ca = vault.old_ca.is_known();
         let client = vault.client(member);
-        let client = client.map(|(client, key)| TlsClient::new(ca, client.cert.as_bytes(), key));
-        let member = TlsClient::new(ca, files.cert.as_bytes(), key);
+        let client = client.map(|(client, key)| vault.tls_client(&ca, &client.cert, key));
+        let member = vault.tls_client(&ca, &files.cert, key);
         Some(member.and_then(|member| Ok(Self { member, client: client.transpose()?, old_ca })))
     }
 
