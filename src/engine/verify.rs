@@ -27,20 +27,17 @@ use crate::{
     findings,
     pki::Bundle,
     ssh::{Cancel, Host, HostError},
-    steps::verify::{self, Query, response::RangeResponse},
+    steps::{
+        Script,
+        start::READ_UNIT,
+        verify::{self, Query, response::RangeResponse},
+    },
 };
 
 /// How long a ready member may take to learn about all the others.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
-/// etcd and of a new process, both in clock ticks.
-const UPTIME_SCRIPT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n\
-     echo \"ActiveState=$ActiveState\"\n\
-     awk '{ sub(/.*\\) /, \"\"); start[NR] = $20 }\n\
-     \x20 END { if (NR == 2) print \"running for\", (start[2] - start[1]) / 100, \"s\" }' \\\n\
-     \x20 \"/proc/$MainPID/stat\" /proc/self/stat 2>/dev/null\n";
 /// The resolution of process start times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 /// Prints the journal of etcd's last start only. systemd's own messages carry the invocation ID in
@@ -48,6 +45,12 @@ const CLOCK_TICK: Duration = Duration::from_millis(10);
 pub(super) const JOURNAL_SCRIPT: &str = "id=$(systemctl show etcd -p InvocationID --value)\n\
      [ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" + INVOCATION_ID=\"$id\" \
      -n 60 --no-pager -o cat 2>/dev/null\n";
+
+/// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
+/// etcd and of a new process, both in clock ticks.
+pub(super) fn uptime_script() -> Script {
+    Script::new(format!("{READ_UNIT}{}", include_str!("verify/uptime.sh")))
+}
 
 pub struct Verifier {
     member: Member,
@@ -73,6 +76,8 @@ pub struct NodeConnection<'a> {
     pub host: &'a mut Box<dyn Host>,
     /// Opens a replacement connection. A tunnel that hangs blocks the connection it was opened on.
     pub reconnect: &'a dyn Fn() -> Option<Box<dyn Host>>,
+    /// The script that prints the uptime of etcd on this node.
+    pub uptime: Script,
 }
 
 impl Verifier {
@@ -132,7 +137,7 @@ impl Verifier {
                 }
                 if !matches!(outcome, QueryOutcome::NoResponse) {
                     let elapsed = started_at.elapsed();
-                    let output = run_all(node.host.as_mut(), &[UPTIME_SCRIPT])?.pop();
+                    let output = run_all(node.host.as_mut(), &[&node.uptime.text])?.pop();
                     let unit = output.map(|answer| answer.stdout).unwrap_or_default();
                     if !ran_for(&unit, elapsed) {
                         let finding = failures::restarted(&self.member.name, &unit);
@@ -247,7 +252,7 @@ impl Verifier {
         host: &mut dyn Host,
         emit: &mut EventSink<'_>,
     ) -> Result<(), HostError> {
-        let output = run_all(host, &[UPTIME_SCRIPT, JOURNAL_SCRIPT])?;
+        let output = run_all(host, &[&uptime_script().text, JOURNAL_SCRIPT])?;
         let mut output = output.iter().map(|answer| answer.stdout.as_str());
         let mut unit = output.next().unwrap_or_default().lines();
         let state = unit.find_map(|line| line.strip_prefix("ActiveState=")).unwrap_or_default();
@@ -273,7 +278,7 @@ fn is_fatal(error: &HostError) -> bool {
     matches!(error, HostError::Lost { .. } | HostError::Cancelled)
 }
 
-/// Whether the output of [`UPTIME_SCRIPT`] shows an uptime of at least `time`.
+/// Whether the output of [`uptime_script`] shows an uptime of at least `time`.
 fn ran_for(unit: &str, time: Duration) -> bool {
     let age = unit.lines().find_map(|line| line.strip_prefix("running for ")?.strip_suffix(" s"));
     let age = age.and_then(|age| Duration::try_from_secs_f64(age.parse().ok()?).ok());

@@ -298,7 +298,8 @@ impl Worker {
         let recent = |task: &Task| self.probes.as_ref()?.recent_output(&task.probe);
         let recent: Vec<_> = tasks.iter().map(recent).collect();
         let uncached = tasks.iter().zip(&recent).filter(|(_, answer)| answer.is_none());
-        let scripts: Vec<_> = uncached.map(|(task, _)| &task.probe).collect();
+        let scripts: Vec<_> = uncached.map(|(task, _)| self.shorten(&task.probe)).collect();
+        let scripts: Vec<_> = scripts.iter().collect();
         let fresh =
             if scripts.is_empty() { Vec::new() } else { self.run(&scripts, &mut |_, _, _| {})? };
         let mut fresh = fresh.into_iter();
@@ -327,6 +328,11 @@ impl Worker {
             self.emit(RunEvent::TaskEnded { node: node.clone(), task, outcome, took_ms });
         }
         Ok(JobResult::Probed(completed))
+    }
+
+    fn shorten(&self, probe: &Script) -> Script {
+        let shortened = self.probes.as_ref().and_then(|probes| probes.shorten(probe));
+        shortened.unwrap_or_else(|| probe.clone())
     }
 
     fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
@@ -488,12 +494,13 @@ impl Worker {
                 }
             }
         }
+        let uptime = self.shorten(&verify::uptime_script());
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
             return Err(not_connected());
         };
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
-        let node = verify::NodeConnection { host, reconnect: &connect };
+        let node = verify::NodeConnection { host, reconnect: &connect, uptime };
         verifier.run_check(check, version, node, &self.cancel, &mut |event| {
             let _ = self.reports.send(Message::Event(event));
         })

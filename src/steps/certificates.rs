@@ -181,7 +181,7 @@ fn cat(content: &str, temp: &str) -> String {
 
 /// Returns a probe that exits with 1 unless the file's SHA-256 is `digest`.
 #[must_use]
-pub fn probe_content(path: &str, digest: &Digest) -> String {
+pub fn probe_content(path: &str, digest: &impl std::fmt::Display) -> String {
     format!(
         "[ -f {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n\
          sum=$(sha256sum <{path})\n\
@@ -189,7 +189,7 @@ pub fn probe_content(path: &str, digest: &Digest) -> String {
     )
 }
 
-fn probe_private(path: &str) -> String {
+pub(super) fn probe_private(path: &str) -> String {
     format!(
         "mode=$(stat -c %a {path})\n\
          case $mode in *0) ;; *) echo \"{path} can be read by anyone: mode $mode\"; exit 1 ;; esac\n"

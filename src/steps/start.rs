@@ -23,9 +23,11 @@ use super::{
 use crate::{event::Step, plan::ChangeKind};
 
 /// Sets `$ActiveState` and `$MainPID` with a single call to systemd.
-const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
+pub(crate) const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
 /// Also sets `$SubState`, because an upstream release's unit restarts instead of becoming `failed`.
 const READ_RELEASE_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,SubState,MainPID)\"\n";
+pub(super) const ACTIVE_PROBE: &str = "state=$(systemctl is-active etcd)\n\
+     [ \"$state\" = active ] || { echo \"etcd is $state\"; exit 1; }\n";
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
@@ -205,11 +207,7 @@ pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
 }
 
 fn await_quorum(node: &NodeContext<'_>) -> Task {
-    let probe = format!(
-        "state=$(systemctl is-active etcd)\n\
-         [ \"$state\" = active ] || {{ echo \"etcd is $state\"; exit 1; }}\n{}",
-        env_file::probe_joined(node.member)
-    );
+    let probe = format!("{ACTIVE_PROBE}{}", env_file::probe_joined(node.member));
     // `systemctl start` joins the pending start job, and returns once etcd is ready.
     // An upstream release's unit has no start timeout of its own.
     let start = if node.facts.release(node.cluster).is_some() {

@@ -4,6 +4,7 @@ pub mod facts;
 pub mod inspect;
 pub mod local_etcd;
 pub mod process;
+pub(crate) mod shortcuts;
 pub mod wal;
 
 use super::{

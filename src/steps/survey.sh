@@ -1,8 +1,8 @@
-# What is there? Read-only; one fact a line.
+# Prints the state of this node, one fact per line. Read-only.
 echo "survey 1"
 echo "clock $(date +%s.%N)"
 main=0 state=unknown files=
-for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,EnvironmentFiles); do
+for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,MainPID,NRestarts,NeedDaemonReload,DropInPaths,EnvironmentFiles); do
   case $line in
     EnvironmentFiles=*) files="$files ${line#*=}"; continue ;;
     MainPID=*) main=${line#MainPID=} ;;
@@ -12,11 +12,11 @@ for line in $(systemctl show etcd -p LoadState,ActiveState,Result,UnitFileState,
   esac
   echo "unit $line"
 done
-# What systemd reads after /etc/default/etcd has the last word.
+# Environment files after /etc/default/etcd override it.
 for f in ${files#*/etc/default/etcd}; do
   @READ@ "$f" 2>/dev/null | sed "s|^|override $f |"
 done
-# A running etcd logs every knock at its door, and its paths are proved better by its answers.
+# A running etcd would log these connections as errors. Its paths are verified with TLS instead.
 if [ "$state" != active ]; then
   (
     say=$(timeout 2 bash -c 'for to; do (
@@ -30,8 +30,9 @@ if [ "$state" != active ]; then
   ) &
 fi
 ( . /etc/os-release; echo "os ${ID:-unknown} ${VERSION_ID:-0} ${VERSION_CODENAME:-unknown}" )
-echo "hostname $(uname -n)"
-echo "arch $(uname -m)"
+line=$(uname -nm)
+echo "hostname ${line% *}"
+echo "arch ${line##* }"
 read -r machine </etc/machine-id && echo "machine $machine"
 for f in /etc/ssh/ssh_host_*_key.pub; do
   read -r type key _ <"$f" && echo "hostkey $type $key"
@@ -42,11 +43,15 @@ done
 at=@DATA@
 until [ -d "$at" ]; do at=${at%/*}; at=${at:-/}; done
 # How often the disk has flushed its writes since boot, and for how long: etcd waits for that.
-device=$(stat -c %d "$at")
+line=$(stat -L -c '%d %U' "$at")
+device=${line%% *} owner=${line#* }
 device=/sys/dev/block/$((device >> 8 & 4095)):$((device & 255 | device >> 12 & 1048320))
-# A partition counts none of its own.
+# Flushes are counted per disk, not per partition.
 [ ! -e "$device/partition" ] || device=$device/..
-[ ! -r "$device/stat" ] || awk 'NF > 16 { print "flushes", $16, $17 }' "$device/stat"
+if [ -r "$device/stat" ] && read -r line <"$device/stat"; then
+  set -- $line
+  [ $# -lt 17 ] || echo "flushes ${16} ${17}"
+fi
 df -PkT "$at" | while read -r _ type _ used free _ mount; do
   case $free in *[!0-9]*) continue ;; esac
   echo "disk $free $type"
@@ -77,8 +82,8 @@ if [ -e "$1" ] ||
 fi
 set -- /var/lib/apt/lists/*_Packages*
 [ -e "$1" ] && echo "lists there"
-if [ "$(echo "$packages" | grep -cE '^package etcd-(server|client) installed ')" -ne 2 ] &&
-  ! [ -x /opt/etcd/current/etcd ]; then
+is_installed() { [ "${packages#*"package $1 installed "}" != "$packages" ]; }
+if ! { is_installed etcd-server && is_installed etcd-client; } && ! [ -x /opt/etcd/current/etcd ]; then
   apt-cache policy etcd etcd-server etcd-client 2>/dev/null |
     awk '/^[a-z]/ { name = $1; sub(":", "", name) } $1 == "Candidate:" { print "offer", name, $2 }'
   grep -lsE '^Package:.*etcd' /etc/apt/preferences /etc/apt/preferences.d/* | sed 's/^/pinned /'
@@ -88,16 +93,16 @@ pid=$(awk -v held="$held" 'BEGIN { n = split(held, a); for (i = 1; i <= n; i++) 
   { split($6, id, ":"); if (id[3] in want) { print $5; exit } }' /proc/locks)
 [ -n "$pid" ] && echo "lock $pid $(cat "/proc/$pid/comm" 2>/dev/null)"
 
-# What sisters have alike.
+# Configuration that should be the same on all nodes.
 grep -lsi proxy /etc/apt/apt.conf /etc/apt/apt.conf.d/* | while read -r f; do
   echo "alike $f ($(sha256sum "$f" | cut -c1-8))"
 done
-sed -n 's/^nameserver[[:space:]]*/alike nameserver /p' /etc/resolv.conf 2>/dev/null
-sed -n -e 's/[[:space:]]*#.*//; s|//[^/@]*@|//|; s/^deb[[:space:]]/alike deb /p' \
+sed -n -e 's/^nameserver[[:space:]]*/alike nameserver /p' \
+  -e 's/[[:space:]]*#.*//; s|//[^/@]*@|//|; s/^deb[[:space:]]/alike deb /p' \
   -e 's/^URIs:[[:space:]]*/alike URIs /p; s/^Suites:[[:space:]]*/alike Suites /p' \
-  /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources 2>/dev/null
+  /etc/resolv.conf /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources 2>/dev/null
 
-# What is in the way. A running etcd has its own ports.
+# Other processes on etcd's ports.
 set --
 [ "$main" -gt 0 ] ||
   set -- $(awk '$4 == "0A" && $2 ~ /:(094B|094C)$/ { print $10 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null)
@@ -114,9 +119,10 @@ if [ $# -gt 0 ]; then
     [ "$comm" != etcd ] || main=$pid
   done
 fi
-sha256sum /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
-  /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh 2>/dev/null |
-  while read -r sum name; do echo "file $sum $name"; done
+set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
+  /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh
+sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
+stat -c 'mode %a %n' "$@" 2>/dev/null
 [ -e /etc/default/etcd ] && @EFFECTIVE@ | LC_ALL=C sort | sed -e 's/^/setting /' -e 60q
 @OURS@ && echo "ours /etc/profile.d/etcdctl.sh"
 [ -e /etc/default/etcd ] && grep '^@MARK@' /etc/default/etcd
@@ -132,7 +138,7 @@ if [ -e $unit ] && ! [ $unit -ef /dev/null ]; then
 fi
 [ -e /usr/bin/etcd ] && ! [ -x /usr/bin/etcd ] && echo "notexecutable $(stat -c %a /usr/bin/etcd)"
 [ -w "$at" ] || echo "readonly $at"
-if [ -d @DATA@ ] && [ "$(stat -L -c %U @DATA@)" != etcd ]; then
+if [ -d @DATA@ ] && [ "$owner" != etcd ]; then
   ls -A @DATA@/ | grep -vxE '@KNOWN@' | head -n 3 | sed 's/^/others /'
 fi
 head_of() { printf %s $(od -An -v -tx1 -N 256 "$1" 2>/dev/null); }
@@ -154,7 +160,7 @@ done </etc/fstab
 [ ! -d @STATE@ ] || echo "state there"
 [ ! -d @STATE@/old ] || echo "state interrupted"
 [ -r @STATE@/applied ] && read -r line <@STATE@/applied && echo "applied $line"
-# Where the node's own settings point, and Debian's unit where they are silent.
+# The data directory in the node's own settings, or else the default of Debian's unit.
 if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
   while read -r line; do
     case $line in */system.slice/*.service) echo "process-unit ${line##*/}"; break ;; esac

@@ -20,7 +20,7 @@ use crate::{
     steps::{
         Facts, NodeContext, NodeFiles, Script, reconcile,
         reconcile::KnownCluster,
-        survey::{inspect, inspect::Inspection},
+        survey::{inspect, inspect::Inspection, shortcuts::Shortcuts},
     },
 };
 
@@ -46,6 +46,7 @@ pub(crate) struct Examination<'a> {
 pub(crate) struct ProbeCache {
     probed_at: Instant,
     facts: Facts,
+    shortcuts: Shortcuts,
     /// Keyed by the probe's script.
     outputs: BTreeMap<String, (TaskId, ScriptOutput)>,
 }
@@ -54,6 +55,11 @@ impl ProbeCache {
     pub(crate) fn recent_output(&self, script: &Script) -> Option<ScriptOutput> {
         let (_, answer) = self.outputs.get(&script.text)?;
         (self.probed_at.elapsed() < MAX_OUTPUT_AGE).then(|| answer.clone())
+    }
+
+    /// Drops the checks from `script` that a recent survey has answered.
+    pub(crate) fn shorten(&self, script: &Script) -> Option<Script> {
+        (self.probed_at.elapsed() < MAX_OUTPUT_AGE).then(|| self.shortcuts.apply(script))
     }
 
     fn is_valid_for(&self, now: &Facts) -> bool {
@@ -133,9 +139,11 @@ impl Examination<'_> {
         let tasks =
             is_due.then(|| reconcile::probes(&NodeContext { cluster, member, files, facts }));
         let script = inspect::script(cluster, facts, timeout, !tls::is_identical(files, facts));
-        let scripts = tasks.iter().flatten().map(|task| &task.probe).chain([&script]);
+        let shortcuts = Shortcuts::new(facts);
+        let shortened = tasks.iter().flatten().map(|task| shortcuts.apply(&task.probe));
+        let scripts: Vec<_> = shortened.chain([script]).collect();
         let mut answers =
-            host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
+            host.run(&scripts.iter().map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;
         if let Some(answer) = answers.pop() {
             facts.inspection = Inspection::parse(&answer.stdout);
         }
@@ -146,6 +154,7 @@ impl Examination<'_> {
             *probes = Some(ProbeCache {
                 probed_at: Instant::now(),
                 facts: facts.clone(),
+                shortcuts,
                 outputs: answers,
             });
         }

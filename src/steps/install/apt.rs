@@ -27,7 +27,7 @@ fn package_names(facts: &Facts) -> &'static [&'static str] {
 }
 
 /// A probe that fails unless both packages are fully installed.
-pub(super) const INSTALLED_PROBE: &str = "\
+pub(crate) const INSTALLED_PROBE: &str = "\
 state=$(dpkg-query -W -f '${Package}:${db:Status-Status} ' etcd-server etcd-client 2>/dev/null)
 for p in etcd-server etcd-client; do
   case $state in

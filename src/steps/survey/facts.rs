@@ -75,6 +75,8 @@ pub struct Facts {
     pub listeners: Vec<(u32, String)>,
     /// Files that quorate wrote or would replace: path and SHA-256.
     pub files: BTreeMap<String, String>,
+    /// The permission bits of [`Self::files`].
+    pub file_modes: BTreeMap<String, u32>,
     /// The paths in [`Self::files`] that some version of quorate wrote.
     pub managed_files: BTreeSet<String>,
     /// Configuration that should match across nodes: apt's proxies and sources, and name servers.
@@ -304,6 +306,10 @@ impl Facts {
             }
             ("file", [sum, name]) => {
                 self.files.insert((*name).to_owned(), (*sum).to_owned());
+            }
+            ("mode", [mode, name]) => {
+                let mode = u32::from_str_radix(mode, 8).ok();
+                self.file_modes.extend(mode.map(|mode| ((*name).to_owned(), mode)));
             }
             ("alike", _) => drop(self.shared_config.insert(rest.to_owned())),
             ("setting", _) => self.settings_lines.push(rest.to_owned()),

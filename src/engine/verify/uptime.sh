@@ -1,0 +1,5 @@
+# shellcheck disable=SC2154 # the unit's properties are read before this file
+echo "ActiveState=$ActiveState"
+awk '{ sub(/.*\) /, ""); start[NR] = $20 }
+  END { if (NR == 2) print "running for", (start[2] - start[1]) / 100, "s" }' \
+  "/proc/$MainPID/stat" /proc/self/stat 2>/dev/null
