@@ -11,7 +11,6 @@ use std::io::{self, Write};
 
 use crate::event::{Ended, RunEvent, RunState, Severity, Stamped};
 
-/// How much is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verbosity {
     /// Only the result.

@@ -35,11 +35,9 @@ use self::{
 };
 use crate::cluster::{EtcdVersion, MemberName, Release, Secret, Token, etcd::Source};
 
-/// The default directory for practice machines.
 pub const DEFAULT_DIR: &str = "/var/lib/quorate";
 /// The default subnet. It is in RFC 2544 space, which few LANs use.
 pub const DEFAULT_SUBNET: Ipv4Addr = Ipv4Addr::new(198, 18, 30, 0);
-/// The default number of machines.
 pub const DEFAULT_MACHINES: usize = 5;
 /// The host number of the lab's first member. The others are numbered consecutively.
 const FIRST_HOST: u8 = 32;

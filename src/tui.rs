@@ -46,17 +46,17 @@ use crate::{
     steps::training::faults::InjectedFault,
 };
 
-/// Saves an artifact to disk, and returns its path. The error is a clause.
+/// Saves an artifact to disk, and returns its path. The error is a lower-case clause.
 pub type ArtifactSaver = dyn Fn(&Artifact) -> Result<String, String> + Send + Sync;
 
-/// Injects a fault into practice machines. The error is a clause.
+/// Injects a fault into practice machines. The error is a lower-case clause.
 pub type FaultInjector = dyn Fn(InjectedFault, &[MemberName]) -> Result<(), String> + Send + Sync;
 
 /// The screen's connection to a run.
 pub struct RunLink {
     pub events: Receiver<Stamped>,
     pub commands: Sender<RunCommand>,
-    /// From [`prompter`].
+    /// The receiver returned by [`prompter()`].
     pub questions: Receiver<Question>,
     /// Saves files; `None` hides the commands that need it.
     pub save_artifact: Option<Arc<ArtifactSaver>>,
@@ -71,7 +71,7 @@ pub struct RunLink {
 }
 
 impl RunLink {
-    /// A link without the optional parts.
+    /// Creates a link with all optional services turned off.
     #[must_use]
     pub fn new(
         events: Receiver<Stamped>,
@@ -92,7 +92,7 @@ impl RunLink {
     }
 }
 
-/// Recorded runs.
+/// Access to run logs, for replays and reports.
 pub trait Archive: Send + Sync {
     /// Opens a recorded run for a replay.
     ///

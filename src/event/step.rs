@@ -121,7 +121,7 @@ impl By {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Hint {
-    /// A hint in words.
+    /// A description of what to do, without the command.
     Hint,
     /// The command to type.
     Line,

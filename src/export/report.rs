@@ -16,7 +16,7 @@ use crate::{
     screen::widgets::text::elapsed,
 };
 
-/// Has one section for each step ID.
+/// The report's questions, with one section for each step ID.
 const QUESTIONS: &str = include_str!("../../assets/report/questions.md");
 
 /// Renders the report as Markdown.

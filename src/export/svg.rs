@@ -48,7 +48,7 @@ fn rows(picture: &Buffer) -> impl Iterator<Item = (u32, &[Cell])> {
     (0..).zip(picture.content.chunks(width))
 }
 
-/// Renders the opening tags, styles and background. `more` is extra CSS.
+/// Renders the opening tags, styles and background.
 fn header(picture: &Buffer, title: &str, more: &str) -> String {
     let width = u32::from(picture.area.width) * CELL_WIDTH + 2 * MARGIN;
     let height = u32::from(picture.area.height) * CELL_HEIGHT + 2 * MARGIN;

@@ -29,7 +29,8 @@ pub struct ClusterLock {
     pub cluster: ClusterId,
     /// The Raft log index at which the members were listed.
     pub index: Option<u64>,
-    /// The newest serial on the nodes at the last run from this folder, and this file's digest then.
+    /// The nodes' highest serial at the last run from this folder. `digest` is the cluster file's
+    /// digest at that time.
     pub serial: Option<u64>,
     pub digest: Option<String>,
     pub members: Vec<LockedMember>,

@@ -10,7 +10,7 @@ use std::{
 use super::paths::state_dir;
 use crate::{atomic_file, sanitize};
 
-/// Larger than any real draft.
+/// Far larger than any real draft.
 const MAX_DRAFT_BYTES: u64 = 1 << 20;
 
 fn draft_path() -> io::Result<PathBuf> {

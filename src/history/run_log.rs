@@ -1,7 +1,7 @@
-//! The run log: every event of a run, one JSON object a line, always written.
+//! Writes the run log: every event of a run, as one JSON object per line.
 //!
-//! Nobody has to remember to record: replay, export and report read it later. It holds no secret,
-//! since no event does.
+//! Every run is logged, so replays, exports and reports need no explicit recording. Events contain
+//! no secrets, so neither does the log.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -16,12 +16,11 @@ use crate::{
     event::{RunEvent, Stamped},
 };
 
-/// From this size on only what happened is written, not what was said meanwhile. A long run has
-/// less than 10 MB.
+/// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
 const FULL: u64 = 64 << 20;
-/// Larger than this it does not get, but for how the run ended.
+/// Beyond this size, only the run's verdict and end are written.
 const LARGEST: u64 = FULL + (16 << 20);
-/// What the log says then.
+/// Logged once, on reaching the soft limit.
 const TOLD: &str = "This log has reached 64 MB: from here on it leaves out what nodes say.";
 
 /// A run log that is being written.
@@ -35,7 +34,7 @@ pub struct RunLog {
 }
 
 impl RunLog {
-    /// Begins the log of a run on that cluster at that moment (RFC 3339 in UTC).
+    /// Creates the log for a run on `cluster`. `started_at` is RFC 3339 in UTC.
     ///
     /// # Errors
     /// If the state directory cannot be written.
@@ -61,17 +60,16 @@ impl RunLog {
         )))
     }
 
-    /// Where it is.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Writes an event. It is on its way to the disk when this returns: a killed program leaves a
-    /// log that is whole up to its last line.
+    /// Appends and flushes an event, so that a killed process leaves a log that is intact up to its
+    /// last line.
     ///
     /// # Errors
-    /// If the disk is full, or gone.
+    /// If writing to the file fails.
     pub fn write(&mut self, event: &Stamped) -> io::Result<()> {
         if self.bytes >= FULL && !matters(&event.event) || self.bytes >= LARGEST && !ends(event) {
             return Ok(());
@@ -94,7 +92,7 @@ impl RunLog {
     }
 }
 
-/// Whether a log that is full still takes it: what happened, not what was said meanwhile.
+/// Whether `event` is still logged beyond the soft limit.
 fn matters(event: &RunEvent) -> bool {
     !matches!(event, RunEvent::Output { .. } | RunEvent::Progress { .. } | RunEvent::Watched { .. })
 }

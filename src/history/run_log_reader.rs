@@ -142,7 +142,6 @@ impl RunLogReader {
         self.scan.events
     }
 
-    /// The chapters, in order.
     #[must_use]
     pub fn chapters(&self) -> &[Chapter] {
         &self.scan.chapters.all

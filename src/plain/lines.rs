@@ -124,7 +124,7 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
             let mut earlier = state.findings.iter().filter(|f| f.id == finding.id && *f != finding);
             format_finding_after(finding, earlier.next(), paint)
         }
-        // Without a difference, the comparison explains nothing.
+        // Omit a comparison that found no differences.
         RunEvent::Compared { unlike, ruled_out, .. } if !unlike.is_empty() => {
             let mut rows: Vec<_> =
                 unlike.iter().map(|line| format!("    differs   {line}")).collect();

@@ -196,7 +196,7 @@ fn write_proofs(state: &RunState, out: &mut String) {
     }
 }
 
-/// Each proof, with the number of members that passed it.
+/// Lists each verification check, with the number of members that passed it.
 #[must_use]
 pub fn proof_lines(state: &RunState) -> Vec<String> {
     let count = state.nodes.len();

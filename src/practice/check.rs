@@ -18,7 +18,7 @@ pub struct Check {
     pub verdict: Verdict,
     /// The result, in one sentence.
     pub message: String,
-    /// The remedy. Empty if the check passed.
+    /// Empty if the check passed.
     pub remedy: String,
 }
 

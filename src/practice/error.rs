@@ -34,14 +34,7 @@ pub enum Error {
         "{setting} of the existing machines is {existing}, not {requested}; run `quorate practice delete` \
          first, or choose another --dir and --subnet"
     )]
-    SettingConflict {
-        /// The name of the setting.
-        setting: &'static str,
-        /// The existing value.
-        existing: String,
-        /// The requested value.
-        requested: String,
-    },
+    SettingConflict { setting: &'static str, existing: String, requested: String },
     #[error("cannot create {0} machines; choose 3, 5 or 7")]
     InvalidCount(usize),
     #[error("{0} is not a /24 network; the last number must be 0, as in 198.18.30.0")]
@@ -87,7 +80,7 @@ pub enum Error {
     Command {
         command: String,
         status: String,
-        /// The last lines of its output.
+        /// The last lines of the command's output.
         message: String,
     },
     #[error(

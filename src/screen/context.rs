@@ -24,15 +24,15 @@ use crate::{
     steps::Request,
 };
 
-/// Whose machines the run is about.
+/// The kind of machines that a run targets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum RunMode {
-    /// The user's own: ask before any change.
+    /// The user's own machines; every change needs confirmation.
     #[default]
     Live,
     /// Disposable machines on this computer.
     Practice,
-    /// No machines: a replay, with the date and time of its run.
+    /// A recorded run, with its date and time.
     Replay(String),
 }
 
@@ -51,7 +51,7 @@ impl Default for Appearance {
     }
 }
 
-/// What the front end can do for this screen. Anything else is not offered.
+/// The actions that the front end supports. The screen hides all others.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Capabilities {
@@ -67,9 +67,9 @@ pub struct Capabilities {
     pub watch: bool,
     /// Replay this run, and write its report.
     pub archive: bool,
-    /// Ask the members for their status.
+    /// Poll the members' status.
     pub refresh: bool,
-    /// Issue new certificates, because the CA's key is here.
+    /// Issue new certificates, which needs the CA's key on this computer.
     pub renew: bool,
     /// Break practice machines.
     pub inject_faults: bool,
@@ -78,7 +78,7 @@ pub struct Capabilities {
 }
 
 impl Capabilities {
-    /// What the screen of a run offers, whether the run is live, replayed or recorded.
+    /// The capabilities of a run's screen, whether the run is live, replayed or exported.
     #[must_use]
     pub fn for_intent(intent: Intent) -> Self {
         let drill = intent == Intent::Up;
@@ -89,16 +89,16 @@ impl Capabilities {
 /// The part of the wizard that started a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenedFrom {
-    /// A choice on its first page.
+    /// The Welcome menu.
     Welcome,
     /// The pages that set up a new cluster.
     Pages,
 }
 
-/// Something shown over the page.
+/// A view that covers the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overlay {
-    /// The keys that work here, and a glossary.
+    /// The current page's key bindings, and a glossary.
     Help,
     /// The sidebar, if the window has no room for it.
     Why,
@@ -107,11 +107,11 @@ pub enum Overlay {
     Table,
     /// The exact commands for the selected node.
     Script,
-    /// The checks, and what they returned.
+    /// The probes of a manual step, and their output.
     Checks,
     /// The changes to the selected node's files.
     Diffs,
-    /// Where the files for Kubernetes go.
+    /// Instructions for connecting Kubernetes.
     Kubernetes,
 }
 
@@ -135,7 +135,7 @@ pub struct Context {
     pub run_started_at: Option<Duration>,
     /// The run's threads have ended.
     pub engine_exited: bool,
-    /// The selected node, counted from 0.
+    /// Index of the selected node.
     pub node: usize,
     /// The last step that may run, if the run is paused.
     pub run_until: Option<Step>,
@@ -148,7 +148,7 @@ pub struct Context {
     pub dialogs: VecDeque<Dialog>,
     /// A message in the status line, until the next key.
     pub notice: Option<String>,
-    /// What the user chose to do next.
+    /// The action that the caller runs after the screen closes.
     pub menu_choice: Option<MenuItem>,
     pub nodes: nodes::State,
     /// SSH keys and passwords.
@@ -162,15 +162,15 @@ pub struct Context {
     pub window: (u16, u16),
     /// The current status of the cluster.
     pub live: live::State,
-    /// What has to change in an existing cluster first, one member at a time.
+    /// The planned changes to an existing cluster, applied one member at a time.
     pub changes: Vec<String>,
     /// The slowest disk's average flush time in microseconds, and its node.
     pub slowest_disk: Option<(u64, MemberName)>,
-    /// Who signed the members' certificates.
+    /// The issuer of the members' certificates.
     pub signer: Option<String>,
     /// etcd was already running before this run, so its steps cannot be undone.
     pub was_running: bool,
-    /// What the user asked for on top of the cluster file.
+    /// The operations requested in addition to the cluster file.
     pub request: Arc<Request>,
 }
 
@@ -201,7 +201,6 @@ impl Context {
         }
     }
 
-    /// The selected node, if there are any nodes.
     #[must_use]
     pub fn selected(&self) -> Option<&NodeState> {
         self.run.nodes.get(self.node)
@@ -245,7 +244,7 @@ impl Context {
         relative.map_or_else(|| path.display().to_string(), |rest| format!("~/{}", rest.display()))
     }
 
-    /// A line of a file, in words.
+    /// Formats a `known_hosts` location as `FILE line N`.
     #[must_use]
     pub fn describe_location(&self, location: &EntryLocation) -> String {
         format!("{} line {}", self.path(&location.file), location.line)
@@ -268,7 +267,7 @@ impl Context {
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
     }
 
-    /// What to call this cluster on the command line: its name or its folder.
+    /// The command-line argument that identifies this cluster: its name or its folder.
     #[must_use]
     pub fn cluster_arg(&self) -> String {
         let name = || self.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
@@ -281,7 +280,7 @@ impl Context {
         matches!(self.run.ended, Some(Ended::Well | Ended::WithFindings))
     }
 
-    /// The time of day at that moment of the run, as `12:04:31`.
+    /// The local time `ms` milliseconds into the run, as `12:04:31`.
     #[must_use]
     pub fn clock(&self, ms: u64) -> Option<String> {
         let started_at: jiff::Timestamp = self.run.started.as_ref()?.at.parse().ok()?;

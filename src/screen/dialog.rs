@@ -1,4 +1,4 @@
-//! Questions in a box of at most 60×12 cells, with a safe answer preselected.
+//! Modal dialogs of at most 60×12 cells, with a safe answer preselected.
 
 mod choice;
 mod text_input;
@@ -18,21 +18,20 @@ use crate::{
     steps::training::faults::InjectedFault,
 };
 
-/// A question to the user.
 #[derive(Clone, Debug)]
 pub enum Dialog {
-    /// A question from the screen itself, with answers to choose from.
+    /// A multiple-choice question.
     Choose {
         kind: DialogKind,
-        /// The selected answer, counted from 0.
+        /// Index into [`Dialog::choices`].
         selected: usize,
     },
-    /// A question from a thread of the run, which waits for the answer.
+    /// An SSH prompt; the thread that sent it blocks until it is answered.
     Prompt(Box<PendingPrompt>),
-    /// A line to type: a name that confirms something dangerous, or the name of a bookmark.
+    /// A text input, for a bookmark's name or to confirm a dangerous action.
     Input {
         kind: DialogKind,
-        /// What has to be typed; empty if anything will do.
+        /// The text that the user must type; empty to accept any.
         name: String,
         input: TextInput,
     },
@@ -41,44 +40,44 @@ pub enum Dialog {
 /// The question that a dialog asks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DialogKind {
-    /// Stop the run?
+    /// Confirms stopping the run.
     Stop,
-    /// Change the user's own machines now?
+    /// Confirms changing the user's own machines.
     StartRun,
-    /// Undo a step on a node?
+    /// Confirms undoing a step on a node.
     Undo {
-        /// Counted from 0.
+        /// Index into the run's nodes.
         node: usize,
         step: Step,
     },
-    /// Install what practice machines need on this computer?
+    /// Confirms installing the local packages that practice machines need.
     Install {
-        /// The names of the missing ones.
+        /// The names of the missing packages.
         packages: String,
     },
-    /// Undo everything that the run did?
+    /// Confirms undoing the whole run.
     UndoAll,
-    /// What is the bookmark called?
+    /// Asks for a bookmark's name.
     Bookmark,
-    /// Which fault to practice on?
+    /// Asks which fault to inject.
     InjectFault {
-        /// A drill can begin: it stops members one by one.
+        /// Whether to offer the drill, which stops members one by one.
         drill: bool,
     },
-    /// Stop one more member, and lose the quorum?
+    /// Confirms stopping a member that the quorum needs.
     LoseQuorum { node: MemberName },
-    /// Is this the machine's host key?
+    /// Asks the user to verify a host key.
     HostKey(Box<PresentedHostKey>),
-    /// Write a file that another node has?
+    /// Confirms copying a file from another node.
     Remedy { node: MemberName, remedy: Remedy },
-    /// Move an existing cluster file aside?
+    /// Confirms moving an existing cluster file aside.
     MoveAside { file: String },
 }
 
-/// A question from a thread, and its answer so far.
+/// An unanswered SSH prompt, with the user's input so far.
 #[derive(Clone, Debug)]
 pub struct PendingPrompt {
-    /// Sent back with the answer.
+    /// Matches the reply to the prompt.
     pub id: u64,
     pub prompt: Prompt,
     pub input: TextInput,
@@ -166,7 +165,6 @@ impl Dialog {
         matches!(self, Self::Choose { kind: DialogKind::Stop, .. })
     }
 
-    /// A question from a thread.
     #[must_use]
     pub fn prompt(id: u64, prompt: Prompt) -> Self {
         Self::Prompt(Box::new(PendingPrompt {
@@ -195,7 +193,6 @@ impl Dialog {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
     }
 
-    /// Whether the answer is typed.
     #[must_use]
     pub fn takes_text(&self) -> bool {
         if let Self::Input { .. } = self {
@@ -243,7 +240,7 @@ impl Dialog {
         }
     }
 
-    /// The selected answer, counted from 0.
+    /// The index of the selected choice.
     #[must_use]
     pub fn selected(&self) -> usize {
         match self {
@@ -260,7 +257,7 @@ impl Dialog {
             _ => None,
         };
         let label = match self {
-            // There is nothing to send yet.
+            // Hide the hint for Enter while the input is empty.
             _ if typed.is_some_and(|typed| typed.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
@@ -315,7 +312,7 @@ fn interrupt(model: &mut Model) -> Vec<Effect> {
     stop(model)
 }
 
-/// Asks the engine to stop after the current change, or at once if that was asked before.
+/// Stops the run after the current change, or immediately if it is already stopping.
 pub(crate) fn stop(model: &Model) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Stop { at_once: model.run.stopping })]
 }
@@ -368,7 +365,7 @@ fn forward_answer(model: &mut Model, kind: DialogKind, choice: Choice) -> Vec<Ef
     page.on_answer(cx, kind, choice)
 }
 
-/// Checks a typed name; the dialog stays open until it is right.
+/// Checks the typed name, and keeps the dialog open until it matches.
 fn confirm_name(
     model: &mut Model,
     kind: DialogKind,

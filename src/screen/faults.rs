@@ -1,4 +1,4 @@
-//! What stopped a run, and what it had changed by then.
+//! Summarizes a failed run: its faults, and the changes made before it stopped.
 
 use crate::{
     cluster::MemberName,
@@ -6,23 +6,22 @@ use crate::{
     screen::Context,
 };
 
-/// A fault, as the page shows it.
+/// A reason why the run stopped, ready for display.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fault {
     /// The ID in the catalog of findings; empty if it has none.
     pub id: String,
-    /// `None` if it concerns the whole cluster.
+    /// `None` if the fault affects the whole cluster.
     pub node: Option<MemberName>,
-    /// What is wrong, in a sentence.
+    /// A one-sentence summary.
     pub message: String,
     pub cause: String,
 
     pub evidence: Vec<String>,
     /// How the node differs from the others.
     pub differences: Vec<String>,
-    /// What was checked and is in order.
+    /// Possible causes that the diagnosis excluded.
     pub ruled_out: Vec<String>,
-    /// How to fix it.
     pub remedy: String,
 }
 
@@ -91,7 +90,7 @@ pub fn final_state(cx: &Context) -> Option<&Finding> {
     cx.run.findings.iter().rfind(|finding| finding.id == "unfinished")
 }
 
-/// What the run has changed so far, in words.
+/// Summarizes the run's changes so far, for the "Changed" row.
 #[must_use]
 pub fn describe_changes(cx: &Context) -> String {
     let run = &cx.run;

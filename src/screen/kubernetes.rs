@@ -1,9 +1,9 @@
-//! Whether kubeadm accepts an etcd version, in words.
+//! Messages about whether kubeadm accepts an etcd version.
 
 use super::Context;
 use crate::cluster::{EtcdVersion, kubeadm};
 
-/// Half a line; the sidebar has kubeadm's error.
+/// A short compatibility note; the sidebar shows kubeadm's full error.
 #[must_use]
 pub(crate) fn verdict(cx: &Context, version: EtcdVersion) -> String {
     if kubeadm::accepts(version) {

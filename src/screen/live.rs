@@ -1,5 +1,5 @@
-//! The current status of the cluster. While its page is open, the members are asked every few
-//! seconds, as by any client, and nothing is changed.
+//! The cluster's live status. While the Cluster page is open, the members are polled every few
+//! seconds with read-only client requests.
 
 use std::time::Duration;
 
@@ -11,21 +11,18 @@ use crate::{
     steps::{diagnose::why_down::DownCause, training::faults::InjectedFault},
 };
 
-/// How often the members are asked.
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
-/// The last status, and the fault to practice on.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct State {
-    /// The last answer, and when it arrived.
+    /// The latest status, and when it arrived.
     last: Option<(Duration, Status)>,
     /// Some member was down while this page was open.
     was_unhealthy: bool,
-    /// When the members were last asked.
     polled_at: Option<Duration>,
     /// The last poll has not returned yet.
     poll_pending: bool,
-    /// The fault that was caused on purpose.
+    /// The injected fault, until it is repaired.
     fault: Option<ActiveFault>,
 }
 
@@ -46,13 +43,13 @@ fn is_visible(cx: &Context) -> bool {
     cx.capabilities.refresh && cx.page == PageId::Cluster && finished && cluster_exists(cx)
 }
 
-/// Whether there is a cluster to ask. Until the first setup is done, no answer is expected.
+/// Whether there is a cluster to poll. No member responds before the first setup is done.
 fn cluster_exists(cx: &Context) -> bool {
     let is_running = |node: &NodeState| node.up() || node.seen.as_ref().is_some_and(NodeSeen::runs);
     cx.succeeded() || cx.was_running || cx.run.nodes.iter().any(is_running)
 }
 
-/// Asks the members if it is time to.
+/// Starts a poll if one is due.
 pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
     if !is_visible(cx) || cx.live.poll_pending || due_in(cx) > Duration::ZERO {
         return Vec::new();
@@ -61,12 +58,12 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
     vec![Effect::Refresh]
 }
 
-/// How long the screen stays the same.
+/// The time until the next poll, if one is scheduled.
 pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
     (is_visible(cx) && !cx.live.poll_pending).then(|| due_in(cx))
 }
 
-/// The run's verdict counts as the first answer.
+/// The time until the next poll. The run's verdict counts as the first poll.
 fn due_in(cx: &Context) -> Duration {
     let verdict_at = || {
         let after = Duration::from_millis(cx.run.judged_ms.unwrap_or_default());
@@ -81,14 +78,14 @@ pub(crate) fn on_status(cx: &mut Context, status: Status) {
     (cx.live.poll_pending, cx.live.last) = (false, Some((cx.now, status)));
 }
 
-/// The fault that was caused on purpose is visible now.
+/// Records when the injected fault first showed, which starts the hint timer.
 pub(crate) fn mark_fault_visible(cx: &mut Context) {
     if let Some(broken) = &mut cx.live.fault {
         broken.since.get_or_insert(cx.now);
     }
 }
 
-/// A fault is repaired once the cluster is healthy again.
+/// Reports the injected fault as repaired once the cluster is healthy again.
 pub(crate) fn check_repaired(cx: &mut Context) -> Vec<Effect> {
     let healthy = status(cx).is_some_and(|status| status.health() == Health::Healthy);
     let is_repaired = |broken: &mut ActiveFault| healthy && broken.since.is_some();
@@ -123,7 +120,7 @@ pub(crate) fn on_fault_injected(cx: &mut Context, result: Result<(), String>) {
     }
 }
 
-/// Helps to find a fault that was caused on purpose.
+/// A hint for diagnosing the injected fault.
 #[must_use]
 pub fn hint(cx: &Context) -> Option<String> {
     let ActiveFault { kind: fault, nodes, since } = cx.live.fault.as_ref()?;
@@ -134,7 +131,7 @@ pub fn hint(cx: &Context) -> Option<String> {
     })
 }
 
-/// The last status; `None` if no member could be asked.
+/// The latest status; `None` if no member could be queried.
 #[must_use]
 pub fn status(cx: &Context) -> Option<&Status> {
     let (_, status) = cx.live.last.as_ref().filter(|_| is_visible(cx))?;
@@ -147,7 +144,7 @@ pub fn if_unhealthy(cx: &Context) -> Option<&Status> {
     status(cx).filter(|status| status.health() != Health::Healthy)
 }
 
-/// The members that are down. Those that only wait for them are not listed.
+/// The members that are down, excluding those that only lack a quorum.
 #[must_use]
 pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
     let members = || if_unhealthy(cx).into_iter().flat_map(|status| &status.members);
@@ -164,26 +161,26 @@ pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a Down
     member.cause.as_ref().filter(|_| !cx.live.fault.as_ref().is_some_and(before_hint))
 }
 
-/// The end of etcd's log on that member's machine, if it is down.
+/// The tail of etcd's log on the member `name`, if it is down.
 #[must_use]
 pub fn log<'a>(cx: &'a Context, name: &str) -> &'a [String] {
     let why = down_members(cx).into_iter().find(|member| member.name == name);
     why.and_then(|member| member.cause.as_ref()).map_or(&[], |why| &why.log)
 }
 
-/// That member's last answer.
+/// The latest status of the member `name`.
 #[must_use]
 pub fn member<'a>(cx: &'a Context, name: &str) -> Option<&'a MemberStatus> {
     status(cx)?.members.iter().find(|member| member.name == name)
 }
 
-/// How large the database may become: the smallest quota counts.
+/// The database size limit in bytes: the smallest quota of any member.
 #[must_use]
 pub fn quota(cx: &Context) -> Option<u64> {
     status(cx)?.members.iter().filter_map(|member| member.quota_bytes).min()
 }
 
-/// When the last answer arrived, as `17:04:10`.
+/// When the latest status arrived, as `17:04:10`.
 #[must_use]
 pub fn last_poll_time(cx: &Context) -> Option<String> {
     let (received_at, _) = cx.live.last.as_ref()?;

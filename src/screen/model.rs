@@ -1,4 +1,4 @@
-//! The state of the screen: what all pages share, and the pages.
+//! The screen's complete state.
 
 use std::{
     ops::{Deref, DerefMut},
@@ -13,11 +13,11 @@ use super::{
 };
 use crate::event::Step;
 
-/// The state of the screen. It dereferences to what all pages share.
+/// The shared [`Context`], which this type dereferences to, and each page's own state.
 #[derive(Debug, Default)]
 pub struct Model {
     pub cx: Context,
-    /// [`Context::page`] is the current one.
+    /// All pages; [`Context::page`] selects the current one.
     pub pages: Pages,
     /// The screen that this replay covers; its run continues meanwhile.
     pub parent: Option<Box<Self>>,
@@ -44,17 +44,15 @@ impl From<Context> for Model {
 }
 
 impl Model {
-    /// The current page.
     pub(crate) fn current_page(&self) -> &dyn Page {
         self.pages.get(self.cx.page)
     }
 
-    /// The current page and what it shares, to be changed.
+    /// Mutably borrows the current page and the context together.
     pub(crate) fn current_page_mut(&mut self) -> (&mut dyn Page, &mut Context) {
         (self.pages.get_mut(self.cx.page), &mut self.cx)
     }
 
-    /// The steps that row 2 shows.
     #[must_use]
     pub fn breadcrumbs(&self) -> Vec<(StepStatus, &'static str)> {
         self.current_page().breadcrumbs(&self.cx)
@@ -67,7 +65,7 @@ impl Model {
         Some(self.cx.lesson.unwrap_or(current))
     }
 
-    /// How long the screen stays the same if nothing happens; `None` means forever.
+    /// The time until an idle screen needs a redraw; `None` if it never does.
     #[must_use]
     pub fn redraw_after(&self) -> Option<Duration> {
         if let Some(replay) = &self.replay {
@@ -85,13 +83,13 @@ impl Model {
         })
     }
 
-    /// Whether this command does something now.
+    /// Whether `command` is currently enabled.
     #[must_use]
     pub fn accepts(&self, command: Command) -> bool {
         key_hints(self).iter().any(|hint| hint.commands.contains(&command))
     }
 
-    /// Whether letters are text now.
+    /// Whether letter keys insert text instead of running commands.
     #[must_use]
     pub fn typing(&self) -> bool {
         match self.dialogs.front() {
@@ -100,7 +98,6 @@ impl Model {
         }
     }
 
-    /// Whether all keys go to the shell.
     #[must_use]
     pub fn shell_has_focus(&self) -> bool {
         self.page == PageId::ByHand

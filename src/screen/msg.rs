@@ -1,4 +1,4 @@
-//! Messages to the screen, and what it asks of the front end.
+//! The screen's inputs (messages) and outputs (effects).
 
 use std::{path::PathBuf, time::Duration};
 
@@ -25,7 +25,8 @@ use crate::{
     steps::{reconcile::operation::Operation, training::faults::InjectedFault},
 };
 
-/// What has happened: a key, an event of the run, or the answer to an [`Effect`].
+/// An input to the screen: a key, a run event, or the result of an [`Effect`]. Errors are full
+/// sentences for display, unless noted otherwise.
 pub enum Msg {
     /// Time since the screen opened: the first message of every batch.
     Tick(Duration),
@@ -34,75 +35,72 @@ pub enum Msg {
     Paste(String),
     /// An event of the run.
     Run(Box<Stamped>),
-    /// The log of a replay was read up to a moment.
+    /// The result of [`Effect::Seek`].
     SeekDone(Box<SeekResult>),
-    /// A run is ready to be replayed on top of this screen; the error is a sentence.
+    /// The result of [`Effect::OpenReplay`].
     ReplayLoaded(Result<Box<LoadedReplay>, String>),
-    /// Practice machines were broken; the error is a clause.
+    /// The result of [`Effect::InjectFault`]. The error is a lower-case clause.
     FaultInjected(Result<(), String>),
-    /// The members have answered.
+    /// The result of a status poll.
     Refreshed(Box<Status>),
-    /// The report was written to that file; the error is a sentence.
+    /// The path of the saved report.
     ReportWritten(Result<PathBuf, String>),
     /// More of a replay's log was read.
     LogExtended {
         timeline: Timeline,
-        /// Each with its narration.
+        /// The chapters, each with its narration.
         chapters: Vec<(Chapter, Option<String>)>,
         /// The run has not ended yet.
         running: bool,
-        /// What could not be read, in words.
+        /// Warnings about unreadable parts of the log.
         notes: String,
     },
     /// The run's threads have ended: there are no more events.
     EngineExited,
     /// A thread of the run waits for the user's answer.
     Prompt {
-        /// Sent back with the answer.
+        /// Matches the reply to the prompt.
         id: u64,
         prompt: Prompt,
     },
     /// A host has presented its key.
     HostKey(PresentedHostKey),
-    /// A login attempt has finished.
     LoginFinished {
         address: Address,
         login: LoginResult,
     },
     /// Progress of building the practice machines.
     BuildProgress {
-        /// 0 to 100.
         percent: u8,
-        /// The current task.
         task: String,
     },
     /// The practice machines are built; the error can have several lines.
     BuildFinished(Result<(), String>),
-    /// This computer was checked.
+    /// The results of checking whether this computer can run practice machines.
     HostChecked(Vec<Check>),
     /// How ssh reaches a node.
     RouteResolved {
         name: MemberName,
         route: SshRoute,
     },
-    /// A cluster of an earlier run, with its status.
+    /// A cluster known from an earlier run, with its status.
     ClusterFound(ClusterSummary),
-    /// The cluster file was written, or why not.
+    /// The path of the saved cluster file.
     Saved(Result<PathBuf, SaveError>),
-    /// A folder of certificates was read and sorted; the error is a sentence.
+    /// The result of [`Effect::ReadFolder`].
     FolderRead {
         request: Box<FolderRequest>,
         result: Result<Box<FolderContents>, String>,
     },
-    /// How a typed path can be completed.
+    /// The result of [`Effect::CompletePath`].
     PathCompleted {
         /// The path, up to the cursor.
         prefix: String,
         completion: Completion,
     },
-    /// The signing requests are in that folder; the error is a sentence.
+    /// The folder that the signing requests were written to.
     CsrsWritten(Result<PathBuf, String>),
-    /// The path of a saved artifact; the error is a clause.
+    /// The path of a saved artifact. The error is a lower-case clause.
     ArtifactSaved {
         artifact: Artifact,
         result: Result<String, String>,
@@ -115,19 +113,19 @@ pub enum Msg {
     ShellEnded(String),
     /// The window's new size, in columns and rows.
     Resized(u16, u16),
-    /// The program resumes after a stop: the terminal may show anything.
+    /// The process resumed (SIGCONT), so the terminal's contents are unknown.
     Redraw,
     /// The program was asked to suspend (SIGTSTP).
     Suspend,
     /// Ctrl-C arrived as a signal (SIGINT).
     Interrupt,
-    /// SIGTERM, SIGHUP, or the terminal is gone: there is nobody left to ask.
+    /// SIGTERM, SIGHUP, or a closed terminal: exit without confirmation.
     Terminate,
 }
 
-/// Something for the front end to do.
+/// A side effect for the front end to perform.
 pub enum Effect {
-    /// Open a page; done before the front end sees any effect.
+    /// Open a page. `update` handles this itself, so it never reaches the front end.
     Open(Destination),
     /// Send a command to the engine.
     Send(RunCommand),
@@ -137,67 +135,77 @@ pub enum Effect {
         id: u64,
         reply: Reply,
     },
-    /// Whether the screen accepts questions; if not, they stay unanswered.
+    /// Enable or disable SSH prompts. While disabled, they get no answer.
     AcceptPrompts(bool),
     /// Cancel all login attempts, and ignore their results.
     CancelLogins,
-    /// Find the address of a node, then log in and survey it. The answers are [`Msg::RouteResolved`] and,
+    /// Find the address of a node, then log in and survey it. Responds with [`Msg::RouteResolved`] and,
     /// if there is an address, [`Msg::LoginFinished`].
     TryLogin {
         name: MemberName,
-        /// The name that ssh's configuration may have for it.
+        /// The host alias to look up in the SSH config.
         alias: String,
         address: Option<Address>,
-        /// The cluster as far as it is known.
+        /// The cluster as entered so far.
         cluster: Box<Cluster>,
     },
-    /// Write the cluster file; the answer is [`Msg::Saved`].
+    /// Write the cluster file; responds with [`Msg::Saved`].
     Save {
         answers: Box<Answers>,
         /// An existing file may be moved aside.
         move_aside: bool,
     },
-    /// Read a folder of certificates; the answer is [`Msg::FolderRead`].
+    /// Read a folder of certificates; responds with [`Msg::FolderRead`].
     ReadFolder(Box<FolderRequest>),
-    /// Complete a path; the answer is [`Msg::PathCompleted`].
+    /// Complete a path; responds with [`Msg::PathCompleted`].
     CompletePath {
-        /// Up to the cursor.
+        /// The path, up to the cursor.
         prefix: String,
     },
-    /// Write keys and signing requests for a CA; the answer is [`Msg::CsrsWritten`].
+    /// Write keys and signing requests for a CA; responds with [`Msg::CsrsWritten`].
     WriteCsrs {
-        /// The cluster as far as it is known.
+        /// The cluster as entered so far.
         cluster: Box<Cluster>,
         /// The folder of the cluster file.
         folder: String,
         /// The members that need a certificate; empty means all.
         members: Vec<MemberName>,
-        /// What is wrong with the existing certificates, in sentences.
+        /// Descriptions of the existing certificates' problems.
         problems: Vec<String>,
     },
-    /// Save an artifact; the answer is [`Msg::ArtifactSaved`].
+    /// Save an artifact; responds with [`Msg::ArtifactSaved`].
     SaveArtifact(Artifact),
     /// Open a shell on a node.
-    OpenShell { node: MemberName, rows: u16, columns: u16 },
-    /// Resize the shell.
-    ResizeShell { rows: u16, columns: u16 },
+    OpenShell {
+        node: MemberName,
+        rows: u16,
+        columns: u16,
+    },
+    ResizeShell {
+        rows: u16,
+        columns: u16,
+    },
     /// Send keystrokes to the shell.
     ShellInput(Vec<u8>),
-    /// Close the shell.
     CloseShell,
-    /// Replay a run on top of this screen; the answer is [`Msg::ReplayLoaded`].
+    /// Replay a run on top of this screen; responds with [`Msg::ReplayLoaded`].
     OpenReplay(ReplaySource),
-    /// Break these practice machines; the answer is [`Msg::FaultInjected`].
-    InjectFault { fault: InjectedFault, nodes: Vec<MemberName> },
-    /// Ask all members for their status; the answer is [`Msg::Refreshed`].
+    /// Break these practice machines; responds with [`Msg::FaultInjected`].
+    InjectFault {
+        fault: InjectedFault,
+        nodes: Vec<MemberName>,
+    },
+    /// Ask all members for their status; responds with [`Msg::Refreshed`].
     Refresh,
-    /// Write a report of this run; the answer is [`Msg::ReportWritten`].
+    /// Write a report of this run; responds with [`Msg::ReportWritten`].
     Report,
-    /// Read the log of a replay up to that moment of the run, in milliseconds.
-    Seek { to_ms: u64 },
+    /// Read a replay's log up to `to_ms` milliseconds into the run.
+    Seek {
+        to_ms: u64,
+    },
     /// Release the terminal until the program is in the foreground again.
     Suspend,
-    /// Redraw everything, because the terminal may show anything.
+    /// Clear the terminal and redraw everything.
     Redraw,
     /// Close the screen.
     Exit(Exit),
@@ -206,7 +214,7 @@ pub enum Effect {
 /// Files that the user can save from a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Artifact {
-    /// The plan, for a ticket.
+    /// The plan as text, to attach to a change ticket.
     Plan {
         /// The value for `quorate up --plan`.
         number: String,
@@ -214,7 +222,7 @@ pub enum Artifact {
     },
     /// A support bundle.
     Bundle,
-    /// What Kubernetes needs to use the cluster.
+    /// The files that Kubernetes needs to connect to the cluster.
     Kubernetes,
     /// New certificates.
     Certificates,
@@ -225,16 +233,15 @@ pub enum Artifact {
 pub enum ReplaySource {
     /// This run, from its start.
     CurrentRun,
-    /// The recorded run that ships with quorate, from that step on.
+    /// The demo run that ships with quorate, starting at the given step.
     Recorded(Step),
 }
 
 /// Why the screen was closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// The user left.
     Quit,
-    /// The user saved the plan and is done for now.
+    /// The user saved the plan to run it later.
     Saved,
     /// The user typed the cluster's name to undo everything. The next review follows.
     UndoAll,
@@ -242,14 +249,14 @@ pub enum Exit {
     Back,
     /// Start the same run again, and reopen the screen.
     Rerun,
-    /// Check all members, read-only, and reopen the screen for that.
+    /// Reopen the screen with a read-only check of all members.
     Check,
     /// Repair what a check has found; the plan is shown first.
     Repair,
     /// Run an operation; its plan is shown first.
     Operate {
         operation: &'static Operation,
-        /// The selected node, counted from 0.
+        /// Index of the selected node.
         node: usize,
     },
     /// The user chose what to do next: [`super::Context::menu_choice`].

@@ -6,11 +6,11 @@ pub(super) mod wizard;
 use super::{Effect, Model, PageId};
 use crate::{cluster::MemberName, event::Step};
 
-/// A page to open, with what it needs to know.
+/// A page to open, with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Destination {
     Page(PageId),
-    /// The next page of the wizard that has a question.
+    /// The next wizard page that needs input.
     Next,
     /// The previous page of the wizard.
     Previous,
@@ -27,7 +27,6 @@ pub enum Destination {
     },
     /// A shell on the selected node.
     Shell,
-    /// The drill.
     Drill {
         /// Stop members until there is no quorum.
         breaks_quorum: bool,

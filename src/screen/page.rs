@@ -25,10 +25,10 @@ pub(crate) type BottomPane = fn(&Context, &Theme, RowWriter<'_>);
 /// A page has its own state, and shares the [`Context`]. To open another page, it returns
 /// [`Effect::Open`]; pages never refer to each other.
 pub(crate) trait Page {
-    /// What the keys do now. Command dispatch, the hint line and the help all read this.
+    /// The active key bindings, used for command dispatch, the hint line and the help.
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint>;
 
-    /// One sentence: what is happening now.
+    /// A one-sentence description of the current state.
     fn status_line(&self, cx: &Context) -> String;
 
     /// Handles a command that [`Page::key_hints`] lists.
@@ -42,32 +42,33 @@ pub(crate) trait Page {
     /// Writes the sidebar, skipping the first `skip` lines.
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize);
 
-    /// The page has become the current one.
+    /// Called when the page becomes the current one.
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
         Vec::new()
     }
 
-    /// The user answered a dialog that this page opened. Closing it counts as [`Choice::NotYet`].
+    /// Called when the user answers a dialog that this page opened. Closing the dialog that starts
+    /// a run counts as [`Choice::Cancel`].
     fn on_answer(&mut self, _: &mut Context, _: DialogKind, _: Choice) -> Vec<Effect> {
         Vec::new()
     }
 
-    /// The steps that row 2 shows.
+    /// The steps shown in the header.
     fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
         if wizard::is_open(cx) { wizard::breadcrumbs(cx) } else { breadcrumbs::for_run(cx) }
     }
 
-    /// The step whose lesson `w` shows first, if it shows lessons.
+    /// The step whose lesson `w` opens; `None` if the page has no lessons.
     fn lesson(&self, _: &Context) -> Option<Step> {
         None
     }
 
-    /// What a tall window shows below the page; `None` gives the page that room.
+    /// The pane below the page in a tall window; `None` gives the page the full height.
     fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
         Some(log::draw)
     }
 
-    /// How long the screen stays the same if nothing happens, if the page changes with time.
+    /// The time until the page needs a redraw, if its content depends on the clock.
     fn redraw_after(&self, _: &Context) -> Option<Duration> {
         None
     }
@@ -93,12 +94,12 @@ pub(crate) trait Page {
         }
     }
 
-    /// The text of a form field has changed.
+    /// Called after the user has changed a form field.
     fn on_edit(&mut self, _: &mut Context, _field: usize, _before: &str) -> Vec<Effect> {
         Vec::new()
     }
 
-    /// Handles pasted text; `None` if the page does not take any.
+    /// Handles pasted text. Returns `None` if the page ignores it.
     fn on_paste(&mut self, _: &mut Context, _: &str) -> Option<Vec<Effect>> {
         None
     }

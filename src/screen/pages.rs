@@ -1,4 +1,4 @@
-//! The pages. A new page is a file, its `mod`, and a line in the list below.
+//! The screen's pages. To add one, declare its module and add it to the `pages!` list below.
 
 pub mod access;
 pub mod building;
@@ -18,7 +18,6 @@ use super::page::Page;
 
 macro_rules! pages {
     ($($(#[$doc:meta])* $name:ident in $field:ident,)+) => {
-        /// The name of a page.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum PageId { $($(#[$doc])* $name,)+ }
 
@@ -39,31 +38,31 @@ macro_rules! pages {
 }
 
 pages! {
-    /// What can be done, and what exists already.
+    /// The main menu and the known clusters.
     Welcome in welcome,
-    /// The machines are being built.
+    /// Progress of building the practice machines.
     Building in building,
-    /// The members, tested while you type.
+    /// The members' names and addresses, tested as the user types.
     Nodes in nodes,
     /// Host keys to compare, and passwords.
     Access in access,
-    /// A folder of certificates, or none: then quorate creates them.
+    /// An optional certificate folder; without one, quorate creates the certificates.
     Certificates in certificates,
-    /// Name, token, data directory, version.
+    /// The cluster's name, token, data directory and etcd version.
     Etcd in etcd,
-    /// What will change, and the cluster that you will get.
+    /// The plan, for approval before any change.
     Review in review,
-    /// All nodes at once.
+    /// The progress of all nodes.
     Run in run,
-    /// Step by step, with the lesson.
+    /// One step at a time, each with its lesson.
     Guided in guided,
-    /// Checklist and shell.
+    /// A shell and a checklist, for doing a step manually.
     ByHand in by_hand,
-    /// The cluster as it is, or what stopped the run, and what to do.
+    /// The cluster's health or the run's failure, and the available actions.
     Cluster in cluster,
-    /// Losing a member on purpose.
+    /// A failover drill, which stops members on purpose.
     Drill in drill,
-    /// What can be done to a running cluster.
+    /// The menu of operations on a running cluster.
     Changes in changes,
 }
 

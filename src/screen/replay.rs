@@ -18,9 +18,9 @@ use crate::{
     },
 };
 
-/// How far an arrow key moves, in milliseconds.
+/// How far Left and Right seek.
 const SEEK_STEP_MS: u64 = 5000;
-/// This soon after the start of a chapter, Page Up goes to the one before, in milliseconds.
+/// Within this time of a chapter's start, Page Up jumps to the previous chapter.
 const CHAPTER_GRACE_MS: u64 = 1500;
 /// The slowest and the fastest speed, in percent.
 const SPEED_RANGE: (u32, u32) = (25, 1600);
@@ -31,12 +31,11 @@ const SPEED_RANGE: (u32, u32) = (25, 1600);
 pub struct State {
     /// Maps run time to playback time, with long pauses shortened.
     pub timeline: Timeline,
-    /// The time of the first event, in milliseconds of the run: before it, there is nothing to
-    /// show.
+    /// Run time of the first event; there is nothing to show before it.
     pub first_event_ms: u64,
     /// The chapters, with their times on the timeline and their narration.
     pub chapters: Vec<(Chapter, Option<String>)>,
-    /// The position, in milliseconds of the timeline.
+    /// The current position, in playback time.
     pub position_ms: u64,
     /// When playback started, and the position then; `None` while paused.
     pub playing_since: Option<(Duration, u64)>,
@@ -48,18 +47,17 @@ pub struct State {
     pub following: bool,
     /// The viewer selected a node, instead of the one selected in the recording.
     pub manual_selection: bool,
-    /// The time of the next event, in milliseconds of the run.
+    /// Run time of the next event.
     pub next_ms: Option<u64>,
-    /// The front end is already reading.
+    /// Whether an [`Effect::Seek`] is in flight.
     pub seek_pending: bool,
-    /// The replay covers another screen, and returns there.
+    /// Whether the replay covers another screen, and returns to it when closed.
     pub nested: bool,
 }
 
-/// What the front end read from the log.
 #[derive(Clone, Debug)]
 pub struct SeekResult {
-    /// The moment up to which the log was read, in milliseconds of the run.
+    /// The run time up to which the log was read.
     pub to_ms: u64,
     pub update: StateUpdate,
     /// The time of the next event; `None` at the end.
@@ -76,26 +74,26 @@ pub enum StateUpdate {
 }
 
 impl State {
-    /// In milliseconds of the timeline.
+    /// The playback duration, in milliseconds.
     #[must_use]
     pub fn length(&self) -> u64 {
         self.timeline.duration_ms()
     }
 
-    /// The moment of the run that is shown, in milliseconds.
+    /// The current position, converted to run time.
     #[must_use]
     pub fn run_ms(&self) -> u64 {
         self.timeline.to_run_ms(self.position_ms).max(self.first_event_ms)
     }
 
-    /// The current chapter, counted from 0. The first one begins a moment after the start.
+    /// The index of the current chapter. The short lead-in counts as part of the first one.
     #[must_use]
     pub fn chapter(&self) -> Option<usize> {
         let starts = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.position_ms);
         starts.or_else(|| (!self.chapters.is_empty()).then_some(0))
     }
 
-    /// How long the screen stays the same.
+    /// The time until the next event or clock tick; `None` while paused.
     #[must_use]
     pub fn redraw_after(&self) -> Option<Duration> {
         self.playing_since?;
@@ -130,7 +128,7 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
     model
 }
 
-/// Shows the page and the node that the recorded user saw, as far as the events tell.
+/// Restores the page and node that were shown during the run, as far as the log records them.
 pub fn follow(model: &mut Model) {
     let run = &model.run;
     let view = run.looked.clone();
@@ -175,7 +173,7 @@ fn show_by_hand(model: &mut Model, view: Option<&Looked>) {
         hints.iter().rfind(|(task, _)| Some(task) == open.as_ref()).map(|h| h.1);
 }
 
-/// Moves the position with the time.
+/// Advances playback to the current time.
 pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
@@ -198,7 +196,7 @@ pub(crate) fn tick(model: &mut Model) -> Vec<Effect> {
     request_events(model)
 }
 
-/// Requests the events up to the position, unless they are already there.
+/// Requests the events up to the current position, unless they are already applied.
 fn request_events(model: &mut Model) -> Vec<Effect> {
     let Some(replay) = &mut model.replay else { return Vec::new() };
     let to_ms = replay.run_ms();
@@ -209,7 +207,7 @@ fn request_events(model: &mut Model) -> Vec<Effect> {
     vec![Effect::Seek { to_ms }]
 }
 
-/// Moves to another position.
+/// Jumps to `to`, in milliseconds of playback time.
 fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
     let now = model.now;
     let Some(replay) = &mut model.replay else { return Vec::new() };
@@ -219,7 +217,6 @@ fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
     request_events(model)
 }
 
-/// Applies what the front end read.
 pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
     match result.update {
         StateUpdate::Replace(run) => model.run = *run,
@@ -239,9 +236,8 @@ pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect>
     request_events(model)
 }
 
-/// More of the log was read. If the replay follows a run, or waits at the end, it moves on. A
-/// verdict does not end a run, because the user can continue from there. Once `running` is false,
-/// this is a replay like any other.
+/// Extends the timeline, and advances a replay that follows the run or waits at the end. Following
+/// stops only when `running` is false, because a run can continue after its verdict.
 pub(crate) fn on_log_extended(
     model: &mut Model,
     timeline: Timeline,

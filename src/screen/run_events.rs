@@ -11,7 +11,7 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
     let now = Duration::from_millis(stamped.ms);
     let started_at = model.now.saturating_sub(now);
     model.run_started_at.get_or_insert(started_at);
-    // The end of a run adds nothing to its verdict.
+    // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
     model.run.apply(stamped.ms, &stamped.event);
     match &stamped.event {
@@ -52,9 +52,8 @@ pub(crate) fn needs_review(model: &Model) -> bool {
     !model.run.went && model.run.started.as_ref().is_some_and(|started| changes(started.intent))
 }
 
-/// Opens the page that shows the result.
 fn show_result(model: &mut Model) -> Vec<Effect> {
-    // A shell in use stays open; leaving it leads to that page.
+    // Keep an open shell; the result appears when the user leaves it.
     if model.page == PageId::ByHand {
         model.pages.by_hand.return_to = PageId::Cluster;
         return Vec::new();

@@ -1,4 +1,4 @@
-//! The status line, always one sentence: what is happening now, or why a key does nothing here.
+//! The one-sentence status line: the current activity, or a notice such as an unbound key.
 
 use super::{
     Dialog, DialogKind, Model, Overlay, PageId,
@@ -70,7 +70,6 @@ fn dialog_status(dialog: &Dialog) -> &'static str {
     }
 }
 
-/// Why a key does nothing here.
 #[must_use]
 pub fn unbound_key_message(model: &Model, command: Option<Command>) -> String {
     if (command, model.page) == (Some(Command::Pause), PageId::Guided) && model.overlay.is_none() {

@@ -17,9 +17,9 @@ use crate::event::{Looked, Step, state::NodeState};
 /// How far Page Up and Page Down scroll, in lines.
 const PAGE_LINES: usize = 8;
 
-/// Handles a message; returns what the front end has to do.
+/// Applies `msg` to the model, and returns the effects for the front end to perform.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    // Record what a key leads to, so that a replay shows the same.
+    // Record view changes caused by keys, so that a replay can reproduce them.
     let view_before = matches!(msg, Msg::Key(_)).then(|| recorded_view(model));
     let effects = dispatch(model, msg);
     let mut effects = open_pages(model, effects);
@@ -30,7 +30,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     effects
 }
 
-/// Opens the pages among these effects; the others are for the front end.
+/// Performs every [`Effect::Open`], and returns the remaining effects.
 fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
     let mut remaining = Vec::new();
     for effect in effects {
@@ -181,7 +181,7 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     if typing {
         return on_typed(model, key, command);
     }
-    // A letter that does something elsewhere can be text here.
+    // A letter that is unbound on this page starts editing the focused field.
     let is_bound = command.is_some_and(|command| model.accepts(command));
     if !is_bound && key.kind == KeyEventKind::Press && begin_typing(model, key) {
         return Vec::new();
@@ -195,7 +195,7 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Starts editing the selected field with a letter that does nothing else.
+/// Starts editing the focused field with `key`. Returns whether a field accepted it.
 fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
     let covered = !model.dialogs.is_empty() || model.overlay.is_some();
     let Some(request @ InputRequest::InsertChar(_)) = edit(key).filter(|_| !covered) else {
@@ -205,7 +205,7 @@ fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
     page.begin_typing(cx, request)
 }
 
-/// A key while letters are text: arrows move the cursor, Enter and Tab end editing, Esc undoes it.
+/// Handles a key during editing: arrows move the cursor, Enter and Tab commit, Esc reverts.
 fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<Effect> {
     // Up and down also leave the field, if it is the only one on its page.
     let single_field = model.page == PageId::Access && model.dialogs.is_empty();
@@ -308,15 +308,14 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
     Vec::new()
 }
 
-/// Shows an overlay, or hides it if it is already shown.
 fn toggle_overlay(model: &mut Model, overlay: Overlay) {
     model.overlay = if model.overlay == Some(overlay) { None } else { Some(overlay) };
     (model.scroll_offset, model.lesson) = (0, None);
 }
 
-/// Handles a command while there is an overlay; false if it is for the page.
+/// Returns `false` if the overlay leaves `command` to the page.
 fn handle_overlay(model: &mut Model, command: Command) -> bool {
-    // The log begins at its end, everything else at its start.
+    // The log scrolls from the bottom, all other overlays from the top.
     let from_end = model.overlay == Some(Overlay::Log);
     let scrolled = model.scroll_offset;
     let (more, less) = (|by: usize| scrolled.saturating_add(by), |by| scrolled.saturating_sub(by));
@@ -342,7 +341,7 @@ fn handle_overlay(model: &mut Model, command: Command) -> bool {
         Command::Right => model.select_next_node(),
         _ => return false,
     }
-    // Nothing is longer than a node's log, so there is nothing to see beyond that.
+    // A node's log is the longest overlay, so its length bounds the scroll offset.
     model.scroll_offset = model.scroll_offset.min(NodeState::LOG_LINES);
     true
 }
@@ -364,7 +363,7 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
         }
     }
     if model.typing() {
-        // A passphrase copied with its line end is still the passphrase.
+        // Strip the trailing newline that often comes with a copied passphrase.
         for ch in text.trim_end_matches(['\r', '\n']).chars().filter(|c| !c.is_control()) {
             type_in(model, InputRequest::InsertChar(ch));
         }
@@ -384,7 +383,7 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
     Vec::new()
 }
 
-/// What a key does to a line being typed: the common keys of readline(3).
+/// Maps a key to a line edit, following the common bindings of readline(3).
 fn edit(key: &KeyEvent) -> Option<InputRequest> {
     let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
     let alt = key.modifiers.contains(KeyModifiers::ALT);

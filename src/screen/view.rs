@@ -1,6 +1,6 @@
 //! Draws the screen: [`view`] puts a [`Model`] into a frame of any size.
 //!
-//! Pure, and decides nothing. The words carry the meaning; symbols and colors repeat it.
+//! Drawing never changes state. Symbols and colors only repeat what the text conveys.
 
 use ratatui::{Frame, layout::Rect};
 

@@ -18,7 +18,6 @@ use crate::{
 /// The same diagnosis is not repeated within this time.
 const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 
-/// Opens shells on nodes.
 #[derive(Clone)]
 pub struct ShellOpener {
     /// The cluster as planned.
@@ -63,13 +62,12 @@ impl OpenShell {
         self.0.send(ShellInput::Keys(bytes));
     }
 
-    /// Tells the shell the new size of its pane.
     pub(crate) fn resize(&self, rows: u16, cols: u16) {
         self.0.send(ShellInput::Resize(Size { cols, rows }));
     }
 }
 
-/// Describes how the shell ended, as a clause.
+/// Completes the sentence "The shell on NODE …".
 fn describe_end(end: ShellEnd) -> String {
     match end {
         ShellEnd::Exit(_) | ShellEnd::Closed => "has ended".to_owned(),

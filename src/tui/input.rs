@@ -12,8 +12,8 @@ use rustix::event::{PollFd, PollFlags, poll};
 
 use crate::screen::Msg;
 
-/// The thread exits immediately, unless crossterm is spinning on a terminal that has just closed
-/// (crossterm #793). In that case, the program is exiting anyway.
+/// How long to wait for the input thread. It exits immediately, unless crossterm is spinning on a
+/// closed terminal (crossterm #793), in which case the program is exiting anyway.
 const JOIN_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// With a zero timeout, crossterm 0.29 would not poll at all. It is built with `use-dev-tty`,

@@ -13,11 +13,11 @@ use ratatui::{Frame, Terminal, backend::Backend};
 
 use crate::screen::{Effect, Exit, Model, Msg, update};
 
-/// Faster than the eye can follow, slow enough for a serial line.
+/// About 30 frames per second: smooth, yet slow enough for a serial line.
 const FRAME_INTERVAL: Duration = Duration::from_millis(33);
 /// User input triggers a redraw sooner, even while a node floods its log.
 const INPUT_FRAME_INTERVAL: Duration = Duration::from_millis(5);
-/// A node that floods its log must not hold up drawing.
+/// Limits the messages per batch, so that a node flooding its log cannot hold up drawing.
 const MAX_BATCH: usize = 512;
 
 /// Runs until an effect closes the screen.

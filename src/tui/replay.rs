@@ -29,7 +29,6 @@ const MAX_BATCH_EVENTS: usize = 4000;
 /// How many events of a long log to read before checking whether the user wants to seek.
 const READ_AHEAD_EVENTS: usize = 10_000;
 
-/// The settings of a replay.
 #[derive(Clone, Debug, Default)]
 pub struct ReplayOptions {
     pub narration: Narration,

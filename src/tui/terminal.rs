@@ -69,7 +69,7 @@ pub(crate) fn suspend() -> io::Result<()> {
     take()
 }
 
-/// After a SIGSTOP from outside, the shell may have changed the terminal.
+/// Sets the terminal up again if the shell reset it after an external SIGSTOP.
 pub(crate) fn reacquire_if_lost() -> io::Result<()> {
     let modes = tcgetattr(rustix::stdio::stdin())?;
     if modes.local_modes.contains(LocalModes::ICANON) {
@@ -138,7 +138,7 @@ impl<W: Write> Write for FrameWriter<W> {
         }
         self.frame.extend_from_slice(END_SYNC);
         let written = self.out.write_all(&self.frame).and_then(|()| self.out.flush());
-        // Even after a failure: half a frame must not be sent twice.
+        // Clear the buffer even after an error, so that a partial frame is never sent twice.
         self.frame.clear();
         written
     }

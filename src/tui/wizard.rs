@@ -37,8 +37,8 @@ use crate::{
 
 /// The wizard's access to files. Calls can be slow, so each one runs on its own thread.
 pub trait Files: Send + Sync {
-    /// Reads and sorts a folder of certificates; the error is a sentence. `None` if another folder
-    /// was requested meanwhile.
+    /// Reads and classifies a folder of certificates. Returns `None` if a newer request has
+    /// superseded this one. The error is a sentence for display.
     fn sort(&self, wanted: &FolderRequest) -> Option<Result<FolderContents, String>>;
 
     /// Completes a typed path.
@@ -48,7 +48,7 @@ pub trait Files: Send + Sync {
     /// the folder.
     ///
     /// # Errors
-    /// A sentence saying why nothing was written.
+    /// If nothing could be written. The message is a sentence.
     fn request(
         &self,
         cluster: &Cluster,
@@ -57,21 +57,21 @@ pub trait Files: Send + Sync {
         troubles: &[String],
     ) -> Result<PathBuf, String>;
 
-    /// Writes the cluster file; `aside` allows an existing file to be moved aside.
+    /// Writes the cluster file; `move_aside` allows renaming an existing one.
     ///
     /// # Errors
     /// If a file is in the way, or writing fails.
     fn save(&self, made: &Answers, aside: bool) -> Result<PathBuf, SaveError>;
 }
 
-/// Checks this computer and earlier runs, and reports what it finds. It can be slow, so it runs on
-/// its own thread.
+/// Checks the prerequisites for practice machines and finds known clusters, emitting each result.
+/// The scan can be slow, so it runs on its own thread.
 pub type LocalScan = dyn FnOnce(&mut dyn FnMut(Msg)) + Send;
 
 /// The wizard's access to the network and the file system.
 pub struct WizardServices {
     pub connector: Arc<dyn Connector>,
-    /// From [`super::prompter`].
+    /// The receiver returned by [`super::prompter()`].
     pub questions: Receiver<Question>,
     /// Whether the screen accepts questions; if not, they stay unanswered.
     pub prompts_enabled: Arc<AtomicBool>,
@@ -131,7 +131,7 @@ pub fn wizard(
         }
         other => run_file_effect(&files, other, messages),
     });
-    // Do not wait for running tests; they notice this at their next step.
+    // Login attempts are not joined; they notice the cancellation at their next step.
     cancel.cancel();
     willing.store(false, Ordering::SeqCst);
     pending.drop_all();
@@ -162,19 +162,18 @@ fn run_file_effect(files: &Arc<dyn Files>, effect: Effect, messages: &SyncSender
     }
 }
 
-/// A node to test.
 struct Row {
     name: MemberName,
-    /// The name that ssh's configuration may have for it.
+    /// The host alias to look up in the SSH config.
     alias: String,
     address: Option<Address>,
-    /// The cluster as far as it is known.
+    /// The cluster as entered so far.
     draft: Box<Cluster>,
 }
 
-/// Tests a node; `None` if it has no address yet, or the test was cancelled.
+/// Tries to log in to a node. Returns `None` if it has no address yet, or on cancellation.
 fn try_row(connect: &dyn Connector, row: &Row, cancel: &Cancel, tell: &dyn Fn(Msg)) -> Option<Msg> {
-    // A bug there fails this row, not the wizard.
+    // A panic fails only this login, not the whole wizard.
     let tried = catch_unwind(AssertUnwindSafe(|| try_node(connect, row, cancel, tell)));
     let (address, tried) = tried.unwrap_or_else(|_| {
         let reason = "internal error; please report it".to_owned();
@@ -214,7 +213,6 @@ fn try_node(
     (!cancel.is_cancelled()).then_some((address, tried))
 }
 
-/// Where the login failed.
 fn failed_login_stage(no_entry: &ConnectFailure) -> LoginStage {
     match no_entry.finding.id.as_str() {
         "host-key-unknown" => LoginStage::NewKey,

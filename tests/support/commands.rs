@@ -7,7 +7,7 @@ pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Every page, by its path in the repository.
+/// The paths of all documentation pages, relative to the repository.
 pub(crate) fn documents() -> Vec<String> {
     let pages = fs::read_dir(root().join("docs")).unwrap();
     let pages = pages.map(|page| format!("docs/{}", page.unwrap().file_name().display()));
@@ -60,7 +60,7 @@ pub(crate) struct Line {
     pub(crate) needs: Needs,
 }
 
-/// The lines of a block of commands.
+/// Parses a code block into commands, skipping blank lines and comments.
 pub(crate) fn lines(block: &str) -> Vec<Line> {
     let line = |text: &str| {
         let words = shlex::split(text).unwrap_or_else(|| panic!("unclosed quote: {text}"));

@@ -22,7 +22,7 @@ use openssl::{
     symm::{Cipher, decrypt_aead, encrypt_aead},
 };
 
-/// What a server does instead of answering.
+/// When and how a server floods its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Talks {
     /// Sends endless lines before the `SSH-` version string.

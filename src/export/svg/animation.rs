@@ -77,7 +77,6 @@ pub struct Animation {
 }
 
 impl Animation {
-    /// Appends a frame.
     pub fn push_frame(&mut self, at_ms: u64, picture: &Buffer) {
         self.strips.resize_with(usize::from(picture.area.height), Strip::default);
         for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(picture)) {

@@ -1,5 +1,5 @@
-//! Page 3: logging in to the machines. You compare all host keys in one go. Passwords are asked for
-//! once, and never sent before the keys are settled.
+//! State of the wizard's Access page: SSH logins, host keys and passwords. No password is sent
+//! until the user has confirmed or skipped all new host keys, and each is asked for only once.
 
 mod events;
 mod keys;
@@ -39,17 +39,15 @@ use crate::{
 pub struct State {
     /// One field: the SSH user.
     pub form: Form,
-    /// By host, as written in `known_hosts`.
+    /// Host keys by host, as written in `known_hosts`.
     pub keys: BTreeMap<String, HostKeyState>,
     /// Open prompts for passwords and passphrases; the first is on screen.
     pub secrets: VecDeque<PendingPrompt>,
     /// Answered prompts, without the answers.
     pub answered: Vec<Prompt>,
-    /// Host keys that the user has pasted.
     pub pasted_keys: Vec<PastedKey>,
-    /// The selected item.
     pub focus: Focus,
-    /// The user has moved the selection, so it no longer moves by itself.
+    /// Whether the user has moved the focus, which turns off auto-focus.
     pub focus_moved: bool,
     /// Machines tried since the page opened.
     pub attempted: BTreeSet<Address>,
@@ -79,7 +77,6 @@ impl State {
     }
 }
 
-/// Whether the login needs something from the user.
 pub(crate) fn needs_user_input(login: &LoginResult) -> bool {
     matches!(
         login,
@@ -122,7 +119,7 @@ pub(crate) fn open(cx: &mut Context) -> Vec<Effect> {
     effects
 }
 
-/// Stops asking the user; logins that are waiting continue without an answer.
+/// Turns off prompts; logins that are waiting continue without an answer.
 pub(crate) fn leave(cx: &mut Context) -> Vec<Effect> {
     cx.access.secrets.clear();
     cx.access.attempted.clear();
@@ -130,7 +127,6 @@ pub(crate) fn leave(cx: &mut Context) -> Vec<Effect> {
     vec![Effect::AcceptPrompts(false)]
 }
 
-/// Retries every failed login.
 pub(crate) fn retry_failed(cx: &mut Context) -> Vec<Effect> {
     cx.nodes.logins.retain(|_, login| !matches!(login, LoginResult::Failed { .. }));
     let effects = nodes::start_logins(cx);

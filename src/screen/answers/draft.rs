@@ -1,4 +1,4 @@
-//! The wizard's answers, saved if you leave before the end.
+//! The wizard's answers, saved if the user quits early.
 
 use std::collections::BTreeMap;
 
@@ -87,7 +87,7 @@ impl Draft {
         self.etcd.get(*key).or_else(|| self.etcd.get(*old)).map(String::as_str)
     }
 
-    /// Restores the answers and opens the page where you left off.
+    /// Restores the answers and opens the page where the user left off.
     pub(crate) fn restore(self, cx: &mut Context) -> Vec<Effect> {
         for (index, field) in cx.etcd.form.fields.iter_mut().enumerate() {
             if let Some(text) = self.etcd_field(index) {
@@ -109,7 +109,7 @@ impl Draft {
             .map(|page| if page == PageId::Access { PageId::Nodes } else { page })
             .map(|page| go_to(cx, page))
             .unwrap_or_default();
-        // On every other page, too: a certificate folder that is not read would count as none.
+        // Read the certificate folder whichever page opens, or it would be treated as unset.
         if cx.page != PageId::Certificates {
             effects.extend(certificates::on_open(cx));
         }

@@ -1,5 +1,5 @@
-//! Page 5: a few fields, all with defaults. The rest of the page shows what the machines report,
-//! and the IDs that follow from the answers.
+//! State of the wizard's etcd page: the cluster settings, the machines' surveys, and the predicted
+//! IDs.
 
 mod machines;
 pub mod purpose;
@@ -31,12 +31,11 @@ pub const FOLDER: usize = 1;
 pub const TOKEN: usize = 2;
 /// The data directory on the nodes.
 pub const DATA: usize = 3;
-/// What the cluster is for.
+/// The cluster's [`Purpose`].
 pub const PURPOSE: usize = 4;
-/// Where a release comes from.
+/// The mirror URL or local folder of the etcd release.
 pub const SOURCE: usize = 5;
 
-/// The fields and their defaults.
 #[derive(Clone, Debug)]
 pub struct State {
     /// Name, folder, token, data directory, purpose, source.
@@ -72,7 +71,7 @@ impl State {
         self.form.text(DATA)
     }
 
-    /// The defaults for the same year.
+    /// Returns the default state, keeping the year in the proposed token.
     #[must_use]
     pub fn defaults(&self) -> Self {
         let mut state = Self::default();
@@ -104,23 +103,21 @@ pub struct Answers {
     pub etcd: cluster::Etcd,
     /// The folder for the cluster file, as typed.
     pub folder: String,
-    /// Where the certificates come from.
     pub source: Source,
 }
 
-/// Why the cluster was not saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SaveError {
     /// A different cluster file exists at this path.
     Exists { file: String },
-    /// Any other reason, as a sentence.
+    /// Any other failure, with a message for the user.
     Other(String),
 }
 
 /// The cluster that the answers describe.
 ///
 /// # Errors
-/// A sentence about the first thing that is wrong.
+/// Returns the first validation error, as a message for the user.
 pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     let form = &cx.etcd.form;
     let members = nodes::members(&cx.nodes.form)?;
@@ -168,7 +165,7 @@ pub fn predict_ids(cx: &Context) -> Option<Identity> {
     cluster(cx).ok().map(|cluster| Identity::predict(&cluster))
 }
 
-/// Saves the cluster, or says what is wrong with the answers.
+/// Saves the cluster, or shows the first validation error.
 pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     let folder = cx.etcd.folder().to_owned();
     let answers = cluster(cx)
@@ -196,7 +193,6 @@ pub(crate) fn save_moving_aside(cx: &mut Context) -> Vec<Effect> {
     effects
 }
 
-/// Handles the result of saving the cluster.
 pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> Vec<Effect> {
     match result {
         Ok(file) => {
@@ -209,7 +205,7 @@ pub(crate) fn on_saved(cx: &mut Context, result: Result<PathBuf, SaveError>) -> 
     Vec::new()
 }
 
-/// Updates what depends on the edited field.
+/// Updates the fields and surveys that depend on the edited field.
 pub(crate) fn on_field_edited(cx: &mut Context, index: usize, before: &str) -> Vec<Effect> {
     let State { form, year } = &mut cx.etcd;
     match index {

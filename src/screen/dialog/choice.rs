@@ -2,7 +2,6 @@
 
 use crate::steps::training::faults::InjectedFault;
 
-/// An answer in a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
     KeepGoing,
@@ -14,7 +13,6 @@ pub enum Choice {
     Cancel,
 
     Undo,
-    /// Change the machines.
     StartRun,
     /// Accept the host key.
     Accept,
@@ -24,13 +22,12 @@ pub enum Choice {
     OtherFolder,
     /// Rename the old file, with the date added.
     MoveAside,
-    /// Write the file.
+    /// Write the file that a remedy proposes.
     Write,
     /// Stop members one by one, until there is no quorum.
     StopOneByOne,
-    /// Cause this fault.
     InjectFault(InjectedFault),
-    /// Send what was typed.
+    /// Submit the text input.
     Submit,
 }
 

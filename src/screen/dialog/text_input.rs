@@ -5,8 +5,8 @@ use tui_input::InputRequest;
 use super::Dialog;
 use crate::{screen::Model, ssh::prompt::Prompt};
 
-/// Compares a pasted host key, as printed on the machine's console, with the one that the dialog
-/// shows. A match preselects the answer; giving it is up to the user.
+/// Compares a fingerprint pasted from the machine's console with the one in the dialog. A match
+/// preselects Accept, but the user still has to confirm.
 pub(crate) fn compare(model: &mut Model, text: &str) -> Option<String> {
     let Some(Dialog::Prompt(pending)) = model.dialogs.front_mut() else { return None };
     let Prompt::HostKey { fingerprint, .. } = &pending.prompt else { return None };

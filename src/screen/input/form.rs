@@ -4,14 +4,14 @@ use tui_input::{Input, InputRequest};
 
 use super::keymap::Command;
 
-/// What letter keys do.
+/// How letter keys are interpreted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LetterKeys {
     /// Run commands. Letters without a command start editing the selected field.
     Command,
     /// Start editing the selected field.
     StartTyping,
-    /// Type text.
+    /// Insert text into the field being edited.
     Type,
 }
 
@@ -20,21 +20,20 @@ pub enum LetterKeys {
 pub struct Field {
     pub label: &'static str,
     pub input: Input,
-    /// It is a folder on this computer, so Tab completes it.
+    /// Whether the field holds a local path, which enables tab completion.
     pub path: bool,
 }
 
-/// How a path can be completed.
+/// The result of tab-completing a path.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {
-    /// What all matching folders have in common after the cursor.
+    /// The longest continuation that all matching folders share.
     pub suffix: String,
-    /// A sentence, unless exactly one folder matches.
+    /// A message for the status line, unless exactly one folder matches.
     pub message: Option<String>,
 }
 
 impl Field {
-    /// A field with this text.
     #[must_use]
     pub fn new(label: &'static str, text: &str) -> Self {
         Self { label, input: Input::new(text.to_owned()), path: false }
@@ -46,7 +45,6 @@ impl Field {
         Self { path: true, ..Self::new(label, text) }
     }
 
-    /// Replaces the text.
     pub fn set(&mut self, text: &str) {
         self.input = Input::new(text.to_owned());
     }
@@ -61,11 +59,11 @@ impl Field {
 /// Fields in rows, with a button below them to continue.
 #[derive(Clone, Debug)]
 pub struct Form {
-    /// Row by row.
+    /// In row-major order.
     pub fields: Vec<Field>,
     /// Fields per row; at least 1.
     pub columns: usize,
-    /// The selected field, counted from 0; after the last one comes the button.
+    /// Index of the focused field; one past the last field is the button.
     pub focus: usize,
     /// The selected field's text before editing; `None` while nothing is edited.
     pub original: Option<String>,
@@ -78,13 +76,11 @@ impl Default for Form {
 }
 
 impl Form {
-    /// A form with that many fields per row.
     #[must_use]
     pub fn new(columns: usize, fields: Vec<Field>) -> Self {
         Self { fields, columns: columns.max(1), focus: 0, original: None }
     }
 
-    /// Whether a field is being edited, so that letters are text.
     #[must_use]
     pub fn editing(&self) -> bool {
         self.original.is_some()
@@ -96,13 +92,13 @@ impl Form {
         self.focus >= self.fields.len()
     }
 
-    /// The selected row, counted from 0.
+    /// The index of the focused row.
     #[must_use]
     pub fn row(&self) -> usize {
         self.focus / self.columns
     }
 
-    /// The trimmed text of that field.
+    /// The trimmed text of the field at `index`.
     #[must_use]
     pub fn text(&self, index: usize) -> &str {
         self.fields.get(index).map_or("", Field::text)
@@ -123,7 +119,6 @@ impl Form {
         true
     }
 
-    /// What letter keys do while this form has the focus.
     #[must_use]
     pub fn letter_keys(&self) -> LetterKeys {
         if self.editing() {
@@ -164,7 +159,7 @@ impl Form {
         Some(field.input.value().chars().take(field.input.cursor()).collect())
     }
 
-    /// What Tab does while a field is edited.
+    /// The key hint for Tab while a field is being edited.
     #[must_use]
     pub fn tab_label(&self) -> &'static str {
         if self.path_prefix().is_some() { "complete" } else { "next field" }
@@ -179,14 +174,13 @@ impl Form {
         unchanged
     }
 
-    /// Replaces the text of that field.
     pub fn set(&mut self, index: usize, text: &str) {
         if let Some(field) = self.fields.get_mut(index) {
             field.set(text);
         }
     }
 
-    /// Selects another field; false if the command does not move.
+    /// Returns `false` if `command` is not a navigation command.
     pub fn move_focus(&mut self, command: Command) -> bool {
         let button = self.fields.len();
         self.focus = match command {

@@ -1,5 +1,5 @@
-//! What the keys do right now, in the words of the current page. Command dispatch, the hint line
-//! and the help all read this.
+//! The active key bindings, labeled by the current page. Command dispatch, the hint line and the
+//! help all use them.
 
 use std::borrow::Cow;
 
@@ -11,12 +11,11 @@ use super::{
 };
 use crate::screen::{Context, Model, Overlay, replay};
 
-/// Commands that do something now, and what they do.
+/// A group of enabled commands with a shared label.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyHint {
-    /// The hint line shows their keys.
     pub commands: &'static [Command],
-    /// What they do here; empty to leave them out of the hint line.
+    /// An empty label hides the commands from the hint line.
     pub label: Cow<'static, str>,
 }
 
@@ -31,12 +30,12 @@ impl KeyHint {
         Self::new(&[Command::Up, Command::Down], label)
     }
 
-    /// The keys, as the hint line writes them: `↑↓`, `Enter`.
+    /// The key names for the hint line, such as `↑↓` or `Enter`.
     #[must_use]
     pub fn keys(&self) -> String {
         let shown = match self.commands {
             [Command::Member(_), ..] => return "1-5".to_owned(),
-            // The other commands do the same: one key is enough.
+            // The remaining commands are aliases of Enter, so show only Enter.
             [Command::Enter, ..] => self.commands.get(..1).unwrap_or_default(),
             all => all,
         };
@@ -50,7 +49,7 @@ impl KeyHint {
     }
 }
 
-/// What the keys do now.
+/// The active key bindings of the topmost dialog, overlay or page.
 #[must_use]
 pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     if let Some(dialog) = model.dialogs.front() {
@@ -66,7 +65,7 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
     with_common(model, key_hints)
 }
 
-/// What the keys do on the page below an overlay.
+/// The page's own key bindings, ignoring any overlay.
 #[must_use]
 pub fn below_overlay(model: &Model) -> Vec<KeyHint> {
     with_common(model, page_hints(model))
@@ -121,7 +120,7 @@ fn overlay_hints(model: &Model, overlay: Overlay) -> Vec<KeyHint> {
     key_hints
 }
 
-/// Bookmarks go into the run's log, so they need one that is still open.
+/// Enables bookmarks while the run log, which stores them, is still open.
 pub(crate) fn bookmark(cx: &Context) -> Option<KeyHint> {
     let open = cx.run.started.is_some() && !cx.engine_exited && cx.replay.is_none();
     open.then(|| KeyHint::new(&[Command::Bookmark], ""))

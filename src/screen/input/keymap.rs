@@ -5,61 +5,59 @@
 
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
-/// What a key means.
+/// An action bound to a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Command {
-    /// Do what is selected.
+    /// Activate the selected item.
     Enter,
-    /// Go back; nothing is lost.
+    /// Go back, keeping all answers.
     Back,
     Up,
     Down,
     Left,
     Right,
-    /// The next field.
+    /// Focus the next field.
     Next,
-    /// The previous field.
+    /// Focus the previous field.
     Previous,
     PageUp,
     PageDown,
-    /// Why this step is done.
+    /// Show the explanation of the current page or step.
     Why,
-    /// A node's log.
+    /// Show the selected node's log.
     Log,
-    /// A shell on a node.
+    /// Open a shell on the selected node.
     Shell,
     Retry,
-    /// Pause or continue.
+    /// Pause or resume the run.
     Pause,
     /// Undo a step on a node.
     Undo,
     Hint,
-    /// The checks, and what they returned.
+    /// Show the probes and their output.
     Checks,
-    /// The changes to files.
+    /// Show the changes to the selected node's files.
     Diffs,
-    /// The exact commands.
+    /// Show the selected node's scripts.
     Script,
-    /// The member table.
+    /// Show the member table.
     Table,
-    /// Step by step.
+    /// Switch to guided mode.
     Guided,
-    /// A bookmark in the recording.
+    /// Add a bookmark to the run log.
     Bookmark,
-    /// A support bundle.
+    /// Save a support bundle.
     Bundle,
     Add,
-    /// Remove one.
     Remove,
     /// Switch between shell and checklist.
     Focus,
     /// Type the command shown into the shell.
     TypeCommand,
-    /// The keys that work here.
     Help,
-    /// Switch a member of the quorum toy on or off, 1 to 5.
+    /// Toggle member 1 to 5 of the quorum demo.
     Member(u8),
-    /// Quit or stop: the hint line says which.
+    /// Quit, or stop the run, depending on the page.
     Quit,
     /// Same as [`Self::Quit`]; pressed again, it stops the run at once.
     Interrupt,
@@ -68,22 +66,21 @@ pub enum Command {
     Play,
     Faster,
     Slower,
-    /// The start of a replay.
+    /// Jump to the start of a replay.
     First,
-    /// The end of a replay.
+    /// Jump to the end of a replay.
     Last,
 }
 
-/// A key and its meaning.
 #[derive(Clone, Copy, Debug)]
 pub struct KeyBinding {
     pub code: KeyCode,
-    /// Shift never counts.
+    /// Shift is ignored when matching.
     pub mods: KeyModifiers,
     pub command: Command,
-    /// As the screen writes it.
+    /// The key's display name, such as `PgUp`.
     pub name: &'static str,
-    /// In words, for the help.
+    /// Shown in the help overlay.
     pub description: &'static str,
 }
 
@@ -163,9 +160,9 @@ pub const KEYS: &[KeyBinding] = &[
     ctrl('z', Command::Suspend, "Ctrl-Z", "suspend; `fg` resumes"),
 ];
 
-/// The command for a key. While `typing`, letters are text and give none.
+/// Looks up the command bound to `key`. While `typing`, character keys are unbound.
 ///
-/// Release and repeat give none either: the kitty protocol reports both, and holding Enter down
+/// Release and repeat events are ignored: the kitty protocol reports both, and holding Enter down
 /// must not skip a page.
 #[must_use]
 pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
@@ -184,7 +181,6 @@ pub fn command_for(key: &KeyEvent, typing: bool) -> Option<Command> {
     KEYS.iter().find(|k| k.code == code && k.mods == mods).map(|k| k.command)
 }
 
-/// The key for a command.
 #[must_use]
 pub fn key_of(command: Command) -> Option<&'static KeyBinding> {
     KEYS.iter().find(|k| k.command == command)

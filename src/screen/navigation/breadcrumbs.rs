@@ -1,4 +1,4 @@
-//! The steps that row 2 shows.
+//! The list of steps in the header's second row.
 
 use std::cmp::Ordering;
 
@@ -7,7 +7,6 @@ use crate::{
     screen::Context,
 };
 
-/// The status of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepStatus {
     Done,
@@ -34,7 +33,7 @@ pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
 }
 
 fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
-    // A problem found by preflight prevents the first change.
+    // A refused run never got past preflight.
     if cx.run.ended == Some(Ended::Refused) {
         return if step == Step::Preflight { StepStatus::Failed } else { StepStatus::Pending };
     }

@@ -11,7 +11,7 @@ use crate::screen::{
     },
 };
 
-/// The pages between Welcome and Review, in order, with their names in row 2 of the screen.
+/// The pages between Welcome and Review, in order, with their breadcrumb labels.
 pub(crate) const PAGES: &[(PageId, &str)] = &[
     (PageId::Nodes, "Nodes"),
     (PageId::Access, "Access"),
@@ -19,13 +19,13 @@ pub(crate) const PAGES: &[(PageId, &str)] = &[
     (PageId::Etcd, "etcd"),
 ];
 
-/// Whether you are setting up a new cluster: on the wizard's pages, or on the review after them.
+/// Whether the current page belongs to the wizard, including its final review.
 pub(crate) fn is_open(cx: &Context) -> bool {
     let in_review = cx.page == PageId::Review && cx.capabilities.back == Some(OpenedFrom::Pages);
     in_review || page_index(cx.page).is_some()
 }
 
-/// Whether the page has something to ask. If not, the wizard skips it.
+/// The wizard skips pages that need no input.
 fn needs_input(cx: &Context, page: PageId) -> bool {
     page != PageId::Access || access::has_prompts(cx)
 }
@@ -75,7 +75,7 @@ pub(crate) fn breadcrumbs(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let after = [(PageId::Review, "Review"), (PageId::Run, "Run")];
     let pages: Vec<_> = PAGES.iter().copied().chain(after).collect();
     let current = pages.iter().position(|(page, _)| *page == cx.page).unwrap_or_default();
-    // Until one login has worked, nobody knows whether the Access page has anything to ask.
+    // Whether the Access page needs input is unknown until one login has succeeded.
     let any_logged_in = cx.nodes.logins.values().any(|t| matches!(t, LoginResult::LoggedIn { .. }));
     let status = |index: usize, page: PageId| match StepStatus::for_index(index, current) {
         StepStatus::Pending if any_logged_in && !needs_input(cx, page) => StepStatus::Done,

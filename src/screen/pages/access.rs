@@ -28,7 +28,7 @@ use crate::{
     ssh::prompt::{PresentedHostKey, Prompt},
 };
 
-/// Has no state of its own: the wizard's answers are in [`Context`].
+/// The Access page. Its state is in [`Context::access`].
 #[derive(Debug, Default)]
 pub struct Access;
 
@@ -48,7 +48,7 @@ impl Page for Access {
             let secret = cx.access.secrets.front();
             let typed = secret.is_some_and(|s| !s.input.0.value().is_empty());
             let passphrase = secret.is_some_and(|s| matches!(s.prompt, Prompt::Passphrase { .. }));
-            // You can skip a passphrase, but a password is required.
+            // A passphrase can be skipped, but a password is required.
             let label = if typed { "continue" } else { "skip" };
             let enter = (typed || passphrase).then(|| KeyHint::new(&[Command::Enter], label));
             let mut key_hints = vec![enter.unwrap_or_else(|| KeyHint::new(&[Command::Enter], ""))];

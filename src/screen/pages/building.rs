@@ -1,4 +1,4 @@
-//! Shown while the practice machines are built: the wait is the first lesson, about quorum.
+//! The progress page for building practice machines, with an interactive quorum demo.
 
 pub(crate) mod view;
 
@@ -15,13 +15,12 @@ use crate::screen::{
 /// Progress of the build, and the example members to switch on and off meanwhile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Building {
-    /// 0 to 100.
     pub percent: u8,
     /// The current task, as shown on screen.
     pub task: String,
-    /// When the build began, in the time of `Context::now`.
+    /// The value of `Context::now` when the build began.
     pub started_at: Option<Duration>,
-    /// The result. An error can have several lines.
+    /// `None` while the build is running. An error can have several lines.
     pub ended: Option<Result<(), String>>,
     /// Which of the five example members are up.
     pub members_up: [bool; 5],
@@ -39,7 +38,7 @@ impl Default for Building {
     }
 }
 
-/// Says whether these members have a quorum, and what that means.
+/// Explains whether the demo's members have a quorum.
 #[must_use]
 pub fn verdict(up: &[bool; 5]) -> &'static str {
     match up.iter().filter(|up| **up).count() {

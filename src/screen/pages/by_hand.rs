@@ -1,6 +1,6 @@
 //! Doing a step by hand: the command to type, a checklist and a shell on one screen.
 //!
-//! This page only keeps the shell's screen. The run checks the node and finds mistakes.
+//! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
 
 mod keys;
 pub(crate) mod view;
@@ -28,26 +28,26 @@ use crate::{
 
 /// Rows of the page body in an 80×24 terminal.
 const BODY_ROWS: u16 = 19;
-/// Rows above the shell at that size: command, checklist, problems, and the shell's title line.
+/// Rows above the shell at 80×24: command, checklist, problems, and the shell's title line.
 const LESSON_ROWS: u16 = 9;
 
 /// The step being done by hand, and the shell for it.
 #[derive(Debug, Default)]
 pub struct ByHand {
-    /// `None` while nothing is done by hand.
+    /// `None` while the page is closed.
     pub node: Option<MemberName>,
     pub step: Option<Step>,
     /// The page that Enter and Esc return to.
     pub return_to: PageId,
     /// The shell has sent output.
     pub has_output: bool,
-    /// Keys go to the shell.
+    /// Whether the shell has keyboard focus.
     pub in_shell: bool,
     /// How the shell ended, if it has.
     pub ended: Option<String>,
     /// The latest help given for the first open task.
     pub hint: Option<Hint>,
-    /// The task that `hint` is about.
+    /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
     /// Set in a replay: shell output is not recorded.
     pub is_replay: bool,
@@ -246,8 +246,8 @@ impl ByHand {
         cx.running() && !cx.was_running && self.step.is_some_and(Step::has_tasks)
     }
 
-    /// First a hint, then the full command, then quorate does the task. It cannot do so in a step
-    /// that has ended: undo or retry that first.
+    /// Escalates from a hint to the full command to quorate doing the task. The last level is
+    /// unavailable once the step has ended, until it is undone or retried.
     fn next_hint(&self, cx: &Context) -> Option<Hint> {
         match self.hint {
             None => Some(Hint::Hint),
@@ -277,7 +277,7 @@ impl ByHand {
         effects
     }
 
-    /// The command that the page shows: the one of the hint, or the lesson's.
+    /// The suggested command: the hint's if it was revealed, otherwise the lesson's.
     #[must_use]
     pub fn command(&self, cx: &Context) -> Option<String> {
         let hinted = || checklist_item(&self.open_task(cx)?.plan)?.command;
@@ -441,7 +441,7 @@ impl Page for ByHand {
     }
 }
 
-/// Reports a known mistake in the shell's output: to the run, or here once that has ended.
+/// Records a mistake found in the shell's output: through the engine, or locally after the run.
 pub(crate) fn on_shell_finding(cx: &mut Context, finding: Finding) -> Vec<Effect> {
     if cx.running() {
         return vec![Effect::Send(RunCommand::RecordShellFinding(finding))];

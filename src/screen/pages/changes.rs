@@ -11,10 +11,8 @@ use crate::{
     steps::reconcile::operation::{APPLY, OPERATIONS, Operation},
 };
 
-/// Where the descriptions begin, in cells.
 const DESCRIPTION_COLUMN: usize = 28;
 
-/// State of the page: the selected operation.
 #[derive(Debug, Default)]
 pub struct Changes {
     choice: usize,

@@ -1,4 +1,4 @@
-//! The page of a cluster: its current health, and what you can do.
+//! The Cluster page: current health and available actions.
 
 mod choices;
 pub mod failure;
@@ -23,25 +23,24 @@ use crate::{
 pub use self::choices::{ClusterAction, choices, needs_repair};
 use self::choices::{can_drill, choices_per_row, should_offer_renewal};
 
-/// State of the result page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
     /// Index into [`choices`].
     pub choice: usize,
-    /// Where the files for Kubernetes go, or why there are none.
+    /// The instructions for connecting Kubernetes, or an error message.
     pub kubernetes: String,
-    /// The selection while the page is about a failed run.
+    /// Used instead of `choice` while the page shows a failed run.
     pub failure: FailurePanel,
 }
 
-/// Whether the page is about what stopped the run. That ends once all members are up again.
-/// If a check has failed because members are down, the page is about them.
+/// Whether to show the run's failure instead of the cluster's health. Health takes over once all
+/// members have recovered, or if a check failed because members are down.
 fn shows_failure(cx: &Context) -> bool {
     let checked = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
     !(cx.succeeded() || live::recovered(cx) || checked && live::if_unhealthy(cx).is_some())
 }
 
-/// The state of the cluster in a word, if the page is about that.
+/// The header's health label, such as `DEGRADED`; `None` if the health is unknown.
 #[must_use]
 pub fn health_label(cx: &Context) -> Option<&'static str> {
     if let Some(status) = live::status(cx) {
@@ -66,7 +65,7 @@ pub fn checked_at(cx: &Context) -> Option<String> {
 }
 
 impl Cluster {
-    /// Updates the page with the members' answers. If something is wrong, selects Repair.
+    /// Applies a polled status, and selects Repair if the cluster has become unhealthy.
     pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
         let (before, was_unhealthy) =
             (choices(cx), shows_failure(cx) || live::if_unhealthy(cx).is_some());
@@ -299,7 +298,7 @@ pub fn proof(run: &RunState) -> Proof {
     }
 }
 
-/// Starts a run that copies the new certificates, or shows why there are none.
+/// Starts a run that deploys the renewed certificates, or shows the error.
 pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Vec<Effect> {
     match result {
         Ok(_) => vec![Effect::Exit(Exit::Repair)],
@@ -310,7 +309,7 @@ pub(crate) fn on_renewed(cx: &mut Context, result: Result<String, String>) -> Ve
     }
 }
 
-/// Says where the report is, or why it was not saved.
+/// Shows the report's path, or the error.
 pub(crate) fn on_report_written(cx: &mut Context, result: Result<PathBuf, String>) {
     cx.notice = Some(match result {
         Ok(path) => format!("Report saved: {}", path.display()),

@@ -19,23 +19,21 @@ use crate::{
     },
 };
 
-/// State of the drill page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Drill {
     /// Index into [`choices`].
     pub choice: usize,
     /// Leave the page once all members are up again.
     pub leaving: bool,
-    /// Opened to break the cluster, by stopping more members than the quorum allows.
+    /// Whether the user opened the drill to lose the quorum on purpose.
     pub breaks_quorum: bool,
 }
 
-/// What you can do in the drill.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DrillAction {
     /// Stop this member while all others are up.
     Stop(MemberName),
-    /// Stop this member too, with this many already down. There is still a quorum.
+    /// Stop another member while keeping the quorum. The number counts the members already down.
     StopAnother(MemberName, usize),
     /// Stop this member and lose the quorum; confirmed by typing the member's name.
     LoseQuorum(MemberName, usize),
@@ -43,12 +41,11 @@ pub enum DrillAction {
     Restart(Vec<MemberName>),
     /// Restart all members, check every write, and end the drill.
     End,
-    /// Go back to the result page.
+    /// Return to the Cluster page.
     Leave,
 }
 
 impl DrillAction {
-    /// The label on the page.
     #[must_use]
     pub fn title(&self) -> String {
         match self {
@@ -78,12 +75,11 @@ impl DrillAction {
     }
 }
 
-/// The drill, while it is running.
 fn active_drill(cx: &Context) -> Option<&DrillState> {
     cx.run.drill.as_ref().filter(|drill| !drill.ended)
 }
 
-/// The current leader, as far as known.
+/// The last known leader.
 #[must_use]
 pub fn leader(cx: &Context) -> Option<MemberName> {
     let drill = active_drill(cx);
@@ -96,7 +92,7 @@ pub fn leader(cx: &Context) -> Option<MemberName> {
     cx.run.leader().and_then(|id| cx.run.name_of(id)).cloned()
 }
 
-/// In the order shown. On real machines, the harmless one is first until a member is stopped.
+/// The actions in display order. On real machines, Leave comes first until a member is stopped.
 #[must_use]
 pub fn choices(cx: &Context) -> Vec<DrillAction> {
     let Some(drill) = active_drill(cx) else {
@@ -140,7 +136,7 @@ impl Drill {
         vec![Effect::Send(RunCommand::Drill(DrillStep::End))]
     }
 
-    /// The drill has ended. If the user wanted to leave, the result page opens.
+    /// Returns to the Cluster page if the user was waiting to leave.
     pub(crate) fn on_ended(&mut self, cx: &mut Context) {
         self.choice = 0;
         if cx.page == PageId::Drill && self.leaving {
@@ -263,7 +259,7 @@ pub fn no_quorum(cx: &Context) -> bool {
     stopped > 0 && cx.run.nodes.len() - stopped < cx.run.quorum()
 }
 
-/// The stages of the drill, and how far it is.
+/// The drill's stages, as breadcrumbs.
 fn stages(cx: &Context) -> Vec<(StepStatus, &'static str)> {
     let names = ["choose", "stop", "election", "restart", "caught up"];
     let current = match &cx.run.drill {

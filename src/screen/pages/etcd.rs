@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// Has no state of its own: the wizard's answers are in [`Context`].
+/// The etcd page. Its state is in [`Context::etcd`].
 #[derive(Debug, Default)]
 pub struct Etcd;
 

@@ -19,7 +19,6 @@ use crate::{
     },
 };
 
-/// State of the guided page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Guided {
     /// The step shown; `None` for the current one.
@@ -28,7 +27,6 @@ pub struct Guided {
     pub choice: usize,
 }
 
-/// What you can do next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GuidedChoice {
     /// Run the step on these nodes.
@@ -44,7 +42,7 @@ pub enum GuidedChoice {
 }
 
 impl Guided {
-    /// The step shown. After the last one, that is Verify.
+    /// The step shown; Verify once all steps are done.
     #[must_use]
     pub fn step(&self, cx: &Context) -> Step {
         let current = self.step.or_else(|| cx.step());
@@ -197,7 +195,7 @@ impl Page for Guided {
         match command {
             Command::Left => cx.select_previous_node(),
             Command::Right => cx.select_next_node(),
-            // While a step runs, there is only a node to select.
+            // A running step has no menu, so Up and Down select a node.
             Command::Up if choices.is_empty() => cx.select_previous_node(),
             Command::Down if choices.is_empty() => cx.select_next_node(),
             Command::Up => self.choice = self.choice.saturating_sub(1),

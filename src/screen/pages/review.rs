@@ -1,4 +1,4 @@
-//! The review: what will change, and the cluster you will get. Nothing changes before you say go.
+//! The Review page: the planned changes and the resulting cluster, for the user's approval.
 
 pub(crate) mod view;
 
@@ -17,7 +17,6 @@ use crate::{
     },
 };
 
-/// State of the review page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Review {
     /// Index into [`Review::actions`].
@@ -28,7 +27,6 @@ pub struct Review {
     pub saved: Option<String>,
 }
 
-/// What you can choose after the review.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReviewAction {
     /// Leave without changing anything.
@@ -42,7 +40,7 @@ pub enum ReviewAction {
 }
 
 impl ReviewAction {
-    /// The label on the page. `back` means that you came from the wizard.
+    /// The button's label. `back` is true if the review was opened from the wizard.
     #[must_use]
     pub fn title(self, back: bool) -> &'static str {
         match self {
@@ -56,7 +54,8 @@ impl ReviewAction {
 }
 
 impl Review {
-    /// A new cluster on practice machines needs no approval: the steps are enough, unless something is unusual.
+    /// Whether to show only the list of steps. A new practice cluster without findings needs no
+    /// detailed review.
     #[must_use]
     pub fn is_short(&self, cx: &Context) -> bool {
         let is_new = !cx.was_running && cx.changes.is_empty() && cx.run.findings.is_empty();
@@ -64,7 +63,7 @@ impl Review {
         cx.practice() && is_new && is_setup && !self.expanded
     }
 
-    /// The choices, in the order shown.
+    /// The available choices, in display order.
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
         let can_save = cx.can_save_plan() && !self.is_short(cx);
@@ -74,8 +73,8 @@ impl Review {
         actions.filter(|action| *action != ReviewAction::Save || can_save).collect()
     }
 
-    /// Selects the default choice. On real machines, that changes nothing; on practice machines, it
-    /// is the guided mode. If a cluster already runs there, only a repair is left to do.
+    /// Selects the default action: a harmless one on real machines, and guided mode on practice
+    /// machines. A practice cluster that already runs only needs a repair, so all steps run.
     fn select_default(&mut self, cx: &mut Context) {
         let actions = self.actions(cx);
         let preferred = if cx.practice() && cx.was_running {
@@ -94,7 +93,6 @@ impl Review {
         self.actions(cx).get(self.choice).copied().unwrap_or(ReviewAction::Cancel)
     }
 
-    /// What Enter does, for the hint line.
     fn enter_label(&self, cx: &Context) -> &'static str {
         match self.selected(cx) {
             ReviewAction::Cancel if cx.capabilities.back.is_some() => "back",
@@ -105,7 +103,7 @@ impl Review {
         }
     }
 
-    /// Quits once the plan is saved, or says why it was not.
+    /// Quits once the plan is saved, or shows the error.
     pub(crate) fn on_saved(
         &mut self,
         cx: &mut Context,
@@ -159,7 +157,8 @@ impl Page for Review {
             Command::Enter => match self.selected(cx) {
                 ReviewAction::Cancel => return cancel(cx),
                 ReviewAction::Save => return save(cx),
-                // Guided mode waits anyway, and practice machines are there to be changed.
+                // Only live runs need confirmation: guided mode waits anyway, and practice machines
+                // are disposable.
                 ReviewAction::RunAll if cx.mode == RunMode::Live => {
                     cx.dialogs.push_front(Dialog::start_run());
                 }
@@ -223,7 +222,7 @@ impl Page for Review {
     }
 }
 
-/// Returns to the wizard, with all answers kept, if you came from there.
+/// Returns to the wizard with its answers intact, or quits if there is no wizard.
 fn cancel(cx: &Context) -> Vec<Effect> {
     if cx.capabilities.back.is_none() {
         return leave();
@@ -231,7 +230,7 @@ fn cancel(cx: &Context) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Back)]
 }
 
-/// Saves the plan to a file. The result arrives as [`crate::screen::Msg::Kept`].
+/// Saves the plan to a file. The result arrives as [`crate::screen::Msg::ArtifactSaved`].
 fn save(cx: &Context) -> Vec<Effect> {
     let number = cx.run.plan.clone().unwrap_or_default();
     vec![Effect::SaveArtifact(Artifact::Plan { number, text: cx.run.plan_text.clone() })]
@@ -245,7 +244,6 @@ fn start_run() -> Vec<Effect> {
     vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
 }
 
-/// The warnings from preflight.
 #[must_use]
 pub fn preflight_warnings(cx: &Context) -> Vec<&str> {
     let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);

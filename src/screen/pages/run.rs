@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// Has no state of its own: the run is in [`Context`].
+/// The Run page. Its state is in [`Context::run`].
 #[derive(Debug, Default)]
 pub struct Run;
 

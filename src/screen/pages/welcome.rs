@@ -1,4 +1,4 @@
-//! The first page: what you can do, your clusters, and whether practice can run here.
+//! The Welcome page: the main menu, known clusters, and the prerequisites for practice machines.
 
 pub(crate) mod view;
 
@@ -18,36 +18,35 @@ use crate::{
     },
 };
 
-/// State of the welcome page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Welcome {
     /// Index into [`Welcome::choices`].
     pub choice: usize,
     /// The answers of an unfinished wizard.
     pub unfinished: Option<Draft>,
-    /// Clusters of earlier runs, the worst problems first.
+    /// Clusters from earlier runs, the least healthy first.
     pub known: Vec<ClusterSummary>,
-    /// Checks of this computer; empty until they are done.
+    /// The prerequisites for practice machines; empty until they have been checked.
     pub checks: Vec<Check>,
     /// Start practice as soon as the checks are done.
     pub practice_pending: bool,
-    /// The user has selected something, so the selection stays.
+    /// Whether the user has moved the selection, which turns off automatic selection.
     pub touched: bool,
 }
 
-/// A cluster of an earlier run.
+/// A cluster known from an earlier run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSummary {
     pub name: ClusterName,
     /// Runs on practice machines.
     pub practice: bool,
-    /// How serious its problems are.
+    /// The severity of the cluster's problems.
     pub verdict: Verdict,
-    /// Its state, in a few words.
+    /// A short description of the cluster's state.
     pub summary: String,
-    /// The time of that state, in words.
+    /// When the state was observed, formatted for display.
     pub time_label: String,
-    /// The same time in RFC 3339, to sort by.
+    /// When the state was observed, in RFC 3339 for sorting.
     pub timestamp: String,
     /// Path of the cluster file.
     pub file: String,
@@ -55,25 +54,24 @@ pub struct ClusterSummary {
     pub unfinished: bool,
 }
 
-/// What you can choose on this page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MenuItem {
     /// Build practice machines, and a cluster on them.
     Practice,
-    /// Set up a cluster on your own machines, with the wizard.
+    /// Set up a cluster on the user's own machines, with the wizard.
     OwnServers,
     /// Watch the recorded run.
     Watch,
     /// Continue an unfinished wizard.
     ResumeDraft,
-    /// Open a known cluster, and whether to continue its setup.
+    /// Open a known cluster. The flag is set if its setup is unfinished.
     KnownCluster(ClusterName, bool),
     /// The cluster from the wizard, by the path of its file.
     NewCluster(std::path::PathBuf),
 }
 
 impl Welcome {
-    /// The choices, in the order shown.
+    /// The available choices, in display order.
     #[must_use]
     pub fn choices(&self, cx: &Context) -> Vec<MenuItem> {
         let Self { unfinished, known, .. } = self;
@@ -86,7 +84,6 @@ impl Welcome {
             .collect()
     }
 
-    /// The selected choice.
     #[must_use]
     pub fn selected(&self, cx: &Context) -> Option<MenuItem> {
         self.choices(cx).into_iter().nth(self.choice)
@@ -150,7 +147,7 @@ impl Welcome {
         }
     }
 
-    /// Starts practice. If something is missing, says what to do, or asks whether to install it.
+    /// Starts practice. If a prerequisite is missing, shows the remedy or offers to install it.
     fn request_practice(&mut self, cx: &mut Context) -> Vec<Effect> {
         if self.checks.is_empty() {
             self.practice_pending = true;
@@ -259,7 +256,7 @@ impl Page for Welcome {
     }
 }
 
-/// Everything has been asked: builds the practice machines.
+/// Closes the screen, so that the caller builds the practice machines.
 pub(crate) fn start_practice(cx: &mut Context) -> Vec<Effect> {
     cx.menu_choice = Some(MenuItem::Practice);
     vec![Effect::Exit(Exit::MenuChoice)]

@@ -13,7 +13,7 @@ use crate::{
 pub struct LoadedReplay {
     /// The replay's initial position and settings.
     pub state: State,
-    /// The state of the run at that position.
+    /// The run's state at the initial position.
     pub run: RunState,
 }
 
@@ -35,7 +35,7 @@ pub(crate) fn open(model: &mut Model, opened: LoadedReplay) {
     model.parent = Some(Box::new(parent));
 }
 
-/// Closes the replay: the screen below has kept up with its run.
+/// Closes the replay and restores the parent screen, which has kept receiving its events.
 pub(crate) fn leave(model: &mut Model) {
     let Some(parent) = model.parent.take() else { return };
     let (now, window) = (model.now, model.window);

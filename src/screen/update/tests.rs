@@ -1,4 +1,4 @@
-//! Keys and events in, effects and pages out.
+//! Feeds keys and events to `update`, and checks the resulting effects and pages.
 
 use crossterm::event::{KeyCode, KeyModifiers};
 
@@ -272,8 +272,7 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     assert_eq!(model.page, PageId::Cluster);
 }
 
-/// Every shell has a checklist, even for a failed step, until the user leaves the run. For a failed
-/// step, there are hints; quorate does it only by trying again.
+/// A failed step still offers hints, but not "do it for you", which would need a retry.
 #[test]
 fn a_shell_for_a_failed_step_has_a_checklist() {
     let mut model = running();
@@ -316,7 +315,6 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
     assert_eq!(model.page, PageId::Cluster);
 }
 
-/// Guided pauses by itself, and `p` says so. `s` opens the shell for doing the step by hand.
 #[test]
 fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
     let mut model = running();
@@ -385,7 +383,6 @@ fn every_hint_has_a_key_on_every_page() {
     }
 }
 
-/// The findings of a check can be repaired from its page; the plan comes first.
 #[test]
 fn a_check_with_findings_offers_the_repair() {
     let log = include_str!("../../../tests/logs/v1-check.ndjson");

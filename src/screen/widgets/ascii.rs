@@ -1,4 +1,4 @@
-//! For terminals and fonts without the symbols: after drawing, every cell becomes ASCII.
+//! Converts a drawn frame to ASCII, for terminals and fonts that lack the symbols.
 
 use ratatui::buffer::Buffer;
 

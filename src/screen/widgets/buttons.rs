@@ -12,7 +12,7 @@ pub(crate) fn buttons(writer: &mut RowWriter<'_>, theme: &Theme, selected: bool,
     writer.put(52, Line::from(vec![pointer, Span::styled(label, style)]));
 }
 
-/// A choice in a row of its own; its explanation begins in that column.
+/// Draws a menu row, with the description `column` cells after the start of the title.
 pub(crate) fn choice(
     writer: &mut RowWriter<'_>,
     theme: &Theme,

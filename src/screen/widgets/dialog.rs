@@ -1,4 +1,4 @@
-//! A dialog over the page.
+//! Draws a modal dialog over the page.
 
 use ratatui::{
     buffer::Buffer,
@@ -160,7 +160,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
     }
 }
 
-/// A file that another node offers, as it will be written.
+/// The title and text that preview a file to copy from another node.
 fn file(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
     let Remedy::File { from, path, owner, lines } = remedy else { return ("", Vec::new()) };
     let mut paragraphs =

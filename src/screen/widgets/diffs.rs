@@ -1,4 +1,4 @@
-//! `d`: the changes to the selected node's files, line by line.
+//! The diff overlay (`d`): the changes to the selected node's files.
 
 use ratatui::{
     style::Style,
@@ -8,7 +8,6 @@ use ratatui::{
 use super::{prose, row_writer::RowWriter, text, theme::Theme};
 use crate::{event::FileChange, screen::Context, steps::configure::env_file};
 
-/// All files of the selected node, over the page.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     let name = &node.plan.name;
@@ -54,7 +53,7 @@ pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'
     }
 }
 
-/// `17 lines added, none removed`.
+/// Summarizes a diff, as in `17 lines added, none removed`.
 pub(crate) fn summarize(file: &FileChange) -> String {
     let count_or_none =
         |count: usize| if count == 0 { "none".to_owned() } else { count.to_string() };

@@ -1,4 +1,4 @@
-//! A text field: reversed if selected; while it is edited, the part around the cursor.
+//! Draws a text field: in reverse video when focused, and scrolled to the cursor when edited.
 
 use ratatui::{style::Style, text::Span};
 
@@ -8,7 +8,7 @@ use crate::{
     ssh::prompt::Prompt,
 };
 
-/// The field in exactly that many cells, with at least one of them blank.
+/// Renders a field exactly `cells` wide, including at least one cell of padding.
 pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> Vec<Span<'static>> {
     let Some(field) = form.fields.get(index) else { return vec![" ".repeat(cells).into()] };
     let available = cells.saturating_sub(1);
@@ -16,7 +16,7 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
     let selected = form.focus == index;
     if !selected || !form.editing() {
         let style = if selected { theme.selected } else { Style::new() };
-        // Paths differ at their ends.
+        // Truncate paths from the left, because they tend to share a prefix.
         let shown =
             if field.path { text::fit_end(value, available) } else { text::fit(value, available) };
         // An empty field must be visible, too, if it is selected.
@@ -27,8 +27,7 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
     editing_spans(value, field.input.cursor(), cells, [Style::new(), theme.selected])
 }
 
-/// Text being typed, in exactly that many cells, with at least one of them blank. The second style
-/// is the cursor's.
+/// Renders text with a cursor, exactly `cells` wide, including at least one cell of padding.
 pub(crate) fn editing_spans(
     text: &str,
     cursor: usize,
@@ -45,7 +44,7 @@ pub(crate) fn editing_spans(
     ]
 }
 
-/// What fits into that many cells of the text before, under and after the cursor.
+/// Returns the text before, under and after the cursor, truncated to a total width of `cells`.
 pub(crate) fn split_at_cursor(text: &str, cursor: usize, cells: usize) -> [String; 3] {
     let mut chars = text.chars();
     let before: String = chars.by_ref().take(cursor).collect();
@@ -56,7 +55,7 @@ pub(crate) fn split_at_cursor(text: &str, cursor: usize, cells: usize) -> [Strin
     [before, under, after]
 }
 
-/// An answer as it is shown: dots, unless the server allows an echo.
+/// Masks the input with dots, unless the server allows an echo.
 pub(crate) fn masked_input(pending: &PendingPrompt) -> String {
     let typed = pending.input.0.value();
     match pending.prompt {

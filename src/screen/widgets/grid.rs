@@ -1,5 +1,4 @@
-//! A grid of nodes and steps, which shows how far each node is. It never moves: steps fill up from
-//! left to right.
+//! The progress grid: a row per node and a column per step. Its layout stays fixed during a run.
 
 use ratatui::text::{Line, Span};
 
@@ -26,8 +25,8 @@ pub(crate) fn rows(cx: &Context) -> usize {
     cx.run.nodes.len() + 2
 }
 
-/// Draws the grid in at most that many rows. If there is no room, the quorum is left out first,
-/// then the titles, then the nodes furthest from the selected one.
+/// Draws the grid. To fit `max_rows`, drops the quorum row first, then the titles, then the nodes
+/// furthest from the selected one.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_rows: usize) {
     let nodes = &cx.run.nodes;
     let columns = Columns::new(cx, writer.width());
@@ -136,7 +135,6 @@ fn row(
     writer.blank();
 }
 
-/// How far preflight is, before anything is changed on the node.
 fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
     let running = |text: String| Line::from(vec![theme.running(), Span::raw(format!(" {text}"))]);
     match (&node.link, node.outcome(Step::Preflight)) {
@@ -246,7 +244,7 @@ fn running(
     Line::from(vec![theme.running(), Span::raw(text)])
 }
 
-/// A progress bar and its percentage, in a column of that many cells.
+/// A progress bar and its percentage, at most `width` cells wide.
 fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     let number = format!("{percent:>3}%");
     let cells = MAX_BAR_WIDTH.min(width.saturating_sub(number.len() + 1));
@@ -258,7 +256,7 @@ fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     ])
 }
 
-/// A dot for each member, and what the number of members up means.
+/// Draws a dot for each member, and whether there is a quorum.
 fn quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (total, needed) = (cx.run.nodes.len(), cx.run.quorum());
     // An existing cluster was up before the run started anything.

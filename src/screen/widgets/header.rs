@@ -1,4 +1,4 @@
-//! Rows 1 and 2, and the lines between the parts of the screen.
+//! Draws the title row, the breadcrumbs, and the borders between panes.
 
 use ratatui::{
     buffer::Buffer,
@@ -56,7 +56,6 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     }
 }
 
-/// The sidebar's title.
 fn title(model: &Model) -> String {
     let chapters = model.replay.is_some() && model.overlay != Some(Overlay::Why);
     if chapters { "Chapters".to_owned() } else { sidebar::title(model) }
@@ -74,7 +73,7 @@ fn name(model: &Model) -> String {
     format!(" quorate  {} · {total} members · quorum {quorum}", started.cluster)
 }
 
-/// Whose machines these are, the state, and the elapsed time.
+/// The right side of the title row: run mode, state and elapsed time.
 fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
     let started = model.run.started.is_some() || model.page == PageId::Run;
     if !started && matches!(model.page, PageId::Welcome | PageId::Building) {
@@ -132,7 +131,7 @@ fn state(model: &Model) -> String {
     label.to_owned()
 }
 
-/// When the cluster was checked, if the page is about that. It then has no steps.
+/// The time of the last health check, which replaces the breadcrumbs on the cluster's pages.
 fn checked_at(model: &Model) -> Option<String> {
     cluster::checked_at(model).filter(|_| is_about_cluster(model))
 }
@@ -141,7 +140,7 @@ fn is_about_cluster(model: &Model) -> bool {
     matches!(model.page, PageId::Cluster | PageId::Changes)
 }
 
-/// The steps with all their names if they fit, otherwise only with the current one's.
+/// Labels every step if the line fits `width`, otherwise only current and failed steps.
 fn breadcrumbs(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let steps = model.breadcrumbs();
     let full = line(&steps, theme, |_| true);
@@ -172,7 +171,7 @@ fn line(
     line
 }
 
-/// A count of cells in the terminal's type.
+/// Converts a cell count to ratatui's `u16`, saturating.
 pub(crate) fn cells(count: usize) -> u16 {
     u16::try_from(count).unwrap_or(u16::MAX)
 }

@@ -1,4 +1,4 @@
-//! `?`: the keys that work here, a glossary of etcd, and the symbols.
+//! The help overlay (`?`): key bindings, an etcd glossary, and a legend of symbols.
 
 use ratatui::text::{Line, Span};
 
@@ -11,7 +11,6 @@ use crate::{
     steps::training::lesson,
 };
 
-/// The column of the explanations, in cells.
 const DESCRIPTION_COLUMN: usize = 13;
 
 /// Lists the keys of the page below, which work once the help is closed.

@@ -1,4 +1,4 @@
-//! The last two rows: the status line, and what the keys do now.
+//! Draws the last two rows: the status line and the key hints.
 
 use ratatui::{
     buffer::Buffer,
@@ -15,7 +15,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     let key_hints: Vec<_> =
         key_hints(model).into_iter().filter(|entry| !entry.label.is_empty()).collect();
     let trailing = [Command::Back, Command::Help, Command::Quit];
-    // Always in this order, and at the right end.
+    // Back, Help and Quit are always right-aligned, in this order.
     let hint_for =
         |command: &Command| key_hints.iter().find(|entry| entry.commands.contains(command));
     let right = hints(trailing.iter().filter_map(hint_for), theme);
@@ -25,7 +25,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
         key_hints.iter().filter(|entry| !entry.commands.iter().any(|c| trailing.contains(c)))
     {
         let hint = hints(std::iter::once(key_hint), theme);
-        // The help lists what does not fit.
+        // Hints that do not fit are still listed in the help.
         if 1 + left.width() + hint.width() + 3 > column {
             break;
         }

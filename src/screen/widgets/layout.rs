@@ -16,10 +16,10 @@ const MIN_HEIGHT_FOR_BOTTOM_PANE: u16 = 32;
 /// The height of a page at 80×24, in rows.
 const BODY_ROWS: u16 = 19;
 
-/// The parts of the window.
+/// The areas that the window is divided into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Parts {
-    /// Row 1: the cluster, whose machines these are, and the state.
+    /// Row 1: the cluster's name, the run mode and the state.
     pub(crate) header: Rect,
     /// Row 2: the steps, and the sidebar's title.
     pub(crate) breadcrumbs: Rect,
@@ -32,7 +32,7 @@ pub(crate) struct Parts {
     pub(crate) rule: Rect,
 
     pub(crate) status_line: Rect,
-    /// What the keys do.
+    /// The last row: the key hints.
     pub(crate) hints: Rect,
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn draw_below_grid(
     }
 }
 
-/// The end of the selected node's log; it can be scrolled if it covers the page.
+/// Draws the tail of the selected node's log, which is scrollable as an overlay.
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     // For a member that is down, etcd's own log is more useful than quorate's.
@@ -43,7 +43,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.line("   No output yet.");
     }
     let (available, cells) = (writer.rows_left(), writer.width().saturating_sub(4));
-    // Long lines are cut below a page, but broken over it.
+    // The overlay wraps long lines; the bottom pane truncates them.
     let is_overlay = cx.overlay == Some(Overlay::Log);
     let (lines, scrolled): (Vec<_>, _) = if is_overlay {
         (log.iter().flat_map(|line| text::wrap_code(line, cells)).collect(), cx.scroll_offset)

@@ -12,8 +12,8 @@ use crate::{
     screen::Context,
 };
 
-/// The members, as listed by the first one that answered, or as planned until then; and whether
-/// that etcd knows learners.
+/// Returns the first responder's member list, or the planned one if no member has responded. The
+/// flag is set if that etcd version supports learners.
 pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
     let responder = run.nodes.iter().find_map(|n| n.member.as_ref());
     if let Some(member) = responder {
@@ -50,13 +50,13 @@ pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
 /// The margin and the column of the IDs, in cells.
 const ID_WIDTH: usize = 3 + 18;
 
-/// The last column: its title, and the cell of a member. All are equally wide, or set to the right.
+/// The last column's title and cell formatter. The column is right-aligned.
 pub(crate) type LastColumn<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
 
 const LEARNER: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
 
-/// The whole table in that many cells. Both URLs of a member usually share one address, which is
-/// shown once. If they do not, or it is too long, every member takes more rows.
+/// Formats the table to fit `width`. A member's peer and client URLs usually share an address,
+/// which is shown once. If they differ or do not fit, every member takes several rows.
 pub(crate) fn narrow(
     members: &[KnownMember],
     last: Option<LastColumn<'_>>,
@@ -104,8 +104,7 @@ pub(crate) fn narrow(
     lines
 }
 
-/// `https://192.0.2.1:2380,2379`, if a member has one peer URL and one client URL, with the same
-/// address.
+/// Merges a member's only peer and client URL if their hosts match: `https://192.0.2.1:2380,2379`.
 fn shared_address(member: &KnownMember) -> Option<String> {
     let ([peer], [client]) = (member.peer_urls.as_slice(), member.client_urls.as_slice()) else {
         return None;

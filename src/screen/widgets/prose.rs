@@ -36,7 +36,7 @@ pub(crate) fn line(writer: &mut RowWriter<'_>, line: Line<'_>, skip: &mut usize)
     }
 }
 
-/// Breaks a block into lines of that many cells.
+/// Wraps a block to a width of `cells`.
 pub(crate) fn lines(block: &Block<'_>, cells: usize) -> Vec<Line<'static>> {
     match block {
         Block::Code(code) => {

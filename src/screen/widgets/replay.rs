@@ -1,4 +1,4 @@
-//! What a replay adds to the pages of a run: a progress bar with chapters, and their list.
+//! Draws a replay's progress bar and chapter list.
 
 use ratatui::{
     buffer::Buffer,
@@ -10,12 +10,12 @@ use ratatui::{
 use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
 use crate::screen::{StepStatus, replay::State};
 
-/// `2:31 of 4:02`.
+/// Formats the position as `2:31 of 4:02`.
 pub(crate) fn position_label(replay: &State) -> String {
     format!("{} of {}", text::elapsed(replay.position_ms), text::elapsed(replay.length()))
 }
 
-/// Draws the progress bar over the line above the last two rows, so that the page stays the same.
+/// Draws the progress bar over the bottom border, so that the page keeps its layout.
 pub(crate) fn bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let speed = match (replay.speed / 100, replay.speed % 100) {
         (whole, 0) => format!("{whole}×"),
@@ -49,7 +49,7 @@ pub(crate) fn bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
 pub(crate) fn chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
     let current = replay.chapter();
     writer.blank();
-    // If they do not all fit, show those around the current one.
+    // Scroll to keep the current chapter centered.
     let available = writer.rows_left().saturating_sub(7).max(1);
     let skip = current.unwrap_or_default().saturating_sub(available / 2);
     let skip = skip.min(replay.chapters.len().saturating_sub(available));

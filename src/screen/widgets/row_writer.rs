@@ -1,4 +1,4 @@
-//! Writes an area of the screen line by line, and cuts what does not fit.
+//! Writes an area of the screen line by line, clipping at its edges.
 
 use std::ops::Range;
 
@@ -15,7 +15,7 @@ pub(crate) struct RowWriter<'a> {
     area: Rect,
     buf: &'a mut Buffer,
     row: u16,
-    /// Something did not fit.
+    /// Whether any line fell below the area.
     overflowed: bool,
 }
 
@@ -24,12 +24,11 @@ impl<'a> RowWriter<'a> {
         Self { area: area.intersection(buf.area), buf, row: 0, overflowed: false }
     }
 
-    /// In columns.
+    /// The area's width, in columns.
     pub(crate) fn width(&self) -> usize {
         usize::from(self.area.width)
     }
 
-    /// How many rows are left.
     pub(crate) fn rows_left(&self) -> usize {
         usize::from(self.area.height.saturating_sub(self.row))
     }
@@ -46,7 +45,7 @@ impl<'a> RowWriter<'a> {
         self.row = self.row.saturating_add(1);
     }
 
-    /// Moves to `rows` above the end, if that is further down.
+    /// Skips ahead so that at most `rows` rows remain.
     pub(crate) fn skip_to_last(&mut self, rows: u16) {
         self.row = self.row.max(self.area.height.saturating_sub(rows));
     }
@@ -59,7 +58,7 @@ impl<'a> RowWriter<'a> {
         self.blank();
     }
 
-    /// Writes text from that column on, and stays in the row.
+    /// Writes `line` at `column` without advancing to the next row.
     pub(crate) fn put<'l>(&mut self, column: u16, line: impl Into<Line<'l>>) {
         if self.row >= self.area.height || column >= self.area.width {
             return;
@@ -93,7 +92,7 @@ impl<'a> RowWriter<'a> {
             let lead = if index == 0 { first } else { rest };
             self.overflowed |= self.rows_left() == 0;
             let text = line.get(lead.len()..).unwrap_or_default().to_owned();
-            // Skip blank cells: there may already be a symbol.
+            // Do not write a blank indent, which would erase a symbol drawn there.
             if !lead.trim_end().is_empty() {
                 self.put(0, lead.trim_end().to_owned());
             }
@@ -102,7 +101,7 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// If something did not fit, says in the last row where to find it.
+    /// Replaces the last row with `text` if the content overflowed.
     pub(crate) fn overflow_hint(&mut self, text: &str) {
         if self.overflowed {
             self.row = self.area.height.saturating_sub(1);

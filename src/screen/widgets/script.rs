@@ -1,4 +1,4 @@
-//! `x`: the exact commands for the selected node.
+//! The script overlay (`x`): the exact commands for the selected node.
 
 use ratatui::text::{Line, Span};
 

@@ -38,7 +38,7 @@ pub(crate) fn paragraphs(writer: &mut RowWriter<'_>, lines: &[String], skip: usi
     lines.iter().skip(skip).for_each(|line| paragraph(writer, line));
 }
 
-/// Text is wrapped. Indented lines are code, and are broken only if they are too long.
+/// Writes a wrapped paragraph. An indented line is treated as code.
 fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
     if line.is_empty() {
         writer.blank();
@@ -51,7 +51,8 @@ fn paragraph(writer: &mut RowWriter<'_>, line: &str) {
     }
 }
 
-/// The lesson for that step, or the one the user chose. `all` includes what the page itself shows.
+/// Draws the lesson that the user picked, or else the one for `step`. `all` adds the sections that
+/// the guided page already shows.
 pub(crate) fn lesson(
     cx: &Context,
     step: Option<Step>,
@@ -83,7 +84,7 @@ pub(crate) fn lesson(
     }
 }
 
-/// Why a cluster has several members, and an odd number of them.
+/// Sidebar text on why a cluster has an odd number of members.
 pub(crate) fn why_five() -> Vec<String> {
     let mut lines: Vec<String> = vec![
         "etcd stores everything a Kubernetes cluster knows. A write succeeds once more than half of \

@@ -1,6 +1,6 @@
-//! Text in terminal cells: its width, and how to cut, pad and wrap it.
+//! Measures, truncates, pads and wraps text by terminal cells.
 //!
-//! This is only about width: the SSH transport has already sanitized everything shown.
+//! Nothing here strips escape sequences: the SSH transport has already sanitized the text.
 
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
@@ -11,7 +11,7 @@ pub(crate) fn width(text: &str) -> usize {
     text.width()
 }
 
-/// The text, cut and with a `…` at its end if it is too long.
+/// Truncates `text` to a width of `cells`, ending in `…` if it was too long.
 pub(crate) fn fit(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
@@ -32,7 +32,7 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
     cut
 }
 
-/// The text, or as much of its end as fits after a `…`.
+/// Truncates `text` from the left to a width of `cells`, starting with `…` if it was too long.
 pub(crate) fn fit_end(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
@@ -50,21 +50,20 @@ pub(crate) fn fit_end(text: &str, cells: usize) -> String {
     if cells > 0 { format!("…{end}") } else { String::new() }
 }
 
-/// The text, cut or padded to exactly that many cells.
+/// Pads or truncates `text` to a width of exactly `cells`.
 pub(crate) fn fill(text: &str, cells: usize) -> String {
     let mut text = fit(text, cells);
     text.push_str(&" ".repeat(cells.saturating_sub(width(&text))));
     text
 }
 
-/// The text, right-aligned in that many cells.
 pub(crate) fn align_right(text: &str, cells: usize) -> String {
     let text = fit(text, cells);
     " ".repeat(cells.saturating_sub(width(&text))) + &text
 }
 
-/// Wraps text into lines of at most that many cells, and breaks words that are longer than a line.
-/// Names and paths are not broken at their hyphens.
+/// Wraps `text` to a width of `cells`, splitting overlong words. Names and paths are not broken at
+/// their hyphens.
 pub(crate) fn wrap(text: &str, cells: usize, first: &str, rest: &str) -> Vec<String> {
     let available = cells.max(width(rest) + 1);
     let options = textwrap::Options::new(available)
@@ -74,8 +73,8 @@ pub(crate) fn wrap(text: &str, cells: usize, first: &str, rest: &str) -> Vec<Str
     textwrap::wrap(text, options).into_iter().map(std::borrow::Cow::into_owned).collect()
 }
 
-/// Breaks a line of code or of a log into lines of at most that many cells. The lines that follow
-/// are indented a little further, to show that they belong together.
+/// Wraps a line of code or log output to a width of `cells`. A hanging indent marks the
+/// continuation lines.
 pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
     let indent = line.len() - line.trim_start_matches(' ').len();
     let inset = " ".repeat((indent + 2).min(cells / 2));
@@ -92,8 +91,8 @@ pub(crate) fn wrap_code(line: &str, cells: usize) -> Vec<String> {
     lines
 }
 
-/// Where to break that line, in bytes: after a space or a comma, else after a `=`, else where it is
-/// full.
+/// The byte offset at which to break `line`: after a space or comma, else after `=`, else at the
+/// width limit.
 fn break_offset(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
     let (mut after_word, mut after_equals, mut any, mut used) = (None, None, None, 0);
     for (offset, grapheme) in line.grapheme_indices(true) {
@@ -115,13 +114,13 @@ fn break_offset(line: &str, cells: usize, min_offset: usize) -> Option<usize> {
     after_word.or(after_equals).or(any)
 }
 
-/// Milliseconds as `0:21`, and from one hour as `1:02:03`.
+/// Formats a duration as `0:21` or `1:02:03`.
 pub(crate) fn elapsed(ms: u64) -> String {
     let (s, m) = (ms / 1000 % 60, ms / 60_000);
     if m < 60 { format!("{m}:{s:02}") } else { format!("{}:{:02}:{s:02}", m / 60, m % 60) }
 }
 
-/// Milliseconds for a sentence: `17 s`, `3 min 30 s`, `1 h 2 min`.
+/// Formats a duration as `17 s`, `3 min 30 s` or `1 h 2 min`.
 pub(crate) fn duration(ms: u64) -> String {
     match ms / 1000 {
         s @ ..60 => format!("{s} s"),
@@ -130,12 +129,12 @@ pub(crate) fn duration(ms: u64) -> String {
     }
 }
 
-/// Milliseconds as `2.1 s`.
+/// Formats a duration as `2.1 s`.
 pub(crate) fn seconds(ms: u64) -> String {
     format!("{}.{} s", ms / 1000, ms % 1000 / 100)
 }
 
-/// Microseconds as `3 ms`, or as `0.4 ms` below one.
+/// Formats a duration as `3 ms` or `0.4 ms`.
 pub(crate) fn millis(us: u64) -> String {
     let whole = us / 1000 + u64::from(us % 1000 >= 500);
     if us < 1000 { format!("0.{} ms", us / 100) } else { format!("{whole} ms") }
@@ -155,7 +154,7 @@ pub(crate) fn bytes(bytes: u64) -> String {
     }
 }
 
-/// `612 MB of 8 GB`, or only the size if there is no known limit.
+/// Formats usage as `612 MB of 8 GB`, or only the size if the limit is unknown.
 pub(crate) fn bytes_of(size: u64, limit: Option<u64>) -> String {
     let of = limit.map_or_else(String::new, |limit| format!(" of {}", bytes(limit)));
     format!("{}{of}", bytes(size))

@@ -11,14 +11,12 @@ use crate::{pki::Verdict, screen::StepStatus};
 pub(crate) struct Theme {
     /// Titles, and the current step.
     pub(crate) strong: Style,
-    /// What Enter acts on.
+    /// The focused item.
     pub(crate) selected: Style,
     pub(crate) good: Style,
-    /// Running.
+    /// Work in progress.
     pub(crate) busy: Style,
-    /// Warnings.
     pub(crate) warn: Style,
-    /// Errors.
     pub(crate) bad: Style,
 }
 

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 
 use super::{lab::Lab, run::RunOutput};
 
-/// The task that guards, switches, proves and rolls back.
+/// The task that restarts a member: checks the quorum, switches files, verifies, and rolls back.
 pub(crate) const SWITCH: &str = "start.started";
 pub(crate) const REHEARSAL: &str = "configure.rehearse";
 
@@ -24,11 +24,11 @@ const POLL: Duration = Duration::from_millis(20);
 pub(crate) struct TaskStart {
     pub(crate) node: String,
     pub(crate) task: String,
-    /// Never later than the real start.
+    /// A lower bound on the task's start time.
     pub(crate) at: SystemTime,
 }
 
-/// Killed when dropped.
+/// A running `quorate up`. Killed when dropped.
 pub(crate) struct BackgroundRun {
     child: Child,
     state: TempDir,
@@ -75,7 +75,7 @@ impl BackgroundRun {
         self.wait_until(|_| SystemTime::now() >= deadline)
     }
 
-    /// Suspends quorate, so that it cannot overtake `action`.
+    /// Suspends quorate while `action` runs, so that the two cannot race.
     pub(crate) fn suspend_during(&self, action: impl FnOnce()) {
         let pid = Pid::from_child(&self.child);
         kill_process(pid, Signal::STOP).expect("a signal");

@@ -1,4 +1,4 @@
-//! A client that writes without pause, and remembers what was acknowledged.
+//! An etcd client that writes continuously, and records the acknowledged writes.
 
 use std::{
     collections::BTreeSet,
@@ -69,7 +69,7 @@ impl Client {
         Self::paced(members, prefix, folders, FAST)
     }
 
-    /// For tests that measure no gaps: it leaves the CPU to quorate.
+    /// Writes at a lower rate, leaving the CPU to quorate. For tests that measure no write stalls.
     pub(crate) fn slow(members: &[String], prefix: &str, folders: &[&Path]) -> Self {
         Self::paced(members, prefix, folders, SLOW)
     }

@@ -303,7 +303,7 @@ impl Lab {
 fn pipe_script(mut ssh: Command, script: &str) -> Output {
     let ssh = ssh.arg("sh -s").stdin(Stdio::piped());
     let mut child = ssh.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("ssh");
-    // A machine that is off reads nothing.
+    // The write fails if the machine is off.
     let _ = child.stdin.take().expect("its input").write_all(script.as_bytes());
     child.wait_with_output().expect("its output")
 }

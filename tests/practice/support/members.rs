@@ -9,10 +9,10 @@ use tempfile::TempDir;
 
 use super::{fixture::Stage, lab::Lab, run::RunOutput};
 
-/// Lets a file undo what another one has changed since.
+/// Allows applying a cluster file that reverts a newer file's changes.
 pub(crate) const ACCEPT_OLDER_FILE: &str = "--accept-older-file";
 
-/// A cluster file with some of the machines.
+/// A temporary cluster file that lists a subset of the lab's machines.
 pub(crate) struct Members {
     _dir: TempDir,
     file: String,

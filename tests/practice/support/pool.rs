@@ -31,7 +31,7 @@ pub(crate) struct Pool {
     times: Mutex<BTreeMap<String, Duration>>,
 }
 
-/// How many labs this computer can run side by side. Two leave a quarter of two cores idle.
+/// How many labs can run in parallel. On two cores, two labs would leave 25% of the CPU idle.
 pub(crate) fn capacity() -> usize {
     let first_number = |path| {
         let text = fs::read_to_string(path).unwrap_or_default();
@@ -64,7 +64,7 @@ impl Pool {
         let slot = self.take_slot();
         let (started_at, mut setup) = (Instant::now(), Duration::ZERO);
         let result = thread::scope(|scope| {
-            // A panic message names its thread.
+            // Name the thread after the test, so that panic messages identify it.
             let thread = thread::Builder::new().name(test.name.clone()).spawn_scoped(scope, || {
                 let lab = slot.prepare(test.fixture);
                 setup = started_at.elapsed();

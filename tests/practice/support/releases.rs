@@ -8,10 +8,10 @@ use std::{
 
 /// The release that tests install by default.
 pub(crate) const VERSION: &str = "3.6.17";
-/// The minor version before it, in a patch release that etcd supports upgrading from.
+/// The minor version before [`VERSION`], at a patch level that etcd supports upgrading from.
 pub(crate) const PREVIOUS: &str = "3.5.36";
 
-/// The releases, built once. `QUORATE_RELEASES` names a folder that has them.
+/// Builds the releases once, and returns their folder. `QUORATE_RELEASES` names a prebuilt one.
 pub(crate) fn releases() -> PathBuf {
     static FOLDER: LazyLock<PathBuf> = LazyLock::new(build);
     FOLDER.clone()

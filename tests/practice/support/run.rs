@@ -116,7 +116,7 @@ pub(crate) struct UpProcess {
 
 impl Drop for UpProcess {
     fn drop(&mut self) {
-        // It may have ended long ago.
+        // The process may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,4 +1,4 @@
-//! A cluster, the file that an operator edits, and checks that do not rely on quorate's word.
+//! A test cluster with an editable cluster file, and assertions that query etcd directly.
 
 use std::{
     fs,
@@ -28,7 +28,7 @@ pub(crate) const N1: &str = "icc-etcd-1";
 pub(crate) const N2: &str = "icc-etcd-2";
 pub(crate) const N3: &str = "icc-etcd-3";
 
-/// A harmless change, and how it shows in the environment of etcd.
+/// A harmless setting, and the environment variable that it becomes.
 pub(crate) const SETTING: &str = "snapshot-count = 5000";
 pub(crate) const VARIABLE: &str = "ETCD_SNAPSHOT_COUNT=5000";
 /// Passes the rehearsal, but fails on the node: the port is etcd's own client port.
@@ -95,7 +95,7 @@ impl<'a> Scenario<'a> {
         self.lab.quorate(&[args, &[self.save(), "--plain", "--yes"]].concat())
     }
 
-    /// The command must leave etcd's process and files alone on these nodes.
+    /// Runs quorate, and asserts that etcd's process and files on `nodes` are unchanged.
     #[track_caller]
     pub(crate) fn run_sparing(&self, nodes: &[&str], args: &[&str]) -> RunOutput {
         let before = self.fingerprints(nodes);
@@ -111,7 +111,7 @@ impl<'a> Scenario<'a> {
         run
     }
 
-    /// Runs `up`, and again for as long as it advises further options. Returns all runs.
+    /// Reruns `up` with the options that it suggests, until it suggests no more. Returns all runs.
     pub(crate) fn up_as_advised(&self, options: &[&str]) -> Vec<RunOutput> {
         let mut args: Vec<_> = ["up"].iter().chain(options).map(|&word| word.to_owned()).collect();
         let mut runs = Vec::new();
@@ -137,7 +137,7 @@ impl<'a> Scenario<'a> {
         self.file.issue(self.lab, &["--new-ca"])
     }
 
-    /// A client that has already written. It has both the lab's certificate and the file's.
+    /// Starts a client with the lab's and the file's certificates, and waits for its first writes.
     pub(crate) fn client(&self) -> Client {
         let mut folders = vec![self.lab.dir(), &self.certificates];
         folders.dedup();
@@ -147,7 +147,8 @@ impl<'a> Scenario<'a> {
         client
     }
 
-    /// Exactly the file's members vote and serve, the client still writes, and it lost nothing.
+    /// Asserts that exactly the file's members vote and serve, that writes succeed, and that no
+    /// acknowledged write was lost.
     #[track_caller]
     pub(crate) fn assert_healthy(&self, client: Client) {
         self.await_serving(&self.nodes);
@@ -159,7 +160,7 @@ impl<'a> Scenario<'a> {
         client.finish(self.lab, self.nodes[0]);
     }
 
-    /// Waits for a consistent read from each, which may take an election.
+    /// Waits until each node serves a linearizable read, which may take an election.
     pub(crate) fn await_serving(&self, nodes: &[&str]) {
         for node in nodes {
             let read = || self.post(node, "kv/range", r#"{"key":"aw=="}"#).is_some();
@@ -174,7 +175,7 @@ impl<'a> Scenario<'a> {
         }
     }
 
-    /// How many members run with this text in their environment.
+    /// Counts the members whose environment contains `variable`.
     pub(crate) fn running_with(&self, variable: &str) -> usize {
         let script = "cat /proc/$(systemctl show etcd -p MainPID --value)/environ\n";
         self.on(&self.nodes, script).iter().filter(|text| text.contains(variable)).count()

@@ -31,7 +31,7 @@ impl Drop for Slot {
 }
 
 impl Slot {
-    /// Also removes whatever a killed run left there.
+    /// Locks the slot for `network`, and removes any leftovers of a killed run.
     pub(crate) fn claim(network: u8) -> Self {
         let lock = File::create(format!("/run/quorate-test-{network}.lock")).expect("a lock file");
         assert!(

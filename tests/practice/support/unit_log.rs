@@ -15,7 +15,7 @@ use super::{
 
 /// etcd's start waits for as long as this file exists.
 pub(crate) const HOLD: &str = "/run/etcd-hold";
-/// Exists from the moment that a start is waiting.
+/// Created once etcd's start is blocked on [`HOLD`].
 pub(crate) const HELD: &str = "/run/etcd-held";
 
 /// The longest accepted time from the guard to the stop, including the handover of leadership.
@@ -62,7 +62,7 @@ pub(crate) struct Entry {
     pub(crate) transition: Transition,
 }
 
-/// A fault that the test gave to a member.
+/// A fault that the test injected into a member.
 pub(crate) struct Outage {
     pub(crate) node: &'static str,
     /// The member was certainly unavailable during this time.
@@ -70,8 +70,8 @@ pub(crate) struct Outage {
 }
 
 impl Outage {
-    /// No guard can see a fault that lands after it. The guard runs within the switch task, so it
-    /// must see any fault from before that task. And it must be recent.
+    /// Whether the quorum guard should have seen this outage before `stop`. The guard runs within
+    /// the switch task, so it must see any fault that precedes the task or [`GUARD_TO_STOP`].
     fn was_visible_before(&self, stop: &Entry, tasks: &[TaskStart]) -> bool {
         let since = self.time.start..stop.at;
         let is_later_switch = |start: &TaskStart| {
@@ -106,7 +106,7 @@ impl UnitLog {
         Self { nodes: nodes.to_vec(), entries }
     }
 
-    /// The first time that a serving member went down while the others were no quorum.
+    /// Finds the first stop of a serving member that left the others without a quorum.
     pub(crate) fn unsafe_stop(
         &self,
         outage: Option<&Outage>,
@@ -133,7 +133,7 @@ impl UnitLog {
         })
     }
 
-    /// Shows that the record works: a change of all members must appear in it.
+    /// A sanity check of the log: a change to all members must have recorded a restart of each.
     pub(crate) fn has_restart_of_all(&self) -> bool {
         let restarts = || self.entries.iter().filter(|entry| entry.transition == Transition::Ready);
         self.nodes.iter().all(|node| restarts().any(|entry| entry.node == *node))

@@ -1,5 +1,5 @@
-//! Handles what the logins report, even before the page opens: results, host keys and prompts. Also
-//! handles the user's answer to a key comparison.
+//! Handles login results, host keys and prompts, which can arrive before the Access page opens.
+//! Also handles the user's answer to a key comparison.
 
 use super::{HostKeyState, keys, login, needs_user_input, selection::auto_focus};
 use crate::{
@@ -39,12 +39,12 @@ pub(crate) fn on_login_result(
     Vec::new()
 }
 
-/// Handles a host key that a machine has shown.
+/// Records a presented host key, and checks it against the pasted keys.
 pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec<Effect> {
     let known = cx.access.keys.get(&presented.host);
     let mut effects = Vec::new();
     if let Some(key) = known.filter(|key| key.presented.fingerprint != presented.fingerprint) {
-        // The host now shows a different key: turn down the logins that wait for the old one.
+        // The host's key changed, so decline the prompts for the old one.
         let decline = |id: &u64| Effect::Reply { id: *id, reply: Reply::No };
         effects.extend(key.prompt_ids.iter().map(decline));
         cx.access.keys.remove(&presented.host);
@@ -91,7 +91,6 @@ pub(crate) fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect
     effects
 }
 
-/// Handles the user's answer to a key comparison.
 pub(crate) fn on_key_compared(
     cx: &mut Context,
     presented: &PresentedHostKey,

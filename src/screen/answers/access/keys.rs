@@ -16,7 +16,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostKeyState {
     pub presented: PresentedHostKey,
-    /// When the host last showed the key, counted from the opening of the screen.
+    /// When the host last presented the key, as time since the screen opened.
     pub presented_at: Duration,
     /// IDs of the prompts that wait for an answer.
     pub prompt_ids: Vec<u64>,
@@ -26,7 +26,7 @@ pub struct HostKeyState {
     pub accepted: bool,
     /// The user closed the comparison without confirming the key.
     pub skipped: bool,
-    /// Whether the key  matches the pasted keys; `None` if none of them is about this host.
+    /// Whether the key matches a pasted one; `None` if no pasted key applies to this host.
     pub matches_paste: Option<bool>,
 }
 
@@ -44,7 +44,6 @@ impl HostKeyState {
         }
     }
 
-    /// Whether the key  is new and not confirmed yet.
     #[must_use]
     pub fn is_unconfirmed(&self) -> bool {
         self.presented.status == HostKeyStatus::New && !self.accepted
@@ -56,7 +55,6 @@ impl HostKeyState {
         self.is_unconfirmed() && !self.skipped && !self.prompt_ids.is_empty()
     }
 
-    /// Whether the key  contradicts the pasted keys.
     #[must_use]
     pub fn differs(&self) -> bool {
         self.is_unconfirmed() && self.matches_paste == Some(false)
@@ -75,7 +73,7 @@ impl HostKeyState {
 
 #[derive(Clone, Debug)]
 pub struct Row<'a> {
-    /// The member's name, or a jump host as ssh knows it.
+    /// The member's name, or the SSH host name of a jump host.
     pub name: String,
     /// `false` for a jump host.
     pub is_member: bool,
@@ -162,7 +160,6 @@ fn strip_port(host: &str) -> &str {
     inner.map_or(host, |(inner, _)| inner)
 }
 
-/// How many keys still have to be confirmed.
 #[must_use]
 pub fn unconfirmed_count(cx: &Context) -> usize {
     cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
@@ -206,7 +203,7 @@ pub(super) fn compare(cx: &mut Context) {
     }
 }
 
-/// Answers the logins that were waiting for keys accepted since.
+/// Confirms the pending prompts of all accepted keys.
 pub(super) fn reply_to_accepted(cx: &mut Context) -> Vec<Effect> {
     let accepted = cx.access.keys.values_mut().filter(|key| key.accepted);
     let ids = accepted.flat_map(|key| std::mem::take(&mut key.prompt_ids));

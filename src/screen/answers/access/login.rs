@@ -1,4 +1,4 @@
-//! The SSH user, shared by all machines: typed here, or on page 2 as `user@host`.
+//! The SSH user for all machines, entered on the Access page or as `user@host` on the Nodes page.
 
 use std::collections::BTreeSet;
 
@@ -156,7 +156,7 @@ mod tests {
         let mut restored = Model::default();
         Draft::from_context(&model).unwrap().restore(&mut restored);
         assert_eq!(restored.access.user(), "debian");
-        // If the field is empty, ssh decides again.
+        // An empty field falls back to ssh's default user.
         model.access.focus = Focus::Login;
         press(&mut model, KeyCode::Enter);
         (0..6).for_each(|_| drop(press(&mut model, KeyCode::Backspace)));

@@ -14,11 +14,11 @@ const DIGEST_LEN: usize = 43;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PastedKey {
-    /// As `ssh-keygen -l` prints it.
+    /// In the format of `ssh-keygen -l`.
     pub fingerprint: String,
-    /// `ED25519`, `ECDSA`, `RSA` or `DSA`, if the line says so.
+    /// `ED25519`, `ECDSA`, `RSA` or `DSA`, if the pasted line includes the type.
     pub kind: Option<&'static str>,
-    /// The words around it, one of which may be the machine's name.
+    /// The words around the key, one of which may be the machine's name.
     pub words: Vec<String>,
 }
 
@@ -71,7 +71,7 @@ fn fingerprint(word: &str) -> Option<String> {
     (digest.len() == DIGEST_LEN).then(|| format!("SHA256:{digest}"))
 }
 
-/// Takes pasted host keys; `None` if there are none and the text belongs in a text field.
+/// Handles pasted host keys. Returns `None` if there are none and a text field should get the text.
 pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     let pasted = read_keys(text);
     if pasted.is_empty() {
@@ -94,7 +94,7 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
         (0, n) => format!("Not what you pasted: {n} of the keys. Nothing is sent there."),
         (n, m) => format!("{} what you pasted; {m} not. Nothing is sent there.", keys_match(n)),
     });
-    // Close a comparison that the paste has settled.
+    // Close comparison dialogs for keys that are now accepted.
     cx.dialogs.retain(|dialog| match dialog.presented_key() {
         Some(seen) => cx.access.keys.get(&seen.host).is_some_and(|key| !key.accepted),
         None => true,

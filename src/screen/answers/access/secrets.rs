@@ -1,7 +1,7 @@
 //! Passwords and passphrases: asked for one at a time, and sent once all host keys are settled.
 //!
 //! One password goes to all machines, to each only after its own key was checked. So it is held
-//! back until every machine has shown its key or cannot be reached. That way, you notice a
+//! back until every machine has shown its key or cannot be reached. That way, the user notices a
 //! man-in-the-middle at one machine before a password is sent to any of them.
 
 use tui_input::InputRequest;
@@ -33,7 +33,7 @@ pub(crate) fn clear(cx: &mut Context) -> bool {
     secret.is_some_and(|secret| !Secret::from(secret.input.0.value_and_reset()).reveal().is_empty())
 }
 
-/// Sends what was typed to the login that asked for it, or says why it has to wait.
+/// Sends the typed secret to the login that requested it, or shows why it has to wait.
 pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
     let Some(front) = cx.access.secrets.front() else { return Vec::new() };
     if let Some(message) = wait_reason(cx, &front.prompt) {
@@ -63,7 +63,7 @@ pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
     vec![Effect::Reply { id: secret.id, reply }]
 }
 
-/// Why the answer cannot be sent yet, as a sentence.
+/// Returns a message for the user if the secret cannot be sent yet.
 fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
     let hop = match prompt {
         // A passphrase stays on this computer, where it unlocks a key file.

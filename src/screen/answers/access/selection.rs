@@ -1,9 +1,8 @@
-//! What is selected on the page, and what gets selected automatically.
+//! Keyboard focus on the Access page.
 
 use super::{HostKeyState, login, rows};
 use crate::screen::Context;
 
-/// The selected item.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Focus {
     /// A machine, by the name in its row.
@@ -16,7 +15,7 @@ pub enum Focus {
     Continue,
 }
 
-/// Selects what to do next, unless the user has moved the selection.
+/// Focuses the next item that needs input, unless the user has moved the focus.
 pub(super) fn auto_focus(cx: &mut Context) {
     let access = &cx.access;
     if access.focus == Focus::Secret && access.secrets.is_empty() {

@@ -162,7 +162,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
             vec![1, 2, 3],
             vec![],
         ),
-        // The paste has nothing about the third.
+        // No key was pasted for the third machine.
         (format!("{}\n{}", fake_fingerprint('a'), fake_fingerprint('b')), vec![1, 2], vec![]),
         // No machine shows the pasted key d, so it must be the third machine's real key.
         (
@@ -242,7 +242,7 @@ fn promise_a_changed_key_is_never_accepted() {
         user: None,
     };
     update(&mut model, Msg::HostKey(presented));
-    // Not even if the pasted fingerprint matches.
+    // A changed key is rejected even if the pasted fingerprint matches.
     assert!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('b')))).is_empty());
     for _ in 0..3 {
         press(&mut model, KeyCode::Up);
@@ -277,7 +277,7 @@ fn no_password_is_sent_before_the_keys_are_settled() {
         press(&mut model, KeyCode::Down);
     }
     assert_eq!(model.access.focus, Focus::Secret);
-    // Letters that are commands elsewhere are text here.
+    // Shortcut letters type text in the password field.
     type_in(&mut model, "qwhr");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(
@@ -314,7 +314,7 @@ fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
     assert!(disables_prompts(&effects));
     assert_eq!(model.page, PageId::Nodes);
     assert!(model.access.secrets.is_empty());
-    // A prompt that was already on its way.
+    // A prompt sent just before the page closed opens no dialog.
     let effects = update(&mut model, Msg::Prompt { id: 5, prompt: password(false) });
     assert!(disables_prompts(&effects) && model.dialogs.is_empty());
     let mut model = with_pending_keys();

@@ -21,12 +21,10 @@ pub struct Machine<'a> {
     pub survey: SurveyState<'a>,
 }
 
-/// The state of a machine's survey.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SurveyState<'a> {
-    /// Waiting for the answer.
     Pending,
-    /// There is no survey; the text says why.
+    /// The survey is unavailable, for the given reason.
     Unknown(&'a str),
     Done(Box<SurveySummary>),
 }
@@ -34,11 +32,11 @@ pub enum SurveyState<'a> {
 /// What the survey found, as text for the table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SurveySummary {
-    /// For example `Debian 12`.
+    /// The distribution and its version, for example `Debian 12`.
     pub system: String,
     /// The installed etcd version, or else the one apt offers.
     pub etcd: String,
-    /// For example `18 GB`.
+    /// Free disk space, for example `18 GB`.
     pub free: String,
     /// The difference from the median of all clocks, for example `0.1 s`.
     pub clock: String,
@@ -46,7 +44,7 @@ pub struct SurveySummary {
     pub skewed: bool,
     /// Any etcd already on the machine, for example `packages`.
     pub existing: String,
-    /// The etcd or data found there is not this member's.
+    /// Whether the machine has an etcd or data that does not belong to this member.
     pub foreign: bool,
 }
 
@@ -114,7 +112,7 @@ fn summarize(
     }
 }
 
-/// Describes any etcd already on the machine, and says whether it is foreign.
+/// Returns a label for any etcd already on the machine, and whether it is foreign.
 fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) -> (String, bool) {
     let is_running = facts.etcd_runs();
     match (&facts.data, identity) {
@@ -133,7 +131,7 @@ fn existing_etcd(name: &MemberName, facts: &Facts, identity: Option<&Identity>) 
     }
 }
 
-/// What the surveys mean for the cluster, good news first.
+/// Notes derived from the surveys, with warnings last.
 #[must_use]
 pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     let mut notes = Vec::new();

@@ -1,4 +1,4 @@
-//! What the cluster is for, which decides its etcd version and where that comes from.
+//! The cluster's purpose, which determines the etcd version and its source.
 
 use tui_input::InputRequest;
 
@@ -53,7 +53,7 @@ impl Purpose {
 /// Reads the purpose from its field.
 ///
 /// # Errors
-/// A sentence saying why the text is not an etcd release.
+/// If the field contains an invalid etcd version.
 pub fn current(state: &State) -> Result<Purpose, String> {
     match state.form.text(PURPOSE) {
         KUBERNETES => Ok(Purpose::Kubernetes),
@@ -68,7 +68,7 @@ pub fn current(state: &State) -> Result<Purpose, String> {
 /// The etcd version and source to use. A source folder stays as typed.
 ///
 /// # Errors
-/// A sentence about the first thing that is wrong.
+/// Returns the first validation error, as a message for the user.
 pub fn etcd(state: &State) -> Result<Etcd, String> {
     // A source typed earlier does not apply to the distribution's package.
     let Some(version) = current(state)?.version() else { return Ok(Etcd::default()) };

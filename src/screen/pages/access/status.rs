@@ -30,7 +30,7 @@ fn ago(age: Duration) -> String {
     }
 }
 
-/// How long the status line stays true if nothing happens; `None` if it shows no age.
+/// The time until the key age in the status line changes; `None` if no age is shown.
 pub(super) fn redraw_after(cx: &Context) -> Option<Duration> {
     let covered = cx.notice.is_some()
         || !cx.dialogs.is_empty()

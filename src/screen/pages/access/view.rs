@@ -213,7 +213,7 @@ fn unconfirmed_status(key: &HostKeyState, theme: &Theme) -> RowStatus {
     RowStatus { symbol: None, text: key.presented.fingerprint.clone(), style: Style::new() }
 }
 
-/// How to tell whether a host key is genuine.
+/// Sidebar text on verifying a host key.
 pub(super) fn key_help() -> Vec<String> {
     [
         "Run this on the machine's own console, or ask the person who set it up:",

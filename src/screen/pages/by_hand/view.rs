@@ -27,9 +27,9 @@ use crate::{
 
 /// Width of a checklist item, in cells.
 const GOAL_WIDTH: usize = 24;
-/// Lines for a step's note.
+/// Maximum height of a step's note, in lines.
 const NOTE_LINES: usize = 2;
-/// Label of the command to type, where there is room.
+/// The long label for the suggested command, used if it fits.
 const COMMAND_LABEL: &str = "Type this, or do it your own way:   ";
 /// Shown in place of the shell in a replay.
 const NOT_RECORDED: &str = "Keystrokes are not recorded, so no password ever is.";
@@ -63,7 +63,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     terminal.render(area.intersection(body), buf);
 }
 
-/// The command to type, the checklist, and below it a hint, the problems found, or a note.
+/// Draws the suggested command and the checklist, followed by a hint, the problems, or a note.
 fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(step) = page.step else { return };
     let lesson = lesson(step);

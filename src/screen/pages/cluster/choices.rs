@@ -1,4 +1,4 @@
-//! What you can do with a cluster.
+//! The actions offered on the Cluster page.
 
 use crate::{
     cluster::kubeadm,
@@ -40,7 +40,6 @@ pub enum ClusterAction {
 }
 
 impl ClusterAction {
-    /// The label on the page.
     #[must_use]
     pub fn title(self, cx: &Context) -> String {
         let node = || cx.selected().map(|node| node.plan.name.to_string()).unwrap_or_default();
@@ -61,7 +60,7 @@ impl ClusterAction {
         }
     }
 
-    /// What to expect, beside the label of a choice that has a row of its own.
+    /// The explanation beside the title, shown when each action has its own row.
     pub(super) fn description(self, cx: &Context) -> &'static str {
         match self {
             Self::Renew => "then shows the plan",
@@ -74,7 +73,7 @@ impl ClusterAction {
         }
     }
 
-    /// What Enter does.
+    /// The key hint for Enter while this action is selected.
     pub(super) fn enter_label(self) -> &'static str {
         match self {
             Self::Renew => "renew",
@@ -111,7 +110,7 @@ fn repair_title(cx: &Context) -> String {
     }
 }
 
-/// The choices, in the order shown.
+/// The available choices, in display order.
 #[must_use]
 pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     if live::if_unhealthy(cx).is_some() {
@@ -148,7 +147,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
 
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let log = cx.selected().is_some_and(|node| !live::log(cx, node.plan.name.as_str()).is_empty());
-    // A repair would copy the certificates on this computer.
+    // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let choices = [
         (can_renew, ClusterAction::Renew),
@@ -162,7 +161,6 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
 }
 
-/// How many choices share a row.
 pub(super) fn choices_per_row(cx: &Context) -> usize {
     if live::if_unhealthy(cx).is_some() { 1 } else { CHOICES_PER_ROW }
 }

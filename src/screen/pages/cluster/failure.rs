@@ -1,4 +1,4 @@
-//! The page for a failed run: what is wrong, why, what was changed, and what you can do.
+//! The Cluster page after a failed run: faults, causes, changes made, and recovery actions.
 
 pub(super) mod view;
 
@@ -28,14 +28,14 @@ pub struct FailurePanel {
     pub choice: usize,
 }
 
-/// What you can do about a problem, in the order shown.
+/// The recovery actions, in display order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailureAction {
     /// Issue new certificates in place of expired ones, and see the plan that copies them.
     Renew,
     /// See the plan that makes the cluster match its file.
     Repair,
-    /// See the plan that continues with the newest data that is left.
+    /// Review a plan that recovers from the newest surviving data.
     Recover,
     /// Retry the failed nodes.
     Retry,
@@ -43,7 +43,7 @@ pub enum FailureAction {
     Remedy(usize),
     /// Open a shell on the node.
     Shell,
-    /// Watch the recorded run, from this step on.
+    /// Play the demo run, starting at the given step.
     Watch(Step),
     /// Leave without changing anything.
     Leave,
@@ -58,18 +58,18 @@ impl FailurePanel {
         faults(cx).into_iter().nth(self.fault)
     }
 
-    /// What other nodes offer to fix the failed one.
+    /// Fixes for the failed node that copy a file or packages from another node.
     #[must_use]
     pub fn remedies<'a>(&self, cx: &'a Context) -> &'a [Remedy] {
         let node = self.fault(cx).and_then(|f| f.node);
         node.and_then(|node| cx.run.node(&node)).map_or(&[], |node| &node.remedies)
     }
 
-    /// The choices, in the order shown.
+    /// The available choices, in display order.
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let mut actions = Vec::new();
-        // A repair would be refused for the same reason.
+        // After a refused run, a repair would be refused for the same reason.
         let refused = cx.run.ended == Some(Ended::Refused);
         if cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired() {
             actions.push(FailureAction::Renew);
@@ -96,7 +96,7 @@ impl FailurePanel {
         }
         actions.push(FailureAction::Leave);
         let up = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
-        // Undoing a setup resets the cluster, which would be the end of one that existed before.
+        // Undoing a setup resets the cluster, which would destroy one that existed before the run.
         let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
         if up && is_setup && cx.run.went && cx.capabilities.rerun {
             actions.push(FailureAction::UndoAll);
@@ -160,14 +160,14 @@ impl FailurePanel {
 }
 
 impl FailurePanel {
-    /// There is no hurry, unless an existing cluster has lost members.
+    /// Reassures the user, unless an existing cluster has lost members.
     pub(super) fn status_line(cx: &Context) -> String {
         let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
-        // Until the members are asked, the survey says whether etcd is running.
+        // Fall back to the survey until the members have been queried.
         let is_running = |n: &&NodeState| n.up() || n.seen.as_ref().is_some_and(NodeSeen::runs);
         let exists = cx.run.started.as_ref().is_some_and(|s| s.intent != Intent::Up);
         match cx.run.nodes.iter().filter(is_running).count() {
-            // Each etcd is running, but not for its clients.
+            // etcd is running everywhere, but does not serve clients.
             up if up == total && live::if_unhealthy(cx).is_some() => {
                 return "Nothing changes until you say go.".to_owned();
             }
@@ -249,7 +249,7 @@ impl FailurePanel {
     }
 }
 
-/// Until something is changed, you can go back and correct an answer in the wizard.
+/// The user can return to the wizard only if the run has changed nothing.
 fn can_go_back(cx: &Context) -> bool {
     cx.capabilities.back.is_some() && !cx.run.went && (cx.run.ended.is_some() || cx.engine_exited)
 }
@@ -266,7 +266,7 @@ fn retry(cx: &mut Context) -> Vec<Effect> {
     std::iter::once(Effect::Open(Destination::Page(PageId::Run))).chain(retries).collect()
 }
 
-/// Says where the support bundle is, or why it was not saved.
+/// Shows the support bundle's path, or the error.
 pub(crate) fn on_bundle_saved(cx: &mut Context, result: Result<String, String>) {
     cx.notice = Some(match result {
         Ok(path) => format!("Support bundle saved: {path}"),

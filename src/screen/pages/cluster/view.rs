@@ -61,7 +61,6 @@ fn draw_choice_list(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut Ro
     }
 }
 
-/// The cluster's current health, and what it means.
 pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter<'_>) {
     let symbol = match status.health() {
         Health::Healthy => theme.ok(),
@@ -109,7 +108,7 @@ fn join_names(names: &[&str]) -> String {
 
 fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let run = &cx.run;
-    // The members' latest answers replace what the run found.
+    // The polled status is newer than the run's result.
     if let Some(status) =
         live::status(cx).filter(|_| live::if_unhealthy(cx).is_some() || !cx.succeeded())
     {
@@ -169,7 +168,7 @@ fn role(cx: &Context, member: &KnownMember) -> &'static str {
 }
 
 fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    // What the run found before the outage ended is out of date.
+    // After a recovery, the failed run's observations are stale.
     if !cx.succeeded() {
         return draw_expiry_and_disk(cx, theme, writer, true);
     }
@@ -228,14 +227,14 @@ fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let quota = live::quota(cx);
     let size = text::bytes_of(largest, quota);
     let mut line = Line::from(format!("   Version       {etcd:<19}   Database   {size}"));
-    // A full database takes no writes.
+    // Warn above 80% of the quota, because a full database rejects writes.
     if quota.is_some_and(|quota| largest > quota / 5 * 4) {
         line.push_span(Span::styled(" !", theme.warn));
     }
     writer.line(line);
 }
 
-/// When the certificates expire, and how fast the slowest disk is.
+/// Draws the certificates' expiry date and the slowest disk's latency.
 fn draw_expiry_and_disk(
     cx: &Context,
     theme: &Theme,
@@ -272,8 +271,8 @@ fn draw_expiry_and_disk(
     }
 }
 
-/// Where the files for Kubernetes go. Indented lines are names and commands, so they keep their
-/// line breaks.
+/// Draws the instructions for connecting Kubernetes. Indented lines are file names and commands, so
+/// they are wrapped as code.
 pub(crate) fn kubernetes(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>) {
     let available = writer.width().saturating_sub(4);
     let lines = page.kubernetes.lines().flat_map(|line| match line {
@@ -288,7 +287,7 @@ pub(crate) fn kubernetes(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>
     writer.overflow_hint("   … PgDn: more");
 }
 
-/// The sidebar: what to type next, on a node and for Kubernetes.
+/// Sidebar text with suggested commands, for a node and for Kubernetes.
 pub(super) fn next_steps(cx: &Context) -> Vec<String> {
     let mut lines = kubernetes::refusal(cx.version());
     lines.extend([

@@ -58,7 +58,7 @@ pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWri
     writer.line(line);
 }
 
-/// Says what can happen, and that a timer restarts the member.
+/// Explains the risk to the quorum, and the timer that restarts the member.
 fn draw_intro(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
     let (total, quorum) = (cx.run.nodes.len(), cx.run.quorum());
     let drill = cx.run.drill.as_ref().filter(|d| !d.ended);
@@ -140,7 +140,7 @@ fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
     let newest = drill.pulses.back().map_or(0, |(ms, _)| *ms);
     let tenths = |n: usize| u64::try_from(n).unwrap_or_default() * 100;
     let start = match (drill.stop_ms, drill.gap) {
-        // Keep the stop in view, and scroll while the gap lasts. Of a long gap, show the end.
+        // Keep the stop in view, and scroll while the outage lasts. After a long one, show its end.
         (Some(stop), Some((.., end))) if end > stop + tenths(BAR_WIDTH - 2 * CELLS_BEFORE_STOP) => {
             end.saturating_sub(tenths(BAR_WIDTH / 2))
         }
@@ -231,7 +231,7 @@ fn draw_bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut 
     writer.line(axis);
 }
 
-/// The result, in a sentence.
+/// A one-line summary of the drill's result.
 fn verdict(drill: &DrillState, no_quorum: bool) -> Option<String> {
     if let Some(trouble) = &drill.trouble {
         return Some(trouble.clone());

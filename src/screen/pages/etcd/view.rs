@@ -72,7 +72,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     buttons(&mut writer, theme, form.on_button(), "Continue".to_owned());
 }
 
-/// What the cluster can be used for, with the choice in brackets.
+/// The purpose selector, with the current choice in brackets.
 fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
     let selected = form.focus == PURPOSE;
@@ -99,7 +99,7 @@ fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     spans
 }
 
-/// What was found on each machine. If the IDs cannot be predicted, also says why.
+/// Draws each machine's survey, and any error that prevents predicting the IDs.
 fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let machines = machines(cx);
     let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
@@ -158,7 +158,7 @@ pub(super) fn is_release_field(cx: &Context) -> bool {
     matches!(cx.etcd.form.focus, PURPOSE | SOURCE)
 }
 
-/// Why Kubernetes needs a newer etcd than Debian has, and where to get it.
+/// Sidebar text on why Kubernetes needs a newer etcd than Debian's, and where to get it.
 pub(super) fn release_help() -> Vec<String> {
     vec![
         format!(
@@ -183,7 +183,7 @@ pub(super) fn release_help() -> Vec<String> {
     ]
 }
 
-/// What the token is for, and the IDs calculated from it.
+/// Sidebar text on the token, with the IDs derived from it.
 pub(super) fn token_help(cx: &Context) -> Vec<String> {
     let mut lines: Vec<String> = vec![
         "etcd calculates every ID from the token and the addresses. If two clusters share both, their \

@@ -19,9 +19,8 @@ use crate::{
     },
 };
 
-/// Where the lesson's text begins, in cells.
 const TEXT_COLUMN: u16 = 13;
-/// Rows for the choices. While a step runs, its output takes them, so that nothing jumps.
+/// Rows reserved for the menu. A running step's output reuses them, so the layout stays fixed.
 const CHOICE_ROWS: usize = 5;
 /// Maximum width of the choices' titles, in cells.
 const MAX_TITLE_WIDTH: usize = 44;
@@ -131,7 +130,7 @@ fn settings(cx: &Context) -> Option<Vec<String>> {
     (!new.is_empty()).then(|| new.into_iter().map(str::to_owned).collect())
 }
 
-/// This step is one file, so the page shows its beginning.
+/// The Configure lesson, which previews the start of the one file that the step writes.
 fn with_file(
     lesson: &Lesson<'_>,
     file: &[String],
@@ -149,7 +148,7 @@ fn with_file(
     vec![("Why", why), ("The file", lines)]
 }
 
-/// As many whole sentences as fit in `max_rows` lines. If the first is too long, its beginning.
+/// Wraps as many whole sentences as fit in `max_rows` lines, truncating the first if necessary.
 fn sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'static>> {
     let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");

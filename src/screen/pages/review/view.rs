@@ -37,7 +37,7 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
     writer.line(line);
 }
 
-/// What a student needs to know before the first step.
+/// Draws the short review for practice machines: an overview of the five steps.
 fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let machines = match cx.run.nodes.len() {
@@ -102,7 +102,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.put(3, Line::from(theme.warning()));
         writer.wrapped("     ", "     ", &format!("{} {}", cost.says, cost.remedy), Style::new());
     }
-    // What the user agrees to matters more than the member table.
+    // If space is short, keep the warnings and drop the member table.
     if !costs.is_empty() && writer.rows_left() < total + 5 {
         return;
     }
@@ -117,7 +117,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     outcome(cx, theme, writer);
 }
 
-/// As many changes as fit in the rows of the steps; the plan lists the rest.
+/// Numbers the first few changes and counts the rest, which the full plan lists.
 fn rolling_changes(changes: &[String]) -> Vec<String> {
     const MAX_CHANGES: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
@@ -220,7 +220,7 @@ fn describe_certificates(cx: &Context) -> String {
     format!("{files}; signed by {signer}, expire {day}")
 }
 
-/// How many settings change, unless the machines differ.
+/// Summarizes the diff of etcd's settings, if the summary is the same for all machines.
 fn settings(cx: &Context) -> String {
     let path = env_file::PATH;
     let env_files = cx.run.files.iter().filter(|file| file.path == path);

@@ -1,4 +1,4 @@
-//! Draws what you can do, how long it takes, and your clusters.
+//! Draws the main menu with time estimates, and the known clusters.
 
 use std::path::Path;
 
@@ -61,7 +61,7 @@ fn is_new(choice: &MenuItem) -> bool {
     matches!(choice, MenuItem::Practice | MenuItem::OwnServers | MenuItem::Watch)
 }
 
-/// Your clusters: as many as there is room for, around the selected one.
+/// Draws the known clusters, scrolled to keep the selected one visible.
 fn draw_clusters(
     page: &Welcome,
     theme: &Theme,
@@ -145,7 +145,7 @@ fn cluster_spans(known: &ClusterSummary, style: Style, theme: &Theme) -> Vec<Spa
     ]
 }
 
-/// The checks of this computer. Failed ones come first, each with its remedy.
+/// Draws the prerequisite checks. Failed ones come first, each with its remedy.
 fn checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
     if page.checks.is_empty() {
         writer.line(Line::from(vec![

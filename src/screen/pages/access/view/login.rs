@@ -92,7 +92,7 @@ fn user_line(
     line
 }
 
-/// The most common value, and on how many machines if not on all.
+/// The most common value, with a suffix like `, on 3 of 5` unless all values are equal.
 fn most_common<'a, T: Ord>(values: impl Iterator<Item = &'a T>) -> Option<(&'a T, String)> {
     let mut counts = BTreeMap::<&T, usize>::new();
     values.for_each(|value| *counts.entry(value).or_default() += 1);
@@ -101,7 +101,7 @@ fn most_common<'a, T: Ord>(values: impl Iterator<Item = &'a T>) -> Option<(&'a T
     Some((value, if n == total { String::new() } else { format!(", on {n} of {total}") }))
 }
 
-/// What the login used, and where that came from.
+/// Returns the credential that the login used, and a note on its source.
 fn describe_auth(cx: &Context, method: &AuthMethod) -> (String, &'static str) {
     let path = |file: &std::path::Path| cx.path(file);
     match method {
@@ -118,7 +118,7 @@ fn describe_auth(cx: &Context, method: &AuthMethod) -> (String, &'static str) {
 fn labeled_line(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
     Line::from(vec![
         format!("   {}", text::fill(label, LABEL_WIDTH)).into(),
-        // The end of a path says the most, so keep that.
+        // Truncate from the left, because a path's end identifies it best.
         text::fill(&text::fit_end(value, FIELD_WIDTH - 1), FIELD_WIDTH).into(),
         symbol,
         format!(" {text}").into(),
@@ -139,7 +139,7 @@ fn answered_prompts<'a>(cx: &'a Context, pending: Option<&PendingPrompt>) -> Vec
     given
 }
 
-/// Whether an answer worked.
+/// A row that shows whether the answer to `prompt` was accepted.
 fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme) -> Line<'static> {
     let (host, suffix) = match prompt {
         Prompt::Passphrase { file, .. } => {
@@ -179,7 +179,7 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
 /// Shown in place of a secret, whatever its length.
 const HIDDEN: &str = "••••••••";
 
-/// The prompt, with what has been typed so far.
+/// Draws the prompt with its masked input.
 fn field(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mut RowWriter<'_>) {
     let selected = cx.access.focus == Focus::Secret;
     let (pointer, _) = theme.pointer(selected);
@@ -207,7 +207,7 @@ fn label(prompt: &Prompt) -> &'static str {
     }
 }
 
-/// What the secret is for, and which machine it is tried on first.
+/// Names the key file or account that the secret is for, and the machine it is tried on first.
 fn prompt_target(cx: &Context, ask: &Prompt) -> String {
     match ask {
         Prompt::Passphrase { file, .. } => format!("for {}", cx.path(file)),

@@ -55,8 +55,8 @@ pub(crate) fn draw(page: &FailurePanel, cx: &Context, theme: &Theme, mut writer:
     writer.line(format!("   {footer:<40}l: log{bundle}"));
 }
 
-/// The paragraphs, in at most `available` lines. If space is short, evidence is left out first, then the
-/// remedy, and the blank line last. The log has all of it.
+/// Lays out the fault in at most `available` lines. If space is short, drops the evidence first,
+/// then the remedy, then the blank line. The log has the full text.
 fn describe_fault(
     fault: Option<&Fault>,
     cx: &Context,
