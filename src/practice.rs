@@ -127,9 +127,9 @@ pub fn needs_root() -> bool {
 /// # Errors
 /// If root access, a tool, the network or disk space is missing.
 pub fn build(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<(), Error> {
-    let place = lock_or_create(options)?;
-    let settings = resolve_settings(&place, options)?;
-    image::build(&place, settings.release, progress)
+    let lab_dir = lock_or_create(options)?;
+    let settings = resolve_settings(&lab_dir, options)?;
+    image::build(&lab_dir, settings.release, progress)
 }
 
 /// Builds the image if needed, and boots every machine that is not running.
@@ -137,24 +137,24 @@ pub fn build(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<()
 /// # Errors
 /// Same as [`build`]. If a machine fails to boot, the error includes the tail of its console.
 pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<RunningLab, Error> {
-    let place = lock_or_create(options)?;
-    let settings = resolve_settings(&place, options)?;
-    image::build(&place, settings.release, progress)?;
-    let machines = machines(&place, &settings)?;
+    let lab_dir = lock_or_create(options)?;
+    let settings = resolve_settings(&lab_dir, options)?;
+    image::build(&lab_dir, settings.release, progress)?;
+    let machines = machines(&lab_dir, &settings)?;
     progress(Progress { percent: 100, activity: format!("booting {} machines", machines.len()) });
-    place.save_settings(&settings)?;
-    lab::provision(&place, &settings, &machines, options, releases::fetch)?;
-    let config = machine_config(&place, &machines)?;
-    network::up(&bridge_name(&place), settings.subnet)?;
+    lab_dir.save_settings(&settings)?;
+    lab::provision(&lab_dir, &settings, &machines, options, releases::fetch)?;
+    let config = machine_config(&lab_dir, &machines)?;
+    network::up(&bridge_name(&lab_dir), settings.subnet)?;
     let down: Vec<_> = machines.iter().filter(|m| !m.is_running()).collect();
     in_parallel(&down, |m| {
         m.kill()?;
         m.start(&config)
     })?;
-    write_known_hosts(&place, &machines)?;
+    write_known_hosts(&lab_dir, &machines)?;
     in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::wait_for_ssh)?;
     Ok(RunningLab {
-        cluster_file: place.file(lab::CLUSTER_FILE),
+        cluster_file: lab_dir.file(lab::CLUSTER_FILE),
         machines: config.hosts,
         booted: down.len(),
     })
@@ -165,10 +165,10 @@ pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Runni
 /// # Errors
 /// If the caller is not root, or a process cannot be killed.
 pub fn stop(options: &Options) -> Result<(), Error> {
-    let (place, settings) = lock_existing(options)?;
-    let machines = machines(&place, &settings)?;
+    let (lab_dir, settings) = lock_existing(options)?;
+    let machines = machines(&lab_dir, &settings)?;
     in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::stop)?;
-    network::down(&bridge_name(&place))
+    network::down(&bridge_name(&lab_dir))
 }
 
 /// Returns the status of each existing machine. Read-only.
@@ -195,9 +195,9 @@ pub fn switched_off(dir: &std::path::Path) -> Vec<MemberName> {
 
 /// Returns the machines in `dir`, running or not.
 fn existing_machines(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
-    let Some(place) = LabDir::open(dir) else { return Ok(Vec::new()) };
-    let Some(settings) = place.settings() else { return Ok(Vec::new()) };
-    machines(&place, &settings)
+    let Some(lab_dir) = LabDir::open(dir) else { return Ok(Vec::new()) };
+    let Some(settings) = lab_dir.settings() else { return Ok(Vec::new()) };
+    machines(&lab_dir, &settings)
 }
 
 /// Gives the named machines fresh disks, machine IDs and host keys, and boots them.
@@ -205,21 +205,21 @@ fn existing_machines(dir: &std::path::Path) -> Result<Vec<Machine>, Error> {
 /// # Errors
 /// Same as [`up`]. An unknown name fails before any machine is changed.
 pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), Error> {
-    let (place, settings) = lock_existing(options)?;
-    let machines = machines(&place, &settings)?;
+    let (lab_dir, settings) = lock_existing(options)?;
+    let machines = machines(&lab_dir, &settings)?;
     if let Some(name) = names.iter().find(|name| !machines.iter().any(|m| m.name == **name)) {
         let existing: Vec<_> = machines.iter().map(|m| m.name.as_str()).collect();
         return Err(Error::NoSuchMachine { name: name.clone(), existing: existing.join(", ") });
     }
     let new: Vec<_> = machines.iter().filter(|m| names.contains(&m.name)).collect();
-    let config = machine_config(&place, &machines)?;
-    network::up(&bridge_name(&place), settings.subnet)?;
+    let config = machine_config(&lab_dir, &machines)?;
+    network::up(&bridge_name(&lab_dir), settings.subnet)?;
     in_parallel(&new, |machine| {
         machine.kill()?;
         machine.delete_disk()?;
         machine.start(&config)
     })?;
-    write_known_hosts(&place, &machines)?;
+    write_known_hosts(&lab_dir, &machines)?;
     in_parallel(&new, Machine::wait_for_ssh)
 }
 
@@ -232,17 +232,17 @@ pub fn delete(options: &Options) -> Result<bool, Error> {
     if needs_root() {
         return Err(Error::NeedsRoot);
     }
-    let Some(place) = LabDir::acquire(&options.dir, false)? else { return Ok(false) };
-    process::kill_all(|| process::all(place.dir()))?;
+    let Some(lab_dir) = LabDir::acquire(&options.dir, false)? else { return Ok(false) };
+    process::kill_all(|| process::all(lab_dir.dir()))?;
     // The settings file may be missing, so clean up all seven possible machines.
-    let all = Settings { machines: 7, ..settings(&place)? };
-    let machines = machines(&place, &all)?;
+    let all = Settings { machines: 7, ..settings(&lab_dir)? };
+    let machines = machines(&lab_dir, &all)?;
     in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
-    network::down(&bridge_name(&place))?;
-    if let Some(mount) = mounts::under(place.dir()).first() {
+    network::down(&bridge_name(&lab_dir))?;
+    if let Some(mount) = mounts::under(lab_dir.dir()).first() {
         return Err(Error::Mounted(mount.point.clone()));
     }
-    place.remove()?;
+    lab_dir.remove()?;
     Ok(true)
 }
 
@@ -259,42 +259,42 @@ fn lock_existing(options: &Options) -> Result<(LabDir, Settings), Error> {
         return Err(Error::NeedsRoot);
     }
     let no_machines = || Error::NoMachines(options.dir.clone());
-    let place = LabDir::acquire(&options.dir, false)?.ok_or_else(no_machines)?;
-    let settings = place.settings().ok_or_else(no_machines)?;
-    Ok((place, settings))
+    let lab_dir = LabDir::acquire(&options.dir, false)?.ok_or_else(no_machines)?;
+    let settings = lab_dir.settings().ok_or_else(no_machines)?;
+    Ok((lab_dir, settings))
 }
 
-fn machines(place: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error> {
-    let tag = place.tag();
+fn machines(lab_dir: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error> {
+    let tag = lab_dir.tag();
     let machine = |(number, host): (usize, u8)| {
         let name: MemberName = format!("icc-etcd-{number}").parse()?;
         Ok(Machine {
             address: network::host(settings.subnet, host),
-            dir: place.machine(&name),
-            image: place.image(settings.release),
+            dir: lab_dir.machine(&name),
+            image: lab_dir.image(settings.release),
             handle: format!("q{tag}-{number}"),
-            bridge: bridge_name(place),
+            bridge: bridge_name(lab_dir),
             name,
         })
     };
     (1..=settings.machines).zip(FIRST_HOST..).map(machine).collect()
 }
 
-fn bridge_name(place: &LabDir) -> String {
-    format!("qrt-{}", place.tag())
+fn bridge_name(lab_dir: &LabDir) -> String {
+    format!("qrt-{}", lab_dir.tag())
 }
 
 /// Collects the hosts, TLS files and user's SSH key. Generates the key on first use.
-fn machine_config(place: &LabDir, machines: &[Machine]) -> Result<MachineConfig, Error> {
-    let public = place.file("id_ed25519.pub");
+fn machine_config(lab_dir: &LabDir, machines: &[Machine]) -> Result<MachineConfig, Error> {
+    let public = lab_dir.file("id_ed25519.pub");
     if !public.exists() {
         let key = keys::generate_key_pair("practice")?;
-        place.write("id_ed25519", key.private.reveal(), 0o600)?;
-        place.write("id_ed25519.pub", key.public.as_bytes(), 0o644)?;
+        lab_dir.write("id_ed25519", key.private.reveal(), 0o600)?;
+        lab_dir.write("id_ed25519.pub", key.public.as_bytes(), 0o644)?;
     }
     let authorized_key = fs::read_to_string(&public).with_path(&public)?;
     let tls = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"].map(|name| {
-        let path = place.file(name);
+        let path = lab_dir.file(name);
         fs::read(&path).with_path(&path).map(|content| (name, Secret::new(content)))
     });
     let tls = tls.into_iter().collect::<Result<_, Error>>()?;
@@ -303,13 +303,13 @@ fn machine_config(place: &LabDir, machines: &[Machine]) -> Result<MachineConfig,
 }
 
 /// Host keys are generated before the first boot, so they need no scanning.
-fn write_known_hosts(place: &LabDir, machines: &[Machine]) -> Result<(), Error> {
+fn write_known_hosts(lab_dir: &LabDir, machines: &[Machine]) -> Result<(), Error> {
     let line = |m: &Machine| {
         let key = fs::read_to_string(m.host_key()).with_path(&m.host_key())?;
         Ok(format!("{},{} {key}", m.name, m.address))
     };
     let lines: Vec<_> = machines.iter().map(line).collect::<Result<_, Error>>()?;
-    place.write("known_hosts", lines.concat().as_bytes(), 0o644)
+    lab_dir.write("known_hosts", lines.concat().as_bytes(), 0o644)
 }
 
 /// Runs `work` on all machines in parallel. Waits for all of them, then returns the first error.
@@ -334,9 +334,9 @@ mod tests {
     #[test]
     fn interface_names_fit_the_kernel_limit() {
         let dir = tempfile::tempdir().unwrap();
-        let place = LabDir::acquire(dir.path(), true).unwrap().unwrap();
-        let seven = Settings { machines: 7, ..settings(&place).unwrap() };
-        let machines = machines(&place, &seven).unwrap();
+        let lab_dir = LabDir::acquire(dir.path(), true).unwrap().unwrap();
+        let seven = Settings { machines: 7, ..settings(&lab_dir).unwrap() };
+        let machines = machines(&lab_dir, &seven).unwrap();
         assert_eq!(machines.last().map(|m| m.address.octets()[3]), Some(38));
         assert!(machines.iter().all(|m| m.link().len() <= 15 && m.bridge.len() <= 15));
     }
@@ -344,16 +344,17 @@ mod tests {
     #[test]
     fn the_cluster_file_keeps_the_requested_etcd_version() {
         let dir = tempfile::tempdir().unwrap();
-        let place = LabDir::acquire(dir.path(), true).unwrap().unwrap();
-        let settings = settings(&place).unwrap();
-        let machines = machines(&place, &settings).unwrap();
+        let lab_dir = LabDir::acquire(dir.path(), true).unwrap().unwrap();
+        let settings = settings(&lab_dir).unwrap();
+        let machines = machines(&lab_dir, &settings).unwrap();
         let provision = |etcd: Option<&str>| {
             let etcd = etcd.map(|version| (version.parse().unwrap(), Source::Upstream));
             let options = Options { etcd, ..Options::default() };
-            let fetch = |place: &LabDir, _| Ok(place.file("releases"));
-            lab::provision(&place, &settings, &machines, &options, fetch).map_err(|e| e.to_string())
+            let fetch = |lab_dir: &LabDir, _| Ok(lab_dir.file("releases"));
+            lab::provision(&lab_dir, &settings, &machines, &options, fetch)
+                .map_err(|e| e.to_string())
         };
-        let written = || fs::read_to_string(place.file(lab::CLUSTER_FILE)).unwrap();
+        let written = || fs::read_to_string(lab_dir.file(lab::CLUSTER_FILE)).unwrap();
         provision(Some("3.6.17")).unwrap();
         assert!(written().contains("\nversion = \"3.6.17\"\n"), "{}", written());
         assert!(written().contains("/releases\"\n"), "this computer has it: {}", written());
@@ -361,9 +362,9 @@ mod tests {
         let error = provision(Some("3.7.4")).unwrap_err();
         assert!(error.starts_with("the etcd of the existing machines is 3.6.17, not 3.7.4;"));
 
-        fs::remove_file(place.file(lab::CLUSTER_FILE)).unwrap();
+        fs::remove_file(lab_dir.file(lab::CLUSTER_FILE)).unwrap();
         provision(None).unwrap();
-        let (read, etcd) = file::read_all(&written(), place.dir(), None).unwrap();
+        let (read, etcd) = file::read_all(&written(), lab_dir.dir(), None).unwrap();
         assert_eq!(etcd, Etcd::default());
         assert_eq!(written(), file::write(&read.cluster), "as it was without the option");
         let error = provision(Some("3.7.4")).unwrap_err();

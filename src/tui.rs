@@ -75,18 +75,19 @@ impl RunLink {
     #[must_use]
     pub fn new(
         events: Receiver<Stamped>,
-        orders: Sender<RunCommand>,
+        commands: Sender<RunCommand>,
         questions: Receiver<Question>,
     ) -> Self {
-        let (keep, hands, health, damage, archive) = (None, None, None, None, None);
+        let (save_artifact, shell_opener, poll_status, inject_fault, archive) =
+            (None, None, None, None, None);
         Self {
             events,
-            commands: orders,
+            commands,
             questions,
-            save_artifact: keep,
-            shell_opener: hands,
-            poll_status: health,
-            inject_fault: damage,
+            save_artifact,
+            shell_opener,
+            poll_status,
+            inject_fault,
             archive,
         }
     }
@@ -137,18 +138,18 @@ pub fn run_screen_with(
 ) -> io::Result<Outcome> {
     let RunLink {
         events,
-        commands: orders,
+        commands,
         questions,
-        save_artifact: keep,
-        shell_opener: hands,
-        poll_status: health,
-        inject_fault: damage,
+        save_artifact,
+        shell_opener,
+        poll_status,
+        inject_fault,
         archive,
     } = link;
-    model.capabilities.inject_faults = damage.is_some();
-    model.capabilities.refresh = health.is_some();
-    model.capabilities.save = keep.is_some();
-    model.capabilities.shell = hands.is_some();
+    model.capabilities.inject_faults = inject_fault.is_some();
+    model.capabilities.refresh = poll_status.is_some();
+    model.capabilities.save = save_artifact.is_some();
+    model.capabilities.shell = shell_opener.is_some();
     model.capabilities.archive = archive.is_some();
     let mut replay_seek_tx: Option<Sender<u64>> = None;
     let mut shell: Option<by_hand::OpenShell> = None;
@@ -160,13 +161,15 @@ pub fn run_screen_with(
     };
     let exit = session.show(&mut model, view, start_threads, |effect, messages| match effect {
         // The send fails once the run has ended, which is harmless.
-        Effect::Send(order) => drop(orders.send(order)),
+        Effect::Send(command) => drop(commands.send(command)),
         Effect::Reply { id, reply } => pending.answer(id, reply),
         Effect::OpenShell { node, rows, columns } => {
             // Only one shell can be open at a time.
             shell = None;
-            let start = |hands| by_hand::OpenShell::start(hands, &node, (rows, columns), messages);
-            match hands.as_ref().map(start).transpose() {
+            let start = |shell_opener| {
+                by_hand::OpenShell::start(shell_opener, &node, (rows, columns), messages)
+            };
+            match shell_opener.as_ref().map(start).transpose() {
                 Ok(started) => shell = started,
                 Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
             }
@@ -183,23 +186,25 @@ pub fn run_screen_with(
         }
         Effect::CloseShell => shell = None,
         Effect::SaveArtifact(artifact) => {
-            if let Some(keep) = keep.clone() {
+            if let Some(save_artifact) = save_artifact.clone() {
                 spawn_job("keep", messages, move || {
-                    let how = keep(&artifact);
-                    Some(Msg::ArtifactSaved { artifact, result: how })
+                    let result = save_artifact(&artifact);
+                    Some(Msg::ArtifactSaved { artifact, result })
                 });
             }
         }
-        Effect::InjectFault { fault: mishap, nodes } => {
-            if let Some(damage) = damage.clone() {
+        Effect::InjectFault { fault, nodes } => {
+            if let Some(inject_fault) = inject_fault.clone() {
                 spawn_job("damage", messages, move || {
-                    Some(Msg::FaultInjected(damage(mishap, &nodes)))
+                    Some(Msg::FaultInjected(inject_fault(fault, &nodes)))
                 });
             }
         }
         Effect::Refresh => {
-            if let Some(health) = health.clone() {
-                spawn_job("status", messages, move || Some(Msg::Refreshed(Box::new(health()))));
+            if let Some(poll_status) = poll_status.clone() {
+                spawn_job("status", messages, move || {
+                    Some(Msg::Refreshed(Box::new(poll_status())))
+                });
             }
         }
         Effect::Report => {

@@ -162,31 +162,31 @@ impl RunState {
         }
     }
 
-    fn apply_drill_event(&mut self, ms: u64, what: &Drilled) {
-        if matches!(what, Drilled::Began { .. }) {
+    fn apply_drill_event(&mut self, ms: u64, event: &Drilled) {
+        if matches!(event, Drilled::Began { .. }) {
             self.drill = Some(DrillState::default());
         }
-        if let Drilled::Member { node, up: true, leader, term } = what {
+        if let Drilled::Member { node, up: true, leader, term } = event {
             self.update_node(node, |n| {
                 if let Some(member) = &mut n.member {
                     (member.leader, member.term) = (*leader, *term);
                 }
             });
         }
-        if matches!(what, Drilled::Ended) && self.judged_ms.is_some() {
+        if matches!(event, Drilled::Ended) && self.judged_ms.is_some() {
             self.judged_ms = Some(ms);
         }
         if let Some(drill) = self.drill.as_mut().filter(|drill| !drill.ended) {
-            drill.apply(ms, what);
+            drill.apply(ms, event);
         }
     }
 
     /// Clears the failures that stopped this node or the whole run.
     fn apply_retry(&mut self, node: &MemberName) {
         (self.ended, self.judged_ms) = (None, None);
-        let past =
+        let is_cleared =
             |f: &Finding| f.severity == Severity::Stop && f.node.as_ref().is_none_or(|n| n == node);
-        self.findings.retain(|f| !past(f));
+        self.findings.retain(|f| !is_cleared(f));
         self.update_node(node, |n| {
             n.ended.retain(|(_, outcome, _)| *outcome != StepOutcome::Failed);
             n.unlike.clear();
@@ -220,11 +220,12 @@ impl RunState {
                 let (before, others) =
                     n.tasks.drain(..).partition(|t: &TaskState| t.plan.id.step == *step);
                 n.tasks = others;
-                let again = |t: &TaskState| tasks.iter().any(|plan| plan.id == t.plan.id);
-                let (again, gone): (Vec<_>, Vec<_>) = before.into_iter().partition(again);
-                n.tasks.extend(gone.into_iter().filter(|t| t.outcome.is_some()));
+                let is_replanned = |t: &TaskState| tasks.iter().any(|plan| plan.id == t.plan.id);
+                let (replanned, dropped): (Vec<_>, Vec<_>) =
+                    before.into_iter().partition(is_replanned);
+                n.tasks.extend(dropped.into_iter().filter(|t| t.outcome.is_some()));
                 n.tasks.extend(tasks.iter().map(|plan| {
-                    let known = again.iter().find(|t| t.plan.id == plan.id);
+                    let known = replanned.iter().find(|t| t.plan.id == plan.id);
                     let outcome = known.and_then(|t| t.outcome.clone());
                     let (plan, says) = (plan.clone(), Vec::new());
                     TaskState { plan, running: false, holds: false, says, outcome }
@@ -303,8 +304,8 @@ impl RunState {
         }
     }
 
-    fn apply_observation(&mut self, what: &Observation) {
-        match what {
+    fn apply_observation(&mut self, observation: &Observation) {
+        match observation {
             Observation::Node(seen) => {
                 self.update_node(&seen.node, |n| n.seen = Some(seen.clone()));
             }

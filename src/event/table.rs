@@ -74,7 +74,7 @@ mod tests {
     use crate::cluster::{Identity, file::tests::lab};
 
     #[test]
-    fn the_labs_table_to_the_character() {
+    fn the_table_matches_the_labs_exactly() {
         let (cluster, mut members) = (lab(), Vec::new());
         let identity = Identity::predict(&cluster);
         for m in &cluster.members {

@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_of_them_read_like_a_sentence() {
+    fn all_adapts_its_phrase_to_the_count() {
         let phrases = [1, 2, 5, 11].map(|n| all(n, "member"));
         assert_eq!(phrases, ["the member", "both members", "all five members", "all 11 members"]);
     }

@@ -98,12 +98,9 @@ pub fn render_still(events: &[Stamped], ms: u64, options: &RenderOptions) -> Buf
 fn new_model(options: &RenderOptions) -> Model {
     let (columns, rows) = (options.columns, options.rows);
     // A recording's clock starts with the run.
-    let run_began = Some(Duration::ZERO);
-    let mut model = Model::from(Context {
-        offset: options.offset,
-        run_started_at: run_began,
-        ..Context::default()
-    });
+    let run_started_at = Some(Duration::ZERO);
+    let mut model =
+        Model::from(Context { offset: options.offset, run_started_at, ..Context::default() });
     update(&mut model, Msg::Resized(columns, rows));
     model
 }
@@ -186,20 +183,20 @@ impl<'a, S> Recorder<'a, S> {
     {
         self.run_ms = ms;
         let due = self.chapters.iter().take_while(|c| c.ms <= ms).count();
-        let (pending_chapters, ahead) = self.chapters.split_at(due);
+        let (pending_chapters, upcoming) = self.chapters.split_at(due);
         self.pending_chapters.extend_from_slice(pending_chapters);
-        self.chapters = ahead;
-        let picture = render_at(&mut self.model, ms, self.options);
+        self.chapters = upcoming;
+        let buffer = render_at(&mut self.model, ms, self.options);
         let row = usize::from(self.options.columns);
-        let body = |picture: &Buffer| picture.content.get(row..).map(<[_]>::to_vec);
-        let body_changed = self.last.as_ref().is_none_or(|last| body(last) != body(&picture));
-        let changed = self.last.as_ref() != Some(&picture);
+        let body = |buffer: &Buffer| buffer.content.get(row..).map(<[_]>::to_vec);
+        let body_changed = self.last.as_ref().is_none_or(|last| body(last) != body(&buffer));
+        let changed = self.last.as_ref() != Some(&buffer);
         let idle_ms = ms.saturating_sub(self.last_activity.0);
-        let wanted = body_changed
+        let should_emit = body_changed
             || force
             || !self.pending_chapters.is_empty()
             || idle_ms <= self.idle_limit();
-        if !changed && self.pending_chapters.is_empty() || !wanted {
+        if !changed && self.pending_chapters.is_empty() || !should_emit {
             return Ok(());
         }
         let at_ms = self.last_activity.1.saturating_add(idle_ms.min(self.idle_limit()));
@@ -207,9 +204,9 @@ impl<'a, S> Recorder<'a, S> {
             self.last_activity = (ms, at_ms);
         }
         let chapters = mem::take(&mut self.pending_chapters);
-        let frame = Frame { at_ms, run_ms: ms, chapters, buffer: &picture };
+        let frame = Frame { at_ms, run_ms: ms, chapters, buffer: &buffer };
         (self.on_frame)(&frame)?;
-        self.last = Some(picture);
+        self.last = Some(buffer);
         Ok(())
     }
 }

@@ -56,8 +56,8 @@ pub fn page(
 /// Returns CSS variables that give the player the same palette as the SVG images.
 fn color_variables() -> String {
     let mut css = format!("--sp-bg:{};--sp-fg:{};", palette::BACKGROUND, palette::FOREGROUND);
-    for (nth, colour) in palette::ANSI_COLORS.iter().enumerate() {
-        let _ = write!(css, "--sp-c{nth}:{colour};");
+    for (nth, color) in palette::ANSI_COLORS.iter().enumerate() {
+        let _ = write!(css, "--sp-c{nth}:{color};");
     }
     css
 }

@@ -44,8 +44,8 @@ fn indexed(index: u8) -> String {
         return (*ansi).to_owned();
     }
     if index >= 232 {
-        let grey = 8 + 10 * (index - 232);
-        return format!("#{grey:02x}{grey:02x}{grey:02x}");
+        let gray = 8 + 10 * (index - 232);
+        return format!("#{gray:02x}{gray:02x}{gray:02x}");
     }
     let step = |n: u8| if n == 0 { 0 } else { 55 + 40 * n };
     let n = index - 16;
@@ -67,9 +67,9 @@ mod tests {
 
     #[test]
     fn every_color_contrasts_with_the_background() {
-        for colour in ANSI_COLORS.iter().skip(1).chain([&FOREGROUND]) {
-            let contrast = (luminance(colour) + 0.05) / (luminance(BACKGROUND) + 0.05);
-            assert!(contrast >= 4.5, "{colour}: {contrast}");
+        for color in ANSI_COLORS.iter().skip(1).chain([&FOREGROUND]) {
+            let contrast = (luminance(color) + 0.05) / (luminance(BACKGROUND) + 0.05);
+            assert!(contrast >= 4.5, "{color}: {contrast}");
         }
     }
 

@@ -30,13 +30,13 @@ pub fn markdown(events: &[Stamped]) -> String {
         table_header(&["", ""])
     );
     let day = started.at.replace('T', " ").replace('Z', " UTC");
-    let whose = if started.practice { "practice machines" } else { "live machines" };
+    let machine_kind = if started.practice { "practice machines" } else { "live machines" };
     let intent = format!("{:?}", started.intent).to_lowercase();
     for (name, value) in [
         ("submitted by", String::new()),
         ("started", day),
         ("duration", format_duration(run.state.ms)),
-        ("command", format!("quorate {intent}, on {whose}")),
+        ("command", format!("quorate {intent}, on {machine_kind}")),
         ("plan", run.state.plan.as_deref().map(escape_markdown).unwrap_or_default()),
         ("written by", format!("quorate {}", escape_markdown(&started.quorate))),
     ] {
@@ -105,12 +105,12 @@ fn render_steps(run: &RunRecord) -> String {
     for node in &run.state.nodes {
         for (task, hint) in &node.hints {
             let name = &node.plan.name;
-            let word = match hint {
+            let label = match hint {
                 Hint::Hint => "a hint",
                 Hint::Line => "the full command",
                 Hint::Done => "done by quorate",
             };
-            hints.push(format!("- {name}: {word} for \"{}\" (`{task}`)", title_of(run, task)));
+            hints.push(format!("- {name}: {label} for \"{}\" (`{task}`)", title_of(run, task)));
         }
     }
     if !hints.is_empty() {
@@ -145,8 +145,8 @@ fn render_commands(run: &RunRecord) -> String {
         if tasks.is_empty() {
             continue;
         }
-        let at = run.step_started_ms(step).map(elapsed).unwrap_or_default();
-        let _ = writeln!(out, "### {} ({at})\n", step.title());
+        let start_time = run.step_started_ms(step).map(elapsed).unwrap_or_default();
+        let _ = writeln!(out, "### {} ({start_time})\n", step.title());
         for task in tasks {
             let _ = writeln!(out, "**{}** (`{}`)\n", escape_markdown(&task.title), task.id);
             for line in outcome_lines(task) {
@@ -160,9 +160,9 @@ fn render_commands(run: &RunRecord) -> String {
             for (plan, nodes) in &task.scripts {
                 let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
                 let names = names.join(", ");
-                let place =
+                let heading =
                     if task.scripts.len() > 1 { format!("On {names}:\n\n") } else { String::new() };
-                let _ = writeln!(out, "\n{place}{}", fenced("sh", &plan.change));
+                let _ = writeln!(out, "\n{heading}{}", fenced("sh", &plan.change));
             }
         }
     }

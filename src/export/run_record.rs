@@ -167,23 +167,28 @@ pub(crate) fn outcome_label(record: &TaskRecord) -> &'static str {
 pub(crate) fn outcome_lines(task: &Task) -> Vec<String> {
     let mut groups: Vec<(&str, Vec<(&MemberName, &TaskRecord)>)> = Vec::new();
     for (node, record) in &task.records {
-        let word = outcome_label(record);
-        match groups.iter_mut().find(|(known, _)| *known == word) {
+        let label = outcome_label(record);
+        match groups.iter_mut().find(|(known, _)| *known == label) {
             Some((_, nodes)) => nodes.push((node, record)),
-            None => groups.push((word, vec![(node, record)])),
+            None => groups.push((label, vec![(node, record)])),
         }
     }
-    let all = task.records.len();
-    let line = |(word, nodes): &(&str, Vec<(&MemberName, &TaskRecord)>)| {
+    let total = task.records.len();
+    let line = |(label, nodes): &(&str, Vec<(&MemberName, &TaskRecord)>)| {
         let names: Vec<_> = nodes.iter().map(|(node, _)| node.as_str()).collect();
-        let names =
-            if nodes.len() == all && all > 1 { words::all(all, "node") } else { names.join(", ") };
-        let began = format_range(nodes.iter().filter_map(|(_, record)| record.started_ms), elapsed);
+        let names = if nodes.len() == total && total > 1 {
+            words::all(total, "node")
+        } else {
+            names.join(", ")
+        };
+        let start_times =
+            format_range(nodes.iter().filter_map(|(_, record)| record.started_ms), elapsed);
         let took = nodes.iter().filter_map(|(_, record)| Some(record.outcome.as_ref()?.1));
-        let took = format_range(took.filter(|_| *word != "already in place"), format_duration);
-        let at = began.map(|began| format!(", at {began}")).unwrap_or_default();
+        let took = format_range(took.filter(|_| *label != "already in place"), format_duration);
+        let start_suffix =
+            start_times.map(|start_times| format!(", at {start_times}")).unwrap_or_default();
         let took = took.map(|took| format!(", took {took}")).unwrap_or_default();
-        format!("{word} on {names}{at}{took}")
+        format!("{label} on {names}{start_suffix}{took}")
     };
     groups.iter().map(line).collect()
 }

@@ -26,9 +26,9 @@ const MARGIN: u32 = 140;
 
 /// Renders one frame. `title` is the text alternative for screen readers.
 #[must_use]
-pub fn still(picture: &Buffer, title: &str) -> String {
-    let mut svg = header(picture, title, "");
-    for (y, cells) in rows(picture) {
+pub fn still(buffer: &Buffer, title: &str) -> String {
+    let mut svg = header(buffer, title, "");
+    for (y, cells) in rows(buffer) {
         let row = Row::from_cells(cells);
         if !row.is_empty() {
             let _ = writeln!(
@@ -43,28 +43,28 @@ pub fn still(picture: &Buffer, title: &str) -> String {
 }
 
 /// Iterates over the rows of a frame, with their indices.
-fn rows(picture: &Buffer) -> impl Iterator<Item = (u32, &[Cell])> {
-    let width = usize::from(picture.area.width).max(1);
-    (0..).zip(picture.content.chunks(width))
+fn rows(buffer: &Buffer) -> impl Iterator<Item = (u32, &[Cell])> {
+    let width = usize::from(buffer.area.width).max(1);
+    (0..).zip(buffer.content.chunks(width))
 }
 
 /// Renders the opening tags, styles and background.
-fn header(picture: &Buffer, title: &str, more: &str) -> String {
-    let width = u32::from(picture.area.width) * CELL_WIDTH + 2 * MARGIN;
-    let height = u32::from(picture.area.height) * CELL_HEIGHT + 2 * MARGIN;
+fn header(buffer: &Buffer, title: &str, extra_css: &str) -> String {
+    let width = u32::from(buffer.area.width) * CELL_WIDTH + 2 * MARGIN;
+    let height = u32::from(buffer.area.height) * CELL_HEIGHT + 2 * MARGIN;
     let (width, height, margin) =
         (format_tenths(width), format_tenths(height), format_tenths(MARGIN));
-    let (ground, text) = (palette::BACKGROUND, palette::FOREGROUND);
+    let (background, foreground) = (palette::BACKGROUND, palette::FOREGROUND);
     let title = row::escape(title);
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
          viewBox=\"0 0 {width} {height}\" role=\"img\">\n<title>{title}</title>\n\
-         <style>\n.quorate{{fill:{text}}}\n.quorate text{{font:14px ui-monospace,\"SF Mono\",Menlo,Consolas,\
+         <style>\n.quorate{{fill:{foreground}}}\n.quorate text{{font:14px ui-monospace,\"SF Mono\",Menlo,Consolas,\
          \"DejaVu Sans Mono\",\"Liberation Mono\",monospace;white-space:pre;\
          font-variant-ligatures:none}}\n\
          .quorate .b{{font-weight:bold}}.quorate .i{{font-style:italic}}\
-         .quorate .u{{text-decoration:underline}}\n{more}</style>\n\
-         <rect width=\"{width}\" height=\"{height}\" rx=\"8\" fill=\"{ground}\"/>\n\
+         .quorate .u{{text-decoration:underline}}\n{extra_css}</style>\n\
+         <rect width=\"{width}\" height=\"{height}\" rx=\"8\" fill=\"{background}\"/>\n\
          <g class=\"quorate\" xml:space=\"preserve\" transform=\"translate({margin} {margin})\">\n"
     )
 }
@@ -78,18 +78,18 @@ mod tests {
 
     use super::*;
 
-    fn picture() -> Buffer {
-        let mut picture = Buffer::empty(Rect::new(0, 0, 20, 3));
-        picture.set_string(0, 0, "─ ✓ Start ───┬──────", Style::new());
-        picture.set_string(1, 1, "<a & \"b\">", Style::new().fg(Color::Green));
+    fn buffer() -> Buffer {
+        let mut buffer = Buffer::empty(Rect::new(0, 0, 20, 3));
+        buffer.set_string(0, 0, "─ ✓ Start ───┬──────", Style::new());
+        buffer.set_string(1, 1, "<a & \"b\">", Style::new().fg(Color::Green));
         let marked = Style::new().add_modifier(Modifier::REVERSED | Modifier::BOLD);
-        picture.set_string(12, 1, "LIVE", marked);
-        picture
+        buffer.set_string(12, 1, "LIVE", marked);
+        buffer
     }
 
     #[test]
     fn a_still_to_the_character() {
-        let svg = still(&picture(), "a < b");
+        let svg = still(&buffer(), "a < b");
         let rows: Vec<_> = svg.lines().filter(|line| line.contains("translate(0 ")).collect();
         insta::assert_snapshot!(rows.join("\n"));
         assert!(svg.contains("<title>a &lt; b</title>"));
@@ -97,8 +97,8 @@ mod tests {
 
     #[test]
     fn cell_text_is_escaped() {
-        let mut picture = Buffer::empty(Rect::new(0, 0, 20, 1));
-        picture.set_string(0, 0, "</text><script>", Style::new());
-        assert!(!still(&picture, "").contains("<script"));
+        let mut buffer = Buffer::empty(Rect::new(0, 0, 20, 1));
+        buffer.set_string(0, 0, "</text><script>", Style::new());
+        assert!(!still(&buffer, "").contains("<script"));
     }
 }

@@ -49,13 +49,13 @@ pub(super) fn render_result(run: &RunRecord) -> String {
 }
 
 /// Lists findings in the order they occurred.
-pub(super) fn render_findings(found: &[(u64, Finding)]) -> String {
+pub(super) fn render_findings(findings: &[(u64, Finding)]) -> String {
     let mut out = String::new();
-    for (ms, finding) in found {
-        let place = finding.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+    for (ms, finding) in findings {
+        let location = finding.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
         let _ = writeln!(
             out,
-            "- **{}{place}:** {}\n  - Cause: {}\n  - To fix: {}",
+            "- **{}{location}:** {}\n  - Cause: {}\n  - To fix: {}",
             elapsed(*ms),
             escape_markdown(&finding.says),
             escape_markdown(&finding.cause),
@@ -84,14 +84,14 @@ fn render_step(run: &RunRecord, step: Step) -> String {
         let node_started_ms = run.step_starts.get(&(step, node.plan.name.clone()));
         let Some(node_started_ms) = node_started_ms else { continue };
         let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
-        let how =
+        let result =
             ended.map_or("not finished", |(_, outcome, _)| step_outcome_label(step, *outcome));
         let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
         let took = ended.map(|(.., ms)| format_duration(*ms)).unwrap_or_default();
         out.push_str(&row([
             node.plan.name.as_str(),
             &elapsed(*node_started_ms),
-            &format!("{how}{by}"),
+            &format!("{result}{by}"),
             &took,
         ]));
     }
@@ -107,9 +107,9 @@ fn render_step(run: &RunRecord, step: Step) -> String {
     let until = next.min().unwrap_or(u64::MAX);
     let first = run.steps().first() == Some(&step);
     let in_step = |ms: u64| (first || ms >= started_ms) && ms < until;
-    let found: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
-    if !found.is_empty() {
-        let _ = writeln!(out, "### Problems\n\n{}", render_findings(&found));
+    let findings: Vec<_> = run.findings.iter().filter(|(ms, _)| in_step(*ms)).cloned().collect();
+    if !findings.is_empty() {
+        let _ = writeln!(out, "### Problems\n\n{}", render_findings(&findings));
     }
     out
 }
@@ -161,24 +161,24 @@ fn render_task(task: &Task) -> String {
     out.push('\n');
     for (plan, nodes) in &task.scripts {
         let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-        let place = if task.scripts.len() > 1 {
+        let location = if task.scripts.len() > 1 {
             format!(" on {}", names.join(", "))
         } else {
             String::new()
         };
-        let _ = writeln!(out, "Command{place}:\n\n{}", fenced("sh", &plan.change));
+        let _ = writeln!(out, "Command{location}:\n\n{}", fenced("sh", &plan.change));
     }
     // Group nodes with identical output.
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for (node, record) in &task.records {
-        let words = render_output(record);
-        match groups.iter_mut().find(|(known, _)| *known == words) {
+        let output = render_output(record);
+        match groups.iter_mut().find(|(known, _)| *known == output) {
             Some((_, nodes)) => nodes.push(node.as_str()),
-            None => groups.push((words, vec![node.as_str()])),
+            None => groups.push((output, vec![node.as_str()])),
         }
     }
-    for (words, nodes) in groups.into_iter().filter(|(words, _)| !words.is_empty()) {
-        let _ = writeln!(out, "{}:\n\n{words}", nodes.join(", "));
+    for (output, nodes) in groups.into_iter().filter(|(output, _)| !output.is_empty()) {
+        let _ = writeln!(out, "{}:\n\n{output}", nodes.join(", "));
     }
     out
 }

@@ -108,19 +108,19 @@ mod tests {
             fs::write(runs.join(file), "{}\n").unwrap();
         }
         fs::write(runs.join("b/20261124T000000Z.ndjson"), "").unwrap();
-        for (words, want) in [
+        for (query, want) in [
             ("last", "a/20261123T090000Z.ndjson"),
             ("2026-11-22", "b/20261122T130000Z-2.ndjson"),
             ("2026-11-22T12:03", "a/20261122T120300Z.ndjson"),
             ("20261121T120300Z", "a/20261121T120300Z.ndjson"),
         ] {
-            assert_eq!(find_in(&runs, words).unwrap(), runs.join(want), "{words}");
+            assert_eq!(find_in(&runs, query).unwrap(), runs.join(want), "{query}");
         }
         let file = runs.join("a/20261121T120300Z.ndjson");
         assert_eq!(find_in(&runs, file.to_str().unwrap()).unwrap(), file);
         assert!(matches!(find_in(&runs, "2025-01-01"), Err(FindError::NoMatch(..))));
-        for words in ["nothing", "no/such.ndjson", "11-22"] {
-            assert!(matches!(find_in(&runs, words), Err(FindError::NoFile(_))), "{words}");
+        for query in ["nothing", "no/such.ndjson", "11-22"] {
+            assert!(matches!(find_in(&runs, query), Err(FindError::NoFile(_))), "{query}");
         }
     }
 }

@@ -17,11 +17,12 @@ use crate::{
 };
 
 /// Beyond this size, output and progress events are dropped. A long run takes less than 10 MB.
-const FULL: u64 = 64 << 20;
+const SOFT_LIMIT_BYTES: u64 = 64 << 20;
 /// Beyond this size, only the run's verdict and end are written.
-const LARGEST: u64 = FULL + (16 << 20);
+const HARD_LIMIT_BYTES: u64 = SOFT_LIMIT_BYTES + (16 << 20);
 /// Logged once, on reaching the soft limit.
-const TOLD: &str = "This log has reached 64 MB: from here on it leaves out what nodes say.";
+const TRUNCATION_NOTICE: &str =
+    "This log has reached 64 MB: from here on it leaves out what nodes say.";
 
 /// A run log that is being written.
 pub struct RunLog {
@@ -30,7 +31,7 @@ pub struct RunLog {
     /// Bytes written so far.
     bytes: u64,
     /// Held until the log is closed.
-    _alone: Option<RunLock>,
+    _lock: Option<RunLock>,
 }
 
 impl RunLog {
@@ -38,17 +39,21 @@ impl RunLog {
     ///
     /// # Errors
     /// If the state directory cannot be written.
-    pub fn create(cluster: &ClusterName, at: &str, alone: Option<RunLock>) -> io::Result<Self> {
+    pub fn create(
+        cluster: &ClusterName,
+        started_at: &str,
+        lock: Option<RunLock>,
+    ) -> io::Result<Self> {
         let dir = state_dir()?.join("runs").join(cluster.as_str());
         fs::create_dir_all(&dir)?;
-        let stem: String = at.chars().filter(|c| !matches!(c, '-' | ':')).collect();
+        let stem: String = started_at.chars().filter(|c| !matches!(c, '-' | ':')).collect();
         // Two runs may begin in the same second.
         for nth in 1..100 {
             let number = if nth == 1 { String::new() } else { format!("-{nth}") };
             let path = dir.join(format!("{stem}{number}.ndjson"));
             match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
                 Ok(file) => {
-                    return Ok(Self { out: BufWriter::new(file), path, bytes: 0, _alone: alone });
+                    return Ok(Self { out: BufWriter::new(file), path, bytes: 0, _lock: lock });
                 }
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(error),
@@ -71,14 +76,19 @@ impl RunLog {
     /// # Errors
     /// If writing to the file fails.
     pub fn write(&mut self, event: &Stamped) -> io::Result<()> {
-        if self.bytes >= FULL && !matters(&event.event) || self.bytes >= LARGEST && !ends(event) {
+        if self.bytes >= SOFT_LIMIT_BYTES && !is_essential(&event.event)
+            || self.bytes >= HARD_LIMIT_BYTES && !is_final(event)
+        {
             return Ok(());
         }
         let line = serde_json::to_vec(event)?;
-        let was_full = self.bytes >= FULL;
+        let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&line)?;
-        if !was_full && self.bytes >= FULL {
-            let mark = Stamped { ms: event.ms, event: RunEvent::Marked { text: TOLD.to_owned() } };
+        if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
+            let mark = Stamped {
+                ms: event.ms,
+                event: RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() },
+            };
             self.append(&serde_json::to_vec(&mark)?)?;
         }
         self.out.flush()
@@ -93,11 +103,11 @@ impl RunLog {
 }
 
 /// Whether `event` is still logged beyond the soft limit.
-fn matters(event: &RunEvent) -> bool {
+fn is_essential(event: &RunEvent) -> bool {
     !matches!(event, RunEvent::Output { .. } | RunEvent::Progress { .. } | RunEvent::Watched { .. })
 }
 
-fn ends(event: &Stamped) -> bool {
+fn is_final(event: &Stamped) -> bool {
     matches!(event.event, RunEvent::Judged { .. } | RunEvent::RunEnded { .. })
 }
 
@@ -107,11 +117,11 @@ mod tests {
     use crate::event::{Ended, Step, TaskId};
 
     #[test]
-    fn a_log_has_a_bound_says_so_and_keeps_its_end() {
+    fn a_full_log_notes_the_truncation_and_keeps_the_final_event() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("run.ndjson");
         let out = BufWriter::new(File::create(&path).unwrap());
-        let mut log = RunLog { out, path: path.clone(), bytes: 0, _alone: None };
+        let mut log = RunLog { out, path: path.clone(), bytes: 0, _lock: None };
         let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
         let lines = vec!["x".repeat(1 << 20)];
         let flood = RunEvent::Output { node, task, lines, left_out: 0 };
@@ -121,11 +131,11 @@ mod tests {
         log.write(&Stamped { ms: 200, event: RunEvent::Ready }).unwrap();
         let end = RunEvent::RunEnded { ended: Ended::Well };
         log.write(&Stamped { ms: 201, event: end.clone() }).unwrap();
-        assert!(fs::metadata(&path).unwrap().len() < FULL + (2 << 20));
+        assert!(fs::metadata(&path).unwrap().len() < SOFT_LIMIT_BYTES + (2 << 20));
         let text = fs::read_to_string(&path).unwrap();
         let last: Vec<Stamped> =
             text.lines().rev().take(3).map(|line| serde_json::from_str(line).unwrap()).collect();
-        let mark = RunEvent::Marked { text: TOLD.to_owned() };
+        let mark = RunEvent::Marked { text: TRUNCATION_NOTICE.to_owned() };
         let last: Vec<_> = last.into_iter().map(|stamped| stamped.event).collect();
         assert_eq!(last, [end, RunEvent::Ready, mark]);
     }

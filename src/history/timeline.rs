@@ -48,11 +48,11 @@ impl Timeline {
 
     /// Converts playback time to run time. At a cut, returns the end of the cut.
     #[must_use]
-    pub fn to_run_ms(&self, shown_ms: u64) -> u64 {
-        let after = self.cuts.partition_point(|cut| cut.ms - cut.skipped_before <= shown_ms);
+    pub fn to_run_ms(&self, playback_ms: u64) -> u64 {
+        let after = self.cuts.partition_point(|cut| cut.ms - cut.skipped_before <= playback_ms);
         match after.checked_sub(1).and_then(|index| self.cuts.get(index)) {
-            Some(cut) => shown_ms + cut.skipped_before + cut.duration_ms,
-            None => shown_ms,
+            Some(cut) => playback_ms + cut.skipped_before + cut.duration_ms,
+            None => playback_ms,
         }
     }
 

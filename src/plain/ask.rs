@@ -39,30 +39,31 @@ impl Prompter for TerminalPrompter {
                 let yes = line(&text)?.trim() == "yes";
                 Some(if yes { Reply::Yes } else { Reply::No })
             }
-            Prompt::Passphrase { file, is_retry: retry } => {
-                read_secret(*retry, &format!("Passphrase for {}: ", file.display()))
+            Prompt::Passphrase { file, is_retry } => {
+                read_secret(*is_retry, &format!("Passphrase for {}: ", file.display()))
             }
-            Prompt::Password { user, host, is_retry: retry, .. } => {
-                read_secret(*retry, &format!("Password for {user} on {host}: "))
+            Prompt::Password { user, host, is_retry, .. } => {
+                read_secret(*is_retry, &format!("Password for {user} on {host}: "))
             }
-            Prompt::SudoPassword { user, host, is_retry: retry } => {
-                read_secret(*retry, &format!("sudo password for {user} (tried on {host} first): "))
-            }
-            Prompt::Interactive { host, prompt, echo: true, is_retry: retry, .. } => {
-                let text = format!("{}{host} asks: {prompt} ", retry_prefix(*retry));
+            Prompt::SudoPassword { user, host, is_retry } => read_secret(
+                *is_retry,
+                &format!("sudo password for {user} (tried on {host} first): "),
+            ),
+            Prompt::Interactive { host, prompt, echo: true, is_retry, .. } => {
+                let text = format!("{}{host} asks: {prompt} ", retry_prefix(*is_retry));
                 line(&text).map(|text| Reply::Secret(text.into()))
             }
-            Prompt::Interactive { host, prompt, echo: false, is_retry: retry, .. } => {
-                read_secret(*retry, &format!("{host} asks: {prompt} "))
+            Prompt::Interactive { host, prompt, echo: false, is_retry, .. } => {
+                read_secret(*is_retry, &format!("{host} asks: {prompt} "))
             }
         }
     }
 }
 
-fn read_secret(retry: bool, text: &str) -> Option<Reply> {
+fn read_secret(is_retry: bool, text: &str) -> Option<Reply> {
     let saved = terminal().and_then(|terminal| tcgetattr(terminal).ok());
     *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = saved;
-    let secret = rpassword::prompt_password(format!("{}{text}", retry_prefix(retry)));
+    let secret = rpassword::prompt_password(format!("{}{text}", retry_prefix(is_retry)));
     *SAVED_TERMIOS.lock().unwrap_or_else(PoisonError::into_inner) = None;
     secret.ok().map(|secret| Reply::Secret(Secret::from(secret)))
 }
@@ -83,8 +84,8 @@ fn terminal() -> Option<File> {
     OpenOptions::new().read(true).write(true).open("/dev/tty").ok()
 }
 
-fn retry_prefix(retry: bool) -> &'static str {
-    if retry { "That was wrong. Try again. " } else { "" }
+fn retry_prefix(is_retry: bool) -> &'static str {
+    if is_retry { "That was wrong. Try again. " } else { "" }
 }
 
 /// Prompts for a line on `/dev/tty`, even if stdin is redirected.

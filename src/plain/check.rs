@@ -22,12 +22,12 @@ pub fn report(state: &RunState, paint: Paint) -> String {
     for node in &state.nodes {
         let _ = write!(out, "{:width$}", node.plan.name);
         for step in STEPS {
-            let word = match node.outcome(step) {
+            let label = match node.outcome(step) {
                 Some(StepOutcome::Unchanged) => paint.green("ok          "),
                 Some(StepOutcome::Differs) => paint.yellow("differs     "),
                 _ => "not checked ".to_owned(),
             };
-            let _ = write!(out, "  {word}");
+            let _ = write!(out, "  {label}");
         }
         out.push('\n');
     }

@@ -74,7 +74,7 @@ fn describe_failure(state: &RunState, name: &ClusterName) -> String {
         return format!("{name} is up, but something is wrong: see above.");
     }
     let quorum = has_quorum(state);
-    let full = members.iter().any(|member| !member.errors.is_empty());
+    let has_errors = members.iter().any(|member| !member.errors.is_empty());
     let headline = match (answered, quorum) {
         // Clients that connect by host name may still work.
         (0, _) if state.findings.iter().any(|f| f.says.contains("is for other addresses")) => {
@@ -84,7 +84,9 @@ fn describe_failure(state: &RunState, name: &ClusterName) -> String {
         (_, false) => {
             format!("{name} has no quorum: {answered} of {count} members answered. Writes fail.")
         }
-        (_, true) if full => format!("{name} is degraded: {answered} of {count} members answered."),
+        (_, true) if has_errors => {
+            format!("{name} is degraded: {answered} of {count} members answered.")
+        }
         (_, true) => format!(
             "{name} is degraded: {answered} of {count} members answered. Writes still work."
         ),

@@ -28,39 +28,39 @@ pub const MACHINES_LABEL: &str = "machines";
 /// Runs all checks on this computer.
 #[must_use]
 pub fn check(options: &Options) -> Vec<Check> {
-    let place = LabDir::open(&options.dir);
-    let settings = place.as_ref().and_then(LabDir::settings);
+    let lab_dir = LabDir::open(&options.dir);
+    let settings = lab_dir.as_ref().and_then(LabDir::settings);
     let release = options.release.or(settings.as_ref().map(|s| s.release)).unwrap_or_default();
     let subnet =
         options.subnet.or(settings.as_ref().map(|s| s.subnet)).unwrap_or(super::DEFAULT_SUBNET);
-    let built = place.as_ref().is_some_and(|p| super::image::is_built(p, release));
+    let built = lab_dir.as_ref().is_some_and(|p| super::image::is_built(p, release));
     // Running machines already have their inotify instances.
     let running = |status: &super::Status| status.state == super::State::Running;
     let statuses = super::status(options).unwrap_or_default();
     let running = statuses.iter().filter(|status| running(status)).count();
-    let wanted = options.machines.or(settings.as_ref().map(|s| s.machines)).unwrap_or(5);
-    let wanted = wanted.saturating_sub(running);
-    let bridge = place.map(|p| super::bridge_name(&p)).unwrap_or_default();
+    let to_boot = options.machines.or(settings.as_ref().map(|s| s.machines)).unwrap_or(5);
+    let to_boot = to_boot.saturating_sub(running);
+    let bridge = lab_dir.map(|p| super::bridge_name(&p)).unwrap_or_default();
     let machines = ok(MACHINES_LABEL, format!("{running} of {} are running", statuses.len()));
     let machines = (!statuses.is_empty()).then_some(machines);
     let checks = vec![
-        root(needs_root(), Path::new("/usr/bin/sudo").exists()),
-        packages(&tools::missing_tools()),
-        disk(&options.dir, built),
-        file_system(&options.dir),
-        overlay(&read("/proc/filesystems"), &kernel_modules()),
-        cgroups(&read("/proc/filesystems")),
-        inotify(
+        check_root(needs_root(), Path::new("/usr/bin/sudo").exists()),
+        check_packages(&tools::missing_tools()),
+        check_disk_space(&options.dir, built),
+        check_file_system(&options.dir),
+        check_overlayfs(&read("/proc/filesystems"), &kernel_modules()),
+        check_cgroups(&read("/proc/filesystems")),
+        check_inotify(
             &read("/proc/sys/fs/inotify/max_user_instances"),
             inotify_instances_in_use(),
-            wanted,
+            to_boot,
         ),
-        addresses(network::conflicting_interface(subnet, &bridge), &subnet.to_string()),
-        firewall(
+        check_subnet(network::conflicting_interface(subnet, &bridge), &subnet.to_string()),
+        check_firewall(
             &read("/proc/sys/net/bridge/bridge-nf-call-iptables"),
             forward_policy().as_deref(),
         ),
-        mirror(
+        check_network(
             built,
             release,
             &command::run("ip", &["route", "show", "default"]).unwrap_or_default(),
@@ -69,24 +69,24 @@ pub fn check(options: &Options) -> Vec<Check> {
     checks.into_iter().chain(machines).collect()
 }
 
-fn ok(what: &'static str, says: impl Into<String>) -> Check {
-    Check { label: what, verdict: Verdict::Ok, message: says.into(), remedy: String::new() }
+fn ok(label: &'static str, message: impl Into<String>) -> Check {
+    Check { label, verdict: Verdict::Ok, message: message.into(), remedy: String::new() }
 }
 
 fn problem(
-    what: &'static str,
+    label: &'static str,
     verdict: Verdict,
-    says: impl Into<String>,
-    way_out: impl Into<String>,
+    message: impl Into<String>,
+    remedy: impl Into<String>,
 ) -> Check {
-    Check { label: what, verdict, message: says.into(), remedy: way_out.into() }
+    Check { label, verdict, message: message.into(), remedy: remedy.into() }
 }
 
 fn read(path: &str) -> String {
     fs::read_to_string(path).unwrap_or_default()
 }
 
-fn root(needed: bool, sudo: bool) -> Check {
+fn check_root(needed: bool, sudo: bool) -> Check {
     let uses = "for the machines and their network";
     match (needed, sudo) {
         (false, _) => ok("root", format!("you are root; needed {uses}")),
@@ -100,7 +100,7 @@ fn root(needed: bool, sudo: bool) -> Check {
     }
 }
 
-fn packages(missing: &[tools::Package]) -> Check {
+fn check_packages(missing: &[tools::Package]) -> Check {
     if missing.is_empty() {
         return ok("packages", "everything needed is installed");
     }
@@ -114,7 +114,7 @@ fn existing_ancestor(dir: &Path) -> &Path {
     dir.ancestors().find(|d| d.exists()).unwrap_or(Path::new("/"))
 }
 
-fn disk(dir: &Path, built: bool) -> Check {
+fn check_disk_space(dir: &Path, built: bool) -> Check {
     let Ok(stat) = rustix::fs::statvfs(existing_ancestor(dir)) else {
         let message = format!("cannot check {}", dir.display());
         return problem(
@@ -126,8 +126,9 @@ fn disk(dir: &Path, built: bool) -> Check {
     };
     let free = stat.f_bavail.saturating_mul(stat.f_frsize) / 1_000_000;
     let needed = if built { MIN_FREE_MB / 2 } else { MIN_FREE_MB };
-    let left = if free < 10_000 { format!("{free} MB") } else { format!("{} GB", free / 1_000) };
-    let message = format!("needs {needed} MB in {}; {left} free", dir.display());
+    let available =
+        if free < 10_000 { format!("{free} MB") } else { format!("{} GB", free / 1_000) };
+    let message = format!("needs {needed} MB in {}; {available} free", dir.display());
     if free >= needed {
         return ok("disk", message);
     }
@@ -139,7 +140,7 @@ fn disk(dir: &Path, built: bool) -> Check {
     )
 }
 
-fn file_system(dir: &Path) -> Check {
+fn check_file_system(dir: &Path) -> Check {
     let kind = rustix::fs::statfs(existing_ancestor(dir)).map(|s| s.f_type).unwrap_or_default();
     match unsupported_file_system(kind) {
         None => ok("folder", format!("{} can be used for the machines' disks", dir.display())),
@@ -171,7 +172,7 @@ fn kernel_modules() -> String {
     read(&format!("/lib/modules/{release}/modules.dep"))
 }
 
-fn overlay(file_systems: &str, modules: &str) -> Check {
+fn check_overlayfs(file_systems: &str, modules: &str) -> Check {
     if file_systems.lines().any(|l| l.ends_with("\toverlay")) || modules.contains("/overlay.ko") {
         return ok("overlay", "the kernel supports overlayfs");
     }
@@ -179,7 +180,7 @@ fn overlay(file_systems: &str, modules: &str) -> Check {
     problem("overlay", Verdict::Wrong, "the kernel does not support overlayfs", remedy)
 }
 
-fn cgroups(file_systems: &str) -> Check {
+fn check_cgroups(file_systems: &str) -> Check {
     if file_systems.lines().any(|l| l.ends_with("\tcgroup2")) {
         return ok("groups", "the kernel supports cgroup v2");
     }
@@ -199,30 +200,30 @@ fn inotify_instances_in_use() -> usize {
 
 /// systemd and its services use seven inotify instances per machine, and fail to start without
 /// them. All count against the host's root user, whose default limit is 128 (inotify(7)).
-fn inotify(most: &str, used: usize, machines: usize) -> Check {
+fn check_inotify(limit: &str, used: usize, machines: usize) -> Check {
     let needed = machines * 7;
-    let Ok(most) = most.trim().parse::<usize>() else {
+    let Ok(limit) = limit.trim().parse::<usize>() else {
         return ok("watches", "no limit in this kernel");
     };
-    let left = most.saturating_sub(used);
-    if left >= needed {
-        return ok("watches", format!("needs {needed} inotify instances; {left} are free"));
+    let available = limit.saturating_sub(used);
+    if available >= needed {
+        return ok("watches", format!("needs {needed} inotify instances; {available} are free"));
     }
     let message = format!(
-        "{machines} machines need {needed} inotify instances; only {left} of {most} are \
+        "{machines} machines need {needed} inotify instances; only {available} of {limit} are \
                  free"
     );
     let remedy = format!("sysctl fs.inotify.max_user_instances={}", (used + needed) * 2);
     problem("watches", Verdict::Wrong, message, remedy)
 }
 
-fn addresses(taken: Option<String>, subnet: &str) -> Check {
-    match taken {
+fn check_subnet(conflict: Option<String>, subnet: &str) -> Check {
+    match conflict {
         None => ok("addresses", format!("{subnet}/24 is free")),
-        Some(by) => problem(
+        Some(interface) => problem(
             "addresses",
             Verdict::Wrong,
-            format!("{subnet}/24 is already in use on {by}"),
+            format!("{subnet}/24 is already in use on {interface}"),
             "use another network, such as --subnet 10.99.30.0",
         ),
     }
@@ -234,7 +235,7 @@ fn forward_policy() -> Option<String> {
 }
 
 /// Docker sets FORWARD to DROP, and `br_netfilter` applies that even inside one bridge.
-fn firewall(bridged: &str, policy: Option<&str>) -> Check {
+fn check_firewall(bridged: &str, policy: Option<&str>) -> Check {
     let remedy = "to allow it: iptables -I FORWARD -i qrt-+ -o qrt-+ -j ACCEPT";
     match (bridged.trim(), policy) {
         ("1", Some(p)) if p.contains("-P FORWARD DROP") && !p.contains("-i qrt-+ -o qrt-+") => {
@@ -247,7 +248,7 @@ fn firewall(bridged: &str, policy: Option<&str>) -> Check {
     }
 }
 
-fn mirror(built: bool, release: Release, routes: &str) -> Check {
+fn check_network(built: bool, release: Release, routes: &str) -> Check {
     if built {
         return ok(
             "network",
@@ -294,28 +295,34 @@ mod tests {
         let drop = "-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n";
         let accept = "-P FORWARD DROP\n-A FORWARD -i qrt-+ -o qrt-+ -j ACCEPT";
         let cases = [
-            (root(false, true), Verdict::Ok),
-            (root(true, true), Verdict::Look),
-            (root(true, false), Verdict::Wrong),
-            (packages(&[]), Verdict::Ok),
-            (overlay("nodev\tproc\nnodev\toverlay\n", ""), Verdict::Ok),
-            (overlay("nodev\tproc\n", "kernel/fs/overlayfs/overlay.ko.xz: \n"), Verdict::Ok),
-            (overlay("nodev\tproc\n", ""), Verdict::Wrong),
-            (cgroups("nodev\tcgroup2\n"), Verdict::Ok),
-            (cgroups("nodev\tcgroup\n"), Verdict::Wrong),
-            (inotify("128\n", 40, 5), Verdict::Ok),
-            (inotify("128\n", 126, 0), Verdict::Ok),
-            (inotify("128\n", 94, 5), Verdict::Wrong),
-            (inotify("", 94, 5), Verdict::Ok),
-            (addresses(Some("wg0".to_owned()), "198.18.30.0"), Verdict::Wrong),
-            (firewall("1\n", Some(drop)), Verdict::Wrong),
-            (firewall("1\n", Some(accept)), Verdict::Ok),
-            (firewall("1\n", None), Verdict::Ok),
-            (firewall("0\n", Some(drop)), Verdict::Ok),
-            (firewall("", Some(drop)), Verdict::Ok),
-            (mirror(true, Release::Bookworm, ""), Verdict::Ok),
-            (mirror(false, Release::Bookworm, ""), Verdict::Wrong),
-            (mirror(false, Release::Bookworm, "default via 192.0.2.1 dev eth0"), Verdict::Ok),
+            (check_root(false, true), Verdict::Ok),
+            (check_root(true, true), Verdict::Look),
+            (check_root(true, false), Verdict::Wrong),
+            (check_packages(&[]), Verdict::Ok),
+            (check_overlayfs("nodev\tproc\nnodev\toverlay\n", ""), Verdict::Ok),
+            (
+                check_overlayfs("nodev\tproc\n", "kernel/fs/overlayfs/overlay.ko.xz: \n"),
+                Verdict::Ok,
+            ),
+            (check_overlayfs("nodev\tproc\n", ""), Verdict::Wrong),
+            (check_cgroups("nodev\tcgroup2\n"), Verdict::Ok),
+            (check_cgroups("nodev\tcgroup\n"), Verdict::Wrong),
+            (check_inotify("128\n", 40, 5), Verdict::Ok),
+            (check_inotify("128\n", 126, 0), Verdict::Ok),
+            (check_inotify("128\n", 94, 5), Verdict::Wrong),
+            (check_inotify("", 94, 5), Verdict::Ok),
+            (check_subnet(Some("wg0".to_owned()), "198.18.30.0"), Verdict::Wrong),
+            (check_firewall("1\n", Some(drop)), Verdict::Wrong),
+            (check_firewall("1\n", Some(accept)), Verdict::Ok),
+            (check_firewall("1\n", None), Verdict::Ok),
+            (check_firewall("0\n", Some(drop)), Verdict::Ok),
+            (check_firewall("", Some(drop)), Verdict::Ok),
+            (check_network(true, Release::Bookworm, ""), Verdict::Ok),
+            (check_network(false, Release::Bookworm, ""), Verdict::Wrong),
+            (
+                check_network(false, Release::Bookworm, "default via 192.0.2.1 dev eth0"),
+                Verdict::Ok,
+            ),
         ];
         for (check, verdict) in cases {
             assert_eq!(check.verdict, verdict, "{check:?}");

@@ -16,16 +16,16 @@ pub(super) fn command(program: &str) -> Command {
 pub(super) fn run<S: AsRef<OsStr>>(program: &'static str, args: &[S]) -> Result<String, Error> {
     let mut command = command(program);
     command.args(args);
-    let output = command.output().map_err(|e| not_started(program, &command, &e))?;
+    let output = command.output().map_err(|e| spawn_error(program, &command, &e))?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
     let stderr = String::from_utf8_lossy(&output.stderr);
-    Err(failed(&command, output.status, &last_lines(&stderr, 3)))
+    Err(exit_error(&command, output.status, &last_lines(&stderr, 3)))
 }
 
 /// Builds the error for a command that could not be spawned.
-pub(super) fn not_started(program: &'static str, command: &Command, error: &io::Error) -> Error {
+pub(super) fn spawn_error(program: &'static str, command: &Command, error: &io::Error) -> Error {
     match super::tools::package_of(program) {
         Some(package) if error.kind() == io::ErrorKind::NotFound => {
             Error::MissingTool { command: program, package }
@@ -39,7 +39,11 @@ pub(super) fn not_started(program: &'static str, command: &Command, error: &io::
 }
 
 /// Builds the error for a command that exited with a failure status.
-pub(super) fn failed(command: &Command, status: std::process::ExitStatus, message: &str) -> Error {
+pub(super) fn exit_error(
+    command: &Command,
+    status: std::process::ExitStatus,
+    message: &str,
+) -> Error {
     Error::Command {
         command: command_line(command),
         status: status.to_string(),

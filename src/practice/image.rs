@@ -27,23 +27,23 @@ const BOOTSTRAP: &str = include_str!("image/bootstrap.sh");
 /// marker's, so the directory still counts as empty and can be claimed.
 const PREBUILT_DIR: &str = ".quorate-practice-image";
 
-pub(super) fn is_built(place: &LabDir, release: Release) -> bool {
-    place.image(release).is_dir()
+pub(super) fn is_built(lab_dir: &LabDir, release: Release) -> bool {
+    lab_dir.image(release).is_dir()
 }
 
 /// Builds the image, unless it already exists.
 pub(super) fn build(
-    place: &LabDir,
+    lab_dir: &LabDir,
     release: Release,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(), Error> {
-    if is_built(place, release) {
+    if is_built(lab_dir, release) {
         return Ok(());
     }
-    fs::create_dir_all(place.images()).with_path(&place.images())?;
-    let staging_dir = place.images().join(format!("{release}.new"));
+    fs::create_dir_all(lab_dir.images()).with_path(&lab_dir.images())?;
+    let staging_dir = lab_dir.images().join(format!("{release}.new"));
     remove(&staging_dir)?;
-    let prebuilt = place.file(PREBUILT_DIR).join(release.code_name());
+    let prebuilt = lab_dir.file(PREBUILT_DIR).join(release.code_name());
     if prebuilt.is_dir() {
         fs::rename(&prebuilt, &staging_dir).with_path(&prebuilt)?;
     } else {
@@ -56,7 +56,7 @@ pub(super) fn build(
     repository::index(&staging_dir, release)?;
     progress(Progress { percent: 99, activity: "configuring the image".to_owned() });
     customize::customize(&staging_dir)?;
-    fs::rename(&staging_dir, place.image(release)).with_path(&staging_dir)?;
+    fs::rename(&staging_dir, lab_dir.image(release)).with_path(&staging_dir)?;
     progress(Progress { percent: 100, activity: format!("{} is ready", release.title()) });
     Ok(())
 }
@@ -69,7 +69,7 @@ fn bootstrap(
     let mut command = command::command("sh");
     command.args(["-c", BOOTSTRAP, "bootstrap.sh"]).arg(root).arg(release.code_name());
     command.stdout(Stdio::null()).stderr(Stdio::piped());
-    let mut child = command.spawn().map_err(|e| command::not_started("sh", &command, &e))?;
+    let mut child = command.spawn().map_err(|e| command::spawn_error("sh", &command, &e))?;
     let mut gauge = gauge::Gauge::default();
     let mut output: Vec<String> = Vec::new();
     if let Some(stderr) = child.stderr.take() {
@@ -94,5 +94,5 @@ fn bootstrap(
     // Report a short command, because the whole script would fill the screen.
     let mut shown = command::command("mmdebstrap");
     shown.arg(release.code_name()).arg(root);
-    Err(command::failed(&shown, status, &command::last_lines(&message, 6)))
+    Err(command::exit_error(&shown, status, &command::last_lines(&message, 6)))
 }

@@ -29,7 +29,7 @@ const VALIDITY_DAYS: u32 = 365;
 
 /// Issues the certificates and writes the cluster file, unless that file exists.
 pub(super) fn provision(
-    place: &LabDir,
+    lab_dir: &LabDir,
     settings: &Settings,
     machines: &[Machine],
     options: &Options,
@@ -40,14 +40,14 @@ pub(super) fn provision(
         source,
         ..Etcd::default()
     });
-    if place.file(CLUSTER_FILE).exists() {
-        return etcd.map_or(Ok(()), |requested| ensure_same_version(place, &requested));
+    if lab_dir.file(CLUSTER_FILE).exists() {
+        return etcd.map_or(Ok(()), |requested| ensure_same_version(lab_dir, &requested));
     }
     if let Some(Etcd { version: Some(version), source: source @ Source::Upstream, .. }) = &mut etcd
     {
-        *source = Source::Folder(fetch(place, *version)?);
+        *source = Source::Folder(fetch(lab_dir, *version)?);
     }
-    let cluster = cluster(place, settings, machines)?;
+    let cluster = cluster(lab_dir, settings, machines)?;
     let certificate_error = |e: &dyn std::error::Error| Error::Certificates(e.to_string());
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|e| certificate_error(&e))?;
     let now = i64::try_from(now.as_secs()).map_err(|e| certificate_error(&e))?;
@@ -55,15 +55,15 @@ pub(super) fn provision(
         .map_err(|e| certificate_error(&e))?;
     // Certificates without a cluster file are unused leftovers of an interrupted call.
     for name in CERTIFICATES {
-        remove(&place.file(name))?;
+        remove(&lab_dir.file(name))?;
     }
-    for path in set.write_set(place.dir()).map_err(|e| certificate_error(&e))? {
-        place.chown_to_owner(&path)?;
+    for path in set.write_set(lab_dir.dir()).map_err(|e| certificate_error(&e))? {
+        lab_dir.chown_to_owner(&path)?;
     }
     let keys = set.keys().chain(["id_ed25519"]);
-    gitignore::name_keys(place.dir(), keys).map_err(|e| certificate_error(&e))?;
-    place.chown_to_owner(&place.file(".gitignore"))?;
-    place.write(
+    gitignore::name_keys(lab_dir.dir(), keys).map_err(|e| certificate_error(&e))?;
+    lab_dir.chown_to_owner(&lab_dir.file(".gitignore"))?;
+    lab_dir.write(
         CLUSTER_FILE,
         file::write_all(&cluster, &etcd.unwrap_or_default()).as_bytes(),
         0o644,
@@ -71,11 +71,11 @@ pub(super) fn provision(
 }
 
 /// Compares instead of overwriting, because the user may have edited the cluster file.
-fn ensure_same_version(place: &LabDir, requested: &Etcd) -> Result<(), Error> {
-    let path = place.file(CLUSTER_FILE);
+fn ensure_same_version(lab_dir: &LabDir, requested: &Etcd) -> Result<(), Error> {
+    let path = lab_dir.file(CLUSTER_FILE);
     let text = fs::read_to_string(&path).with_path(&path)?;
     // `up` reports parse errors, with their line numbers.
-    let Ok((_, existing)) = file::read_all(&text, place.dir(), None) else { return Ok(()) };
+    let Ok((_, existing)) = file::read_all(&text, lab_dir.dir(), None) else { return Ok(()) };
     let describe = |etcd: &Etcd| {
         etcd.version.map_or_else(|| "Debian's package".to_owned(), |version| version.to_string())
     };
@@ -89,7 +89,7 @@ fn ensure_same_version(place: &LabDir, requested: &Etcd) -> Result<(), Error> {
     })
 }
 
-fn cluster(place: &LabDir, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {
+fn cluster(lab_dir: &LabDir, settings: &Settings, machines: &[Machine]) -> Result<Cluster, Error> {
     let member = |m: &Machine| {
         let address: Address = m.address.to_string().parse()?;
         Ok(Member { name: m.name.clone(), address, login: Login::default(), ssh_host: None })
@@ -100,13 +100,13 @@ fn cluster(place: &LabDir, settings: &Settings, machines: &[Machine]) -> Result<
         login: Login {
             user: Some("root".to_owned()),
             port: None,
-            identity: Some(place.file("id_ed25519")),
-            known_hosts: Some(place.file("known_hosts")),
+            identity: Some(lab_dir.file("id_ed25519")),
+            known_hosts: Some(lab_dir.file("known_hosts")),
         },
         tls: TlsPaths {
-            ca: place.file("ca.pem"),
-            cert: place.file("kubernetes.pem"),
-            key: place.file("kubernetes-key.pem"),
+            ca: lab_dir.file("ca.pem"),
+            cert: lab_dir.file("kubernetes.pem"),
+            key: lab_dir.file("kubernetes-key.pem"),
         },
         data_dir: file::DATA_DIR.into(),
         members: machines.iter().map(member).collect::<Result<_, Error>>()?,

@@ -182,10 +182,10 @@ fn lock_holder(inode: u64) -> Option<i32> {
 /// Returns the owner's user ID. Claims an empty directory, and rejects another user's.
 fn claim(dir: &Path) -> Result<u32, Error> {
     let marker = dir.join(MARKER);
-    let me = caller_uid();
+    let caller = caller_uid();
     if let Some(owner) = fs::read_to_string(&marker).ok().and_then(|t| t.trim().parse().ok()) {
         // Root can manage any user's machines.
-        let allowed = owner == me || me == 0;
+        let allowed = owner == caller || caller == 0;
         let dir = dir.to_owned();
         return if allowed { Ok(owner) } else { Err(Error::OwnedByOtherUser { dir, uid: owner }) };
     }
@@ -193,8 +193,8 @@ fn claim(dir: &Path) -> Result<u32, Error> {
     if fs::read_dir(dir).with_path(dir)?.flatten().any(foreign) {
         return Err(Error::DirNotEmpty(dir.to_owned()));
     }
-    write_atomic(&marker, format!("{me}\n").as_bytes(), 0o644)?;
-    Ok(me)
+    write_atomic(&marker, format!("{caller}\n").as_bytes(), 0o644)?;
+    Ok(caller)
 }
 
 /// Returns the ID of the user who ran sudo (sudo(8), ENVIRONMENT), or else the real user ID.

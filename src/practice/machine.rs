@@ -107,7 +107,7 @@ impl Machine {
         command.args(["--register=no", "--keep-unit", "--resolv-conf=off", "--link-journal=no"]);
         command.arg(format!("--network-bridge={}", self.bridge)).arg("-b");
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        command.spawn().map(drop).map_err(|e| command::not_started("systemd-nspawn", &command, &e))
+        command.spawn().map(drop).map_err(|e| command::spawn_error("systemd-nspawn", &command, &e))
     }
 
     /// Waits until sshd answers. Fails early if the supervisor exits.

@@ -148,10 +148,10 @@ mod tests {
     #[test]
     fn unrelated_commands_have_no_role() {
         let dir = Path::new("/q");
-        let keeper = ["sh", "-c", "text", SUPERVISOR_NAME, "/q/machines/n1", "-M", "x"];
+        let supervisor = ["sh", "-c", "text", SUPERVISOR_NAME, "/q/machines/n1", "-M", "x"];
         let nspawn = ["systemd-nspawn", "-q", "-D", "/q/machines/n1/root", "-b"];
         let builder = ["unshare", "--pid", "mmdebstrap", "bookworm", "/q/image/bookworm.new"];
-        assert_eq!(role_from_args(&keeper, dir), Some(Role::Supervisor));
+        assert_eq!(role_from_args(&supervisor, dir), Some(Role::Supervisor));
         assert_eq!(role_from_args(&nspawn, dir), Some(Role::Nspawn));
         assert_eq!(role_from_args(&builder, dir), Some(Role::Builder));
         let others: [&[&str]; 4] = [
@@ -160,17 +160,17 @@ mod tests {
             &["sh", "-c", "ls /q/machines/n1"],
             &[],
         ];
-        for words in others {
-            assert_eq!(role_from_args(words, dir), None, "{words:?}");
+        for args in others {
+            assert_eq!(role_from_args(args, dir), None, "{args:?}");
         }
     }
 
     #[test]
     fn a_killed_process_is_no_longer_found() {
         let dir = tempfile::tempdir().unwrap();
-        let words = ["-c", "read x", SUPERVISOR_NAME, dir.path().to_str().unwrap()];
+        let args = ["-c", "read x", SUPERVISOR_NAME, dir.path().to_str().unwrap()];
         let mut child = std::process::Command::new("sh")
-            .args(words)
+            .args(args)
             .stdin(std::process::Stdio::piped())
             .spawn()
             .unwrap();

@@ -13,12 +13,12 @@ use crate::cluster::EtcdVersion;
 const UPSTREAM: &str = "https://github.com/etcd-io/etcd/releases/download";
 
 /// Downloads the archive and its checksums, and returns their directory. `up` verifies them.
-pub(super) fn fetch(place: &LabDir, version: EtcdVersion) -> Result<PathBuf, Error> {
-    fetch_from(UPSTREAM, place, version)
+pub(super) fn fetch(lab_dir: &LabDir, version: EtcdVersion) -> Result<PathBuf, Error> {
+    fetch_from(UPSTREAM, lab_dir, version)
 }
 
-fn fetch_from(page: &str, place: &LabDir, version: EtcdVersion) -> Result<PathBuf, Error> {
-    let folder = place.file("releases");
+fn fetch_from(base_url: &str, lab_dir: &LabDir, version: EtcdVersion) -> Result<PathBuf, Error> {
+    let folder = lab_dir.file("releases");
     fs::create_dir_all(&folder).with_path(&folder)?;
     let arch = match env::consts::ARCH {
         "x86_64" => "amd64",
@@ -26,7 +26,7 @@ fn fetch_from(page: &str, place: &LabDir, version: EtcdVersion) -> Result<PathBu
         other => other,
     };
     for name in ["SHA256SUMS", &format!("etcd-v{version}-linux-{arch}.tar.gz")] {
-        let (url, destination) = (format!("{page}/v{version}/{name}"), folder.join(name));
+        let (url, destination) = (format!("{base_url}/v{version}/{name}"), folder.join(name));
         remove(&destination)?;
         let destination = destination.to_string_lossy();
         // apt-helper honors this computer's proxy settings.
@@ -74,13 +74,14 @@ mod tests {
     #[test]
     fn downloads_a_release_or_suggests_etcd_source() {
         let dir = tempfile::tempdir().unwrap();
-        let place = LabDir::acquire(dir.path(), true).unwrap().unwrap();
-        let page = serve_releases();
-        let folder = fetch_from(&page, &place, EtcdVersion::new(3, 6, 17)).unwrap();
+        let lab_dir = LabDir::acquire(dir.path(), true).unwrap().unwrap();
+        let base_url = serve_releases();
+        let folder = fetch_from(&base_url, &lab_dir, EtcdVersion::new(3, 6, 17)).unwrap();
         let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap();
         assert_eq!(sums, "/v3.6.17/SHA256SUMS");
         assert_eq!(fs::read_dir(&folder).unwrap().count(), 2);
-        let error = fetch_from(&page, &place, EtcdVersion::new(3, 6, 99)).unwrap_err().to_string();
+        let error =
+            fetch_from(&base_url, &lab_dir, EtcdVersion::new(3, 6, 99)).unwrap_err().to_string();
         assert!(error.starts_with("cannot download etcd 3.6.99: "), "{error}");
         assert!(error.contains("404") && error.contains("--etcd-source"), "{error}");
     }

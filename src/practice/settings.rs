@@ -13,14 +13,14 @@ use crate::cluster::Release;
 const DEFAULT_TOKEN: &str = "etcd-cluster-0";
 
 /// Returns the saved settings, or the defaults if there are none.
-pub(super) fn settings(place: &LabDir) -> Result<Settings, Error> {
+pub(super) fn settings(lab_dir: &LabDir) -> Result<Settings, Error> {
     let defaults = Settings {
         release: Release::default(),
         machines: DEFAULT_MACHINES,
         subnet: DEFAULT_SUBNET,
         token: DEFAULT_TOKEN.parse()?,
     };
-    Ok(place.settings().unwrap_or(defaults))
+    Ok(lab_dir.settings().unwrap_or(defaults))
 }
 
 /// Rejects an invalid machine count or subnet before anything is created.
@@ -38,9 +38,9 @@ pub(super) fn validate(options: &Options) -> Result<(), Error> {
 }
 
 /// Fills in unset options, and fails if an option conflicts with the existing machines.
-pub(super) fn resolve_settings(place: &LabDir, options: &Options) -> Result<Settings, Error> {
-    let existing = place.settings();
-    let base = settings(place)?;
+pub(super) fn resolve_settings(lab_dir: &LabDir, options: &Options) -> Result<Settings, Error> {
+    let existing = lab_dir.settings();
+    let base = settings(lab_dir)?;
     let requested = Settings {
         release: options.release.unwrap_or(base.release),
         machines: options.machines.unwrap_or(base.machines),
@@ -65,8 +65,8 @@ mod tests {
     use super::*;
 
     fn resolve_in(dir: &std::path::Path, options: &Options) -> Result<Settings, String> {
-        let place = LabDir::acquire(dir, true).unwrap().unwrap();
-        resolve_settings(&place, options).map_err(|e| e.to_string())
+        let lab_dir = LabDir::acquire(dir, true).unwrap().unwrap();
+        resolve_settings(&lab_dir, options).map_err(|e| e.to_string())
     }
 
     #[test]

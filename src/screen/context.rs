@@ -256,8 +256,7 @@ impl Context {
         let nodes = || self.run.nodes.iter();
         let running = nodes().filter_map(|n| n.member.as_ref()).map(|member| member.version).min();
         let surveys = || nodes().filter_map(|n| n.seen.as_ref());
-        running
-            .or_else(|| surveys().filter_map(|surveys| surveys.installed.or(surveys.offered)).min())
+        running.or_else(|| surveys().filter_map(|survey| survey.installed.or(survey.offered)).min())
     }
 
     /// The first step that not all nodes have finished.

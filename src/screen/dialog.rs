@@ -6,7 +6,7 @@ mod text_input;
 use tui_input::Input;
 
 pub use self::choice::Choice;
-pub(crate) use self::text_input::{compare, edit};
+pub(crate) use self::text_input::{compare_fingerprint, edit};
 use super::{
     DrillStep, Effect, Exit, Model, RunCommand,
     input::{key_hints::KeyHint, keymap::Command},
@@ -251,14 +251,14 @@ impl Dialog {
     }
 
     pub(crate) fn key_hints(&self) -> Vec<KeyHint> {
-        let typed = match self {
-            Self::Input { input: typed, .. } => Some(typed),
+        let input = match self {
+            Self::Input { input, .. } => Some(input),
             Self::Prompt(pending) if self.takes_text() => Some(&pending.input),
             _ => None,
         };
         let label = match self {
             // Hide the hint for Enter while the input is empty.
-            _ if typed.is_some_and(|typed| typed.0.value().is_empty()) => "",
+            _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
             Self::Input { kind: DialogKind::Bookmark, .. } => "save",
@@ -290,16 +290,16 @@ pub(crate) fn handle_command(model: &mut Model, command: Command) -> Vec<Effect>
     match command {
         Command::Up | Command::Left => *selected = selected.saturating_sub(1),
         Command::Down | Command::Right => *selected = (*selected + 1).min(last),
-        Command::Enter => return answer(model),
+        Command::Enter => return submit(model),
         Command::Back => return decline(model),
-        Command::Interrupt => return interrupt(model),
+        Command::Interrupt => return on_interrupt(model),
         _ => {}
     }
     Vec::new()
 }
 
 /// Ctrl-C declines a dialog and asks whether to stop the run. Pressed again, it stops the run.
-fn interrupt(model: &mut Model) -> Vec<Effect> {
+fn on_interrupt(model: &mut Model) -> Vec<Effect> {
     if !model.dialogs.front().is_some_and(Dialog::is_stop) {
         let effects = decline(model);
         if model.run.started.is_none() {
@@ -327,11 +327,11 @@ fn decline(model: &mut Model) -> Vec<Effect> {
     }
 }
 
-fn answer(model: &mut Model) -> Vec<Effect> {
+fn submit(model: &mut Model) -> Vec<Effect> {
     let Some(dialog) = model.dialogs.pop_front() else { return Vec::new() };
     let choice = dialog.choices().get(dialog.selected()).copied();
     match (dialog, choice) {
-        (Dialog::Input { kind, name, input: typed }, _) => confirm_name(model, kind, name, typed),
+        (Dialog::Input { kind, name, input }, _) => confirm_name(model, kind, name, input),
         (_, Some(Choice::Stop)) => {
             vec![Effect::Send(RunCommand::Stop { at_once: false })]
         }
@@ -370,14 +370,14 @@ fn confirm_name(
     model: &mut Model,
     kind: DialogKind,
     name: String,
-    typed: TextInput,
+    input: TextInput,
 ) -> Vec<Effect> {
     if kind == DialogKind::Bookmark {
-        return add_bookmark(model, typed.0.value().trim());
+        return add_bookmark(model, input.0.value().trim());
     }
-    if typed.0.value().trim() != name {
+    if input.0.value().trim() != name {
         model.notice = Some(format!("That is not {name}. Type it again, or press Esc to cancel."));
-        model.dialogs.push_front(Dialog::Input { kind, name, input: typed });
+        model.dialogs.push_front(Dialog::Input { kind, name, input });
         return Vec::new();
     }
     match kind {

@@ -51,7 +51,7 @@ fn cluster_exists(cx: &Context) -> bool {
 
 /// Starts a poll if one is due.
 pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
-    if !is_visible(cx) || cx.live.poll_pending || due_in(cx) > Duration::ZERO {
+    if !is_visible(cx) || cx.live.poll_pending || time_until_poll(cx) > Duration::ZERO {
         return Vec::new();
     }
     (cx.live.polled_at, cx.live.poll_pending) = (Some(cx.now), true);
@@ -60,11 +60,11 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
 
 /// The time until the next poll, if one is scheduled.
 pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
-    (is_visible(cx) && !cx.live.poll_pending).then(|| due_in(cx))
+    (is_visible(cx) && !cx.live.poll_pending).then(|| time_until_poll(cx))
 }
 
 /// The time until the next poll. The run's verdict counts as the first poll.
-fn due_in(cx: &Context) -> Duration {
+fn time_until_poll(cx: &Context) -> Duration {
     let verdict_at = || {
         let after = Duration::from_millis(cx.run.judged_ms.unwrap_or_default());
         cx.run_started_at.map(|started_at| started_at + after)
@@ -80,15 +80,15 @@ pub(crate) fn on_status(cx: &mut Context, status: Status) {
 
 /// Records when the injected fault first showed, which starts the hint timer.
 pub(crate) fn mark_fault_visible(cx: &mut Context) {
-    if let Some(broken) = &mut cx.live.fault {
-        broken.since.get_or_insert(cx.now);
+    if let Some(active) = &mut cx.live.fault {
+        active.since.get_or_insert(cx.now);
     }
 }
 
 /// Reports the injected fault as repaired once the cluster is healthy again.
 pub(crate) fn check_repaired(cx: &mut Context) -> Vec<Effect> {
     let healthy = status(cx).is_some_and(|status| status.health() == Health::Healthy);
-    let is_repaired = |broken: &mut ActiveFault| healthy && broken.since.is_some();
+    let is_repaired = |active: &mut ActiveFault| healthy && active.since.is_some();
     let Some(ActiveFault { kind: fault, since: Some(since), .. }) =
         cx.live.fault.take_if(is_repaired)
     else {
@@ -110,8 +110,8 @@ pub(crate) fn inject_fault(cx: &mut Context, fault: InjectedFault) -> Vec<Effect
     let nodes: Vec<_> = nodes.collect();
     cx.live.fault = Some(ActiveFault { kind: fault, nodes: nodes.clone(), since: None });
     cx.notice = Some("Something breaks now. It takes a moment to show.".to_owned());
-    let mark = Effect::Send(RunCommand::Bookmark(format!("Fault: {}", fault.title())));
-    vec![mark, Effect::InjectFault { fault, nodes }]
+    let bookmark = Effect::Send(RunCommand::Bookmark(format!("Fault: {}", fault.title())));
+    vec![bookmark, Effect::InjectFault { fault, nodes }]
 }
 
 pub(crate) fn on_fault_injected(cx: &mut Context, result: Result<(), String>) {
@@ -148,24 +148,28 @@ pub fn if_unhealthy(cx: &Context) -> Option<&Status> {
 #[must_use]
 pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
     let members = || if_unhealthy(cx).into_iter().flat_map(|status| &status.members);
-    let silent: Vec<_> = members().filter(|member| member.response.is_err()).collect();
-    if silent.is_empty() { members().filter(|member| !member.is_up()).collect() } else { silent }
+    let unresponsive: Vec<_> = members().filter(|member| member.response.is_err()).collect();
+    if unresponsive.is_empty() {
+        members().filter(|member| !member.is_up()).collect()
+    } else {
+        unresponsive
+    }
 }
 
 /// Why the member is down; hidden while the user searches for an injected fault.
 #[must_use]
 pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a DownCause> {
-    let before_hint = |broken: &ActiveFault| {
-        broken.since.is_none_or(|since| cx.now.saturating_sub(since) < HINT_DELAY)
+    let before_hint = |active: &ActiveFault| {
+        active.since.is_none_or(|since| cx.now.saturating_sub(since) < HINT_DELAY)
     };
     member.cause.as_ref().filter(|_| !cx.live.fault.as_ref().is_some_and(before_hint))
 }
 
 /// The tail of etcd's log on the member `name`, if it is down.
 #[must_use]
-pub fn log<'a>(cx: &'a Context, name: &str) -> &'a [String] {
-    let why = down_members(cx).into_iter().find(|member| member.name == name);
-    why.and_then(|member| member.cause.as_ref()).map_or(&[], |why| &why.log)
+pub fn etcd_log<'a>(cx: &'a Context, name: &str) -> &'a [String] {
+    let down = down_members(cx).into_iter().find(|member| member.name == name);
+    down.and_then(|member| member.cause.as_ref()).map_or(&[], |cause| &cause.log)
 }
 
 /// The latest status of the member `name`.

@@ -33,9 +33,9 @@ pub enum Destination {
     },
 }
 
-pub(crate) fn open(model: &mut Model, open: Destination) -> Vec<Effect> {
+pub(crate) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
     let cx = &mut model.cx;
-    let id = match open {
+    let id = match destination {
         Destination::Page(id) => id,
         Destination::Next => return wizard::go_forward(cx),
         Destination::Previous => return wizard::go_back(cx),

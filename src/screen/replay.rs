@@ -89,8 +89,8 @@ impl State {
     /// The index of the current chapter. The short lead-in counts as part of the first one.
     #[must_use]
     pub fn chapter(&self) -> Option<usize> {
-        let starts = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.position_ms);
-        starts.or_else(|| (!self.chapters.is_empty()).then_some(0))
+        let index = self.chapters.iter().rposition(|(chapter, _)| chapter.ms <= self.position_ms);
+        index.or_else(|| (!self.chapters.is_empty()).then_some(0))
     }
 
     /// The time until the next event or clock tick; `None` while paused.
@@ -152,8 +152,7 @@ pub fn follow(model: &mut Model) {
     if model.replay.as_ref().is_some_and(|replay| replay.manual_selection) {
         return;
     }
-    let index =
-        view.and_then(|index| model.run.nodes.iter().position(|n| n.plan.name == index.node));
+    let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
     model.node = index.unwrap_or_default();
     if model.page == PageId::Cluster && !model.succeeded() {
         model.pages.cluster.failure.select_node(&mut model.cx);

@@ -35,8 +35,8 @@ fn open_pages(model: &mut Model, effects: Vec<Effect>) -> Vec<Effect> {
     let mut remaining = Vec::new();
     for effect in effects {
         match effect {
-            Effect::Open(open) => {
-                let effects = navigation::open(model, open);
+            Effect::Open(destination) => {
+                let effects = navigation::open(model, destination);
                 remaining.extend(open_pages(model, effects));
             }
             other => remaining.push(other),
@@ -82,13 +82,13 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.notice = Some(notes).filter(|notes| !notes.is_empty()).or(model.notice.take());
             return replay::on_log_extended(model, timeline, chapters, running);
         }
-        Msg::ReplayLoaded(Ok(opened)) => replay::nested::open(model, *opened),
+        Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
         Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
         Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
         Msg::FaultInjected(result) => live::on_fault_injected(&mut model.cx, result),
         Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         Msg::Key(key) => return on_key(model, &key),
-        Msg::Paste(text) => return paste(model, &text),
+        Msg::Paste(text) => return on_paste(model, &text),
         Msg::LoginFinished { address, login } => {
             return access::on_login_result(cx, address, login);
         }
@@ -172,14 +172,14 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
     }
     model.notice = None;
     if model.shell_has_focus() && !matches!(key.code, KeyCode::F(2 | 3)) {
-        let application = model.pages.by_hand.shell.screen().application_cursor();
-        let bytes = pages::by_hand::encode_key(key, application);
+        let application_cursor = model.pages.by_hand.shell.screen().application_cursor();
+        let bytes = pages::by_hand::encode_key(key, application_cursor);
         return model.pages.by_hand.send_input(&model.cx, bytes);
     }
     let typing = model.typing();
     let command = command_for(key, typing);
     if typing {
-        return on_typed(model, key, command);
+        return on_key_while_editing(model, key, command);
     }
     // A letter that is unbound on this page starts editing the focused field.
     let is_bound = command.is_some_and(|command| model.accepts(command));
@@ -198,7 +198,8 @@ fn on_key(model: &mut Model, key: &KeyEvent) -> Vec<Effect> {
 /// Starts editing the focused field with `key`. Returns whether a field accepted it.
 fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
     let covered = !model.dialogs.is_empty() || model.overlay.is_some();
-    let Some(request @ InputRequest::InsertChar(_)) = edit(key).filter(|_| !covered) else {
+    let Some(request @ InputRequest::InsertChar(_)) = input_request(key).filter(|_| !covered)
+    else {
         return false;
     };
     let (page, cx) = model.current_page_mut();
@@ -206,11 +207,15 @@ fn begin_typing(model: &mut Model, key: &KeyEvent) -> bool {
 }
 
 /// Handles a key during editing: arrows move the cursor, Enter and Tab commit, Esc reverts.
-fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<Effect> {
+fn on_key_while_editing(
+    model: &mut Model,
+    key: &KeyEvent,
+    command: Option<Command>,
+) -> Vec<Effect> {
     // Up and down also leave the field, if it is the only one on its page.
     let single_field = model.page == PageId::Access && model.dialogs.is_empty();
-    let moves = matches!(command, Some(Command::Up | Command::Down)) && single_field;
-    let edits = !moves
+    let leaves_field = matches!(command, Some(Command::Up | Command::Down)) && single_field;
+    let is_edit = !leaves_field
         && !matches!(
             command,
             Some(
@@ -222,8 +227,8 @@ fn on_typed(model: &mut Model, key: &KeyEvent, command: Option<Command>) -> Vec<
                     | Command::Suspend
             )
         );
-    if edits {
-        if let Some(request) = edit(key) {
+    if is_edit {
+        if let Some(request) = input_request(key) {
             type_in(model, request);
         }
         return Vec::new();
@@ -346,7 +351,7 @@ fn handle_overlay(model: &mut Model, command: Command) -> bool {
     true
 }
 
-fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
+fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
     model.notice = None;
     if model.shell_has_focus() {
         let bracketed = model.pages.by_hand.shell.screen().bracketed_paste();
@@ -369,7 +374,7 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
         }
         return Vec::new();
     }
-    if let Some(message) = dialog::compare(model, text) {
+    if let Some(message) = dialog::compare_fingerprint(model, text) {
         model.notice = Some(message);
         return Vec::new();
     }
@@ -384,7 +389,7 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
 }
 
 /// Maps a key to a line edit, following the common bindings of readline(3).
-fn edit(key: &KeyEvent) -> Option<InputRequest> {
+fn input_request(key: &KeyEvent) -> Option<InputRequest> {
     let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     Some(match (key.code, ctrl || alt) {

@@ -50,7 +50,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
         ),
         Some(Overlay::Script) => script::draw(model, theme, RowWriter::new(parts.body, buf)),
         Some(Overlay::Kubernetes) => {
-            pages::cluster::view::kubernetes(
+            pages::cluster::view::draw_kubernetes_help(
                 &model.pages.cluster,
                 model,
                 RowWriter::new(parts.body, buf),
@@ -61,7 +61,7 @@ fn draw_screen(model: &Model, theme: &Theme, area: Rect, frame: &mut Frame<'_>) 
     }
     if let Some(area) = parts.sidebar {
         match model.replay.as_ref().filter(|_| model.overlay != Some(Overlay::Why)) {
-            Some(replay) => replay::chapters(replay, theme, RowWriter::new(area, buf)),
+            Some(replay) => replay::draw_chapters(replay, theme, RowWriter::new(area, buf)),
             None => sidebar::draw(model, theme, RowWriter::new(area, buf), false),
         }
     }

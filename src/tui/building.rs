@@ -21,9 +21,9 @@ pub fn show_build_progress(
     let start_threads = move |messages: &SyncSender<Msg>| {
         let messages = messages.clone();
         thread::Builder::new().name("build".to_owned()).spawn(move || {
-            let result = work(&mut |percent, doing| {
+            let result = work(&mut |percent, task| {
                 // The send fails once the screen is closed.
-                drop(messages.send(Msg::BuildProgress { percent, task: doing }));
+                drop(messages.send(Msg::BuildProgress { percent, task }));
             });
             drop(messages.send(Msg::BuildFinished(result)));
         })?;

@@ -36,7 +36,7 @@ impl OpenShell {
         messages: &SyncSender<Msg>,
     ) -> io::Result<Self> {
         let member = opener.cluster.member(node).ok_or(io::ErrorKind::NotFound)?.clone();
-        let connect = Arc::clone(&opener.connector);
+        let connector = Arc::clone(&opener.connector);
         let size = Size { cols, rows };
         let (mut diagnosis, mut last_seen) = (ShellDiagnosis::new(node.clone()), BTreeMap::new());
         let sender = messages.clone();
@@ -54,7 +54,7 @@ impl OpenShell {
             }
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
         };
-        let open = move |cancel: &_| connect.shell(&member, size, cancel);
+        let open = move |cancel: &_| connector.shell(&member, size, cancel);
         handle::spawn(node.as_str(), open, emit).map(Self)
     }
 

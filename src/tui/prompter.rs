@@ -134,9 +134,9 @@ pub(crate) fn forward(
         for (id, question) in (0..).zip(questions) {
             let msg = match question.0 {
                 Request::HostKey(key) => Msg::HostKey(key),
-                Request::Prompt(ask, answer) => {
+                Request::Prompt(prompt, answer) => {
                     pending.add(id, answer);
-                    Msg::Prompt { id, prompt: ask }
+                    Msg::Prompt { id, prompt }
                 }
             };
             if messages.send(msg).is_err() {

@@ -64,25 +64,26 @@ pub fn replay(
     session: &mut Session,
     model: Model,
     mut reader: RunLogReader,
-    showing: &ReplayOptions,
+    options: &ReplayOptions,
 ) -> io::Result<Exit> {
-    let (state, run, mut events) = initial_state(&reader, showing)?;
-    let (follows, stops, position_ms) = (state.following, state.pause_at_chapters, state.run_ms());
-    let mut model = replay::open(model, state, run, !stops);
+    let (state, run, mut events) = initial_state(&reader, options)?;
+    let (following, pause_at_chapters, position_ms) =
+        (state.following, state.pause_at_chapters, state.run_ms());
+    let mut model = replay::open(model, state, run, !pause_at_chapters);
     let notes = reader.notes().join(" ");
-    if !notes.is_empty() && !follows && reader.is_fully_indexed() {
+    if !notes.is_empty() && !following && reader.is_fully_indexed() {
         model.notice = Some(notes);
     }
     let (seek_tx, seek_rx) = channel();
-    let showing = showing.clone();
+    let options = options.clone();
     let start_threads = move |messages: &SyncSender<Msg>| {
         let messages = messages.clone();
         thread::Builder::new().name("tape".to_owned()).spawn(move || {
             // `None` only means that the screen is closed.
-            let _ = if follows {
-                follow(&mut reader, &mut events, &showing, &seek_rx, &messages)
+            let _ = if following {
+                follow(&mut reader, &mut events, &options, &seek_rx, &messages)
             } else {
-                serve_seeks(&mut reader, (position_ms, events), &showing, &seek_rx, &messages)
+                serve_seeks(&mut reader, (position_ms, events), &options, &seek_rx, &messages)
             };
         })?;
         Ok(())
@@ -98,30 +99,31 @@ pub fn replay(
 /// Builds the initial state of a replay.
 fn initial_state(
     reader: &RunLogReader,
-    showing: &ReplayOptions,
+    options: &ReplayOptions,
 ) -> io::Result<(State, RunState, Events)> {
-    let follows = showing.follow && reader.ended().is_none();
-    let (timeline, chapters) = showing.timeline(reader);
-    let from = showing
+    let following = options.follow && reader.ended().is_none();
+    let (timeline, chapters) = options.timeline(reader);
+    let from = options
         .start_chapter
         .as_ref()
         .and_then(|from| chapters.iter().find(|(c, _)| c.key == *from));
-    let at = match from {
-        _ if follows => timeline.duration_ms(),
+    let position_ms = match from {
+        _ if following => timeline.duration_ms(),
         from => from.map_or(0, |(chapter, _)| chapter.ms),
     };
-    let begins_ms = reader.events(0).next_ms()?.unwrap_or_default();
-    let (run, mut events) = reader.seek(timeline.to_run_ms(at).max(begins_ms));
+    let first_event_ms = reader.events(0).next_ms()?.unwrap_or_default();
+    let (run, mut events) = reader.seek(timeline.to_run_ms(position_ms).max(first_event_ms));
     let next_ms = events.next_ms()?;
-    let (speed, stops) = (showing.speed_percent, showing.pause_at_chapters && !follows);
+    let (speed, pause_at_chapters) =
+        (options.speed_percent, options.pause_at_chapters && !following);
     let state = State {
         timeline,
-        first_event_ms: begins_ms,
+        first_event_ms,
         chapters,
-        position_ms: at,
+        position_ms,
         speed,
-        pause_at_chapters: stops,
-        following: follows,
+        pause_at_chapters,
+        following,
         next_ms,
         ..State::default()
     };
@@ -136,18 +138,18 @@ pub(super) fn spawn_embedded(
 ) -> io::Result<Sender<u64>> {
     let (seek_tx, seek_rx) = channel();
     thread::Builder::new().name("tape".to_owned()).spawn(move || {
-        let opened = open().and_then(|(reader, showing)| {
+        let opened = open().and_then(|(reader, options)| {
             let (state, run, events) =
-                initial_state(&reader, &showing).map_err(|e| e.to_string())?;
+                initial_state(&reader, &options).map_err(|e| e.to_string())?;
             let position_ms = state.run_ms();
-            Ok((Box::new(LoadedReplay { state, run }), reader, (position_ms, events), showing))
+            Ok((Box::new(LoadedReplay { state, run }), reader, (position_ms, events), options))
         });
         // `None` only means that the screen is closed.
         let _ = match opened {
-            Ok((opened, mut reader, events, showing)) => messages
+            Ok((opened, mut reader, events, options)) => messages
                 .send(Msg::ReplayLoaded(Ok(opened)))
                 .ok()
-                .and_then(|()| serve_seeks(&mut reader, events, &showing, &seek_rx, &messages)),
+                .and_then(|()| serve_seeks(&mut reader, events, &options, &seek_rx, &messages)),
             Err(error) => messages.send(Msg::ReplayLoaded(Err(error))).ok(),
         };
     })?;
@@ -159,15 +161,15 @@ pub(super) fn spawn_embedded(
 fn serve_seeks(
     reader: &mut RunLogReader,
     (mut position_ms, mut events): (u64, Events),
-    showing: &ReplayOptions,
+    options: &ReplayOptions,
     seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<()> {
     loop {
-        let to_ms = next_seek(reader, showing, seek_rx, messages)?;
+        let to_ms = next_seek(reader, options, seek_rx, messages)?;
         let mut batch = Vec::new();
         let incremental = to_ms >= position_ms && read_until(&mut events, to_ms, &mut batch);
-        let how = if incremental {
+        let update = if incremental {
             StateUpdate::Apply(batch)
         } else {
             let (run, rest) = reader.seek(to_ms);
@@ -176,14 +178,14 @@ fn serve_seeks(
         };
         position_ms = to_ms;
         let next_ms = events.next_ms().ok().flatten();
-        messages.send(Msg::SeekDone(Box::new(SeekResult { to_ms, update: how, next_ms }))).ok()?;
+        messages.send(Msg::SeekDone(Box::new(SeekResult { to_ms, update, next_ms }))).ok()?;
     }
 }
 
 /// Returns the next seek position, reading more of the log while waiting.
 fn next_seek(
     reader: &mut RunLogReader,
-    showing: &ReplayOptions,
+    options: &ReplayOptions,
     seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<u64> {
@@ -194,7 +196,7 @@ fn next_seek(
             Err(TryRecvError::Empty) => reader.read_more(READ_AHEAD_EVENTS).ok()?,
         }
         if reader.is_fully_indexed() {
-            let (timeline, chapters) = showing.timeline(reader);
+            let (timeline, chapters) = options.timeline(reader);
             let notes = reader.notes().join(" ");
             messages.send(Msg::LogExtended { timeline, chapters, running: false, notes }).ok()?;
         }
@@ -217,7 +219,7 @@ fn read_until(events: &mut Events, to_ms: u64, batch: &mut Vec<Stamped>) -> bool
 fn follow(
     reader: &mut RunLogReader,
     events: &mut Events,
-    showing: &ReplayOptions,
+    options: &ReplayOptions,
     seek_rx: &Receiver<u64>,
     messages: &SyncSender<Msg>,
 ) -> Option<()> {
@@ -229,10 +231,10 @@ fn follow(
         if !reader.refresh().ok()? {
             continue;
         }
-        let (timeline, chapters) = showing.timeline(reader);
-        let goes_on = reader.ended().is_none();
+        let (timeline, chapters) = options.timeline(reader);
+        let running = reader.ended().is_none();
         messages
-            .send(Msg::LogExtended { timeline, chapters, running: goes_on, notes: String::new() })
+            .send(Msg::LogExtended { timeline, chapters, running, notes: String::new() })
             .ok()?;
         let mut batch = Vec::new();
         while !read_until(events, u64::MAX, &mut batch) {}
@@ -242,5 +244,5 @@ fn follow(
     }
     let (_, rest) = reader.seek(reader.end_ms());
     let position_ms = reader.end_ms();
-    serve_seeks(reader, (position_ms, rest), showing, seek_rx, messages)
+    serve_seeks(reader, (position_ms, rest), options, seek_rx, messages)
 }

@@ -39,10 +39,10 @@ use crate::{
 pub trait Files: Send + Sync {
     /// Reads and classifies a folder of certificates. Returns `None` if a newer request has
     /// superseded this one. The error is a sentence for display.
-    fn sort(&self, wanted: &FolderRequest) -> Option<Result<FolderContents, String>>;
+    fn sort(&self, request: &FolderRequest) -> Option<Result<FolderContents, String>>;
 
     /// Completes a typed path.
-    fn complete(&self, so_far: &str) -> Completion;
+    fn complete(&self, prefix: &str) -> Completion;
 
     /// Writes keys and signing requests for these members, or for all if there are none; returns
     /// the folder.
@@ -54,14 +54,14 @@ pub trait Files: Send + Sync {
         cluster: &Cluster,
         folder: &str,
         members: &[MemberName],
-        troubles: &[String],
+        problems: &[String],
     ) -> Result<PathBuf, String>;
 
     /// Writes the cluster file; `move_aside` allows renaming an existing one.
     ///
     /// # Errors
     /// If a file is in the way, or writing fails.
-    fn save(&self, made: &Answers, aside: bool) -> Result<PathBuf, SaveError>;
+    fn save(&self, answers: &Answers, move_aside: bool) -> Result<PathBuf, SaveError>;
 }
 
 /// Checks the prerequisites for practice machines and finds known clusters, emitting each result.
@@ -87,33 +87,27 @@ pub struct WizardServices {
 pub fn wizard(
     session: &mut Session,
     mut model: Model,
-    ways: WizardServices,
+    services: WizardServices,
 ) -> io::Result<(Exit, Model)> {
-    let WizardServices {
-        connector: connect,
-        questions,
-        prompts_enabled: willing,
-        scan: look,
-        files,
-    } = ways;
+    let WizardServices { connector, questions, prompts_enabled, scan, files } = services;
     model.etcd.propose_token(Some(jiff::Zoned::now().year()));
     let pending = PendingPrompts::default();
-    let asked = pending.clone();
+    let forwarded = pending.clone();
     let mut cancel = Cancel::default();
-    let begin = move |messages: &SyncSender<Msg>| {
-        prompter::forward(questions, asked, messages.clone())?;
+    let start_threads = move |messages: &SyncSender<Msg>| {
+        prompter::forward(questions, forwarded, messages.clone())?;
         let messages = messages.clone();
         thread::Builder::new().name("look".to_owned()).spawn(move || {
             // The send fails once the screen is closed.
-            look(&mut |msg| drop(messages.send(msg)));
+            scan(&mut |msg| drop(messages.send(msg)));
         })?;
         Ok(())
     };
-    let exit = session.show(&mut model, view, begin, |effect, messages| match effect {
+    let exit = session.show(&mut model, view, start_threads, |effect, messages| match effect {
         Effect::Reply { id, reply } => pending.answer(id, reply),
-        Effect::AcceptPrompts(wanted) => {
-            willing.store(wanted, Ordering::SeqCst);
-            if !wanted {
+        Effect::AcceptPrompts(enabled) => {
+            prompts_enabled.store(enabled, Ordering::SeqCst);
+            if !enabled {
                 pending.drop_all();
             }
         }
@@ -121,19 +115,19 @@ pub fn wizard(
             cancel.cancel();
             cancel = Cancel::default();
         }
-        Effect::TryLogin { name, alias, address, cluster: sketch } => {
-            let (connect, cancel, telling) =
-                (Arc::clone(&connect), cancel.clone(), messages.clone());
-            let row = Row { name, alias, address, draft: sketch };
-            spawn_job(&format!("try-{}", row.name), messages, move || {
-                try_row(connect.as_ref(), &row, &cancel, &|msg| drop(telling.send(msg)))
+        Effect::TryLogin { name, alias, address, cluster } => {
+            let (connector, cancel, sender) =
+                (Arc::clone(&connector), cancel.clone(), messages.clone());
+            let request = LoginRequest { name, alias, address, draft: cluster };
+            spawn_job(&format!("try-{}", request.name), messages, move || {
+                try_login(connector.as_ref(), &request, &cancel, &|msg| drop(sender.send(msg)))
             });
         }
         other => run_file_effect(&files, other, messages),
     });
     // Login attempts are not joined; they notice the cancellation at their next step.
     cancel.cancel();
-    willing.store(false, Ordering::SeqCst);
+    prompts_enabled.store(false, Ordering::SeqCst);
     pending.drop_all();
     Ok((exit?, model))
 }
@@ -142,27 +136,27 @@ pub fn wizard(
 fn run_file_effect(files: &Arc<dyn Files>, effect: Effect, messages: &SyncSender<Msg>) {
     let files = Arc::clone(files);
     match effect {
-        Effect::Save { answers: made, move_aside: aside } => {
-            spawn_job("save", messages, move || Some(Msg::Saved(files.save(&made, aside))));
+        Effect::Save { answers, move_aside } => {
+            spawn_job("save", messages, move || Some(Msg::Saved(files.save(&answers, move_aside))));
         }
-        Effect::ReadFolder(wanted) => spawn_job("sort", messages, move || {
-            let how = files.sort(&wanted)?.map(Box::new);
-            Some(Msg::FolderRead { request: wanted, result: how })
+        Effect::ReadFolder(request) => spawn_job("sort", messages, move || {
+            let result = files.sort(&request)?.map(Box::new);
+            Some(Msg::FolderRead { request, result })
         }),
-        Effect::CompletePath { prefix: so_far } => spawn_job("complete", messages, move || {
-            let how = files.complete(&so_far);
-            Some(Msg::PathCompleted { prefix: so_far, completion: how })
+        Effect::CompletePath { prefix } => spawn_job("complete", messages, move || {
+            let completion = files.complete(&prefix);
+            Some(Msg::PathCompleted { prefix, completion })
         }),
-        Effect::WriteCsrs { cluster, folder, members, problems: troubles } => {
+        Effect::WriteCsrs { cluster, folder, members, problems } => {
             spawn_job("request", messages, move || {
-                Some(Msg::CsrsWritten(files.request(&cluster, &folder, &members, &troubles)))
+                Some(Msg::CsrsWritten(files.request(&cluster, &folder, &members, &problems)))
             });
         }
         _ => {}
     }
 }
 
-struct Row {
+struct LoginRequest {
     name: MemberName,
     /// The host alias to look up in the SSH config.
     alias: String,
@@ -172,49 +166,61 @@ struct Row {
 }
 
 /// Tries to log in to a node. Returns `None` if it has no address yet, or on cancellation.
-fn try_row(connect: &dyn Connector, row: &Row, cancel: &Cancel, tell: &dyn Fn(Msg)) -> Option<Msg> {
+fn try_login(
+    connector: &dyn Connector,
+    request: &LoginRequest,
+    cancel: &Cancel,
+    emit: &dyn Fn(Msg),
+) -> Option<Msg> {
     // A panic fails only this login, not the whole wizard.
-    let tried = catch_unwind(AssertUnwindSafe(|| try_node(connect, row, cancel, tell)));
-    let (address, tried) = tried.unwrap_or_else(|_| {
+    let login =
+        catch_unwind(AssertUnwindSafe(|| log_in_and_survey(connector, request, cancel, emit)));
+    let (address, login) = login.unwrap_or_else(|_| {
         let reason = "internal error; please report it".to_owned();
-        row.address
+        request
+            .address
             .map(|address| (address, LoginResult::Failed { stage: LoginStage::Connect, reason }))
     })?;
-    Some(Msg::LoginFinished { address, login: tried })
+    Some(Msg::LoginFinished { address, login })
 }
 
 /// Finds the address, logs in, surveys the node and logs out; changes nothing.
-fn try_node(
-    connect: &dyn Connector,
-    row: &Row,
+fn log_in_and_survey(
+    connector: &dyn Connector,
+    request: &LoginRequest,
     cancel: &Cancel,
-    tell: &dyn Fn(Msg),
+    emit: &dyn Fn(Msg),
 ) -> Option<(Address, LoginResult)> {
-    let way = resolve_route(&row.alias);
-    let address = row.address.or(way.address);
-    let ssh_host = way.host.clone();
-    tell(Msg::RouteResolved { name: row.name.clone(), route: way });
+    let route = resolve_route(&request.alias);
+    let address = request.address.or(route.address);
+    let ssh_host = route.host.clone();
+    emit(Msg::RouteResolved { name: request.name.clone(), route });
     let address = address?;
-    let member =
-        Member { name: row.name.clone(), address, login: row.draft.login.clone(), ssh_host };
-    let began = Instant::now();
-    let tried = match connect.connect(&member, cancel) {
-        Ok(mut entry) => {
-            let took_ms = u64::try_from(began.elapsed().as_millis()).ok();
-            let seen = observe::survey(entry.host.as_mut(), &row.draft, &member, &Arc::default());
-            let facts = seen.ok().and_then(Result::ok).map(Box::new);
-            let Connection { user, auth_method: with, root_method: root, .. } = entry;
-            LoginResult::LoggedIn { user, auth_method: with, root, took_ms, facts }
+    let member = Member {
+        name: request.name.clone(),
+        address,
+        login: request.draft.login.clone(),
+        ssh_host,
+    };
+    let started_at = Instant::now();
+    let login = match connector.connect(&member, cancel) {
+        Ok(mut connection) => {
+            let took_ms = u64::try_from(started_at.elapsed().as_millis()).ok();
+            let survey =
+                observe::survey(connection.host.as_mut(), &request.draft, &member, &Arc::default());
+            let facts = survey.ok().and_then(Result::ok).map(Box::new);
+            let Connection { user, auth_method, root_method: root, .. } = connection;
+            LoginResult::LoggedIn { user, auth_method, root, took_ms, facts }
         }
-        Err(no_entry) => {
-            LoginResult::Failed { stage: failed_login_stage(&no_entry), reason: no_entry.reason }
+        Err(failure) => {
+            LoginResult::Failed { stage: failed_login_stage(&failure), reason: failure.reason }
         }
     };
-    (!cancel.is_cancelled()).then_some((address, tried))
+    (!cancel.is_cancelled()).then_some((address, login))
 }
 
-fn failed_login_stage(no_entry: &ConnectFailure) -> LoginStage {
-    match no_entry.finding.id.as_str() {
+fn failed_login_stage(failure: &ConnectFailure) -> LoginStage {
+    match failure.finding.id.as_str() {
         "host-key-unknown" => LoginStage::NewKey,
         "host-key-changed" | "host-key-revoked" | "known-hosts" => LoginStage::ChangedKey,
         "login-refused" => LoginStage::Login,
@@ -225,16 +231,16 @@ fn failed_login_stage(no_entry: &ConnectFailure) -> LoginStage {
 
 /// Looks the name up in ssh's configuration, then with this computer's resolver.
 fn resolve_route(alias: &str) -> SshRoute {
-    let named = Settings::for_alias(alias).ok().flatten();
-    let host = named.as_ref().map(|_| alias.to_owned());
-    let via = named.as_ref().map(|settings| settings.jump.clone()).unwrap_or_default();
-    let called = named.map_or_else(|| alias.to_owned(), |settings| settings.host);
+    let config = Settings::for_alias(alias).ok().flatten();
+    let host = config.as_ref().map(|_| alias.to_owned());
+    let via = config.as_ref().map(|settings| settings.jump.clone()).unwrap_or_default();
+    let target = config.map_or_else(|| alias.to_owned(), |settings| settings.host);
     // Names are only for logging in; peers need an address.
-    let found = called.parse::<IpAddr>().ok().or_else(|| {
-        let all = (called.as_str(), 22).to_socket_addrs().ok()?;
+    let resolved = target.parse::<IpAddr>().ok().or_else(|| {
+        let all = (target.as_str(), 22).to_socket_addrs().ok()?;
         // Loopback addresses are useless to other nodes.
         all.map(|address| address.ip()).find(|ip| !ip.is_loopback())
     });
-    let address = found.and_then(|ip| ip.to_string().parse().ok());
-    SshRoute { host, address, via, target: Some(called) }
+    let address = resolved.and_then(|ip| ip.to_string().parse().ok());
+    SshRoute { host, address, via, target: Some(target) }
 }

@@ -15,7 +15,7 @@ use quorate::ssh::{
 };
 
 use super::client::{FakePrompter, TIMEOUT};
-use crate::support::hostile::{Hostile, Talks};
+use crate::support::hostile::{Flood, Hostile};
 
 const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
@@ -34,7 +34,7 @@ fn spec(server: &Hostile, folder: &tempfile::TempDir) -> HostSpec {
 }
 
 /// Cancels a login after a delay. Returns its error, and how long the cancellation took.
-fn login(flood: Talks, cancelled_after: Duration) -> (ConnectError, Duration) {
+fn login(flood: Flood, cancelled_after: Duration) -> (ConnectError, Duration) {
     let (server, folder) = (Hostile::start(LOOPBACK, flood), tempfile::tempdir().unwrap());
     let (spec, cancel) = (spec(&server, &folder), Cancel::default());
     let (stop, (done, ended)) = (cancel.clone(), mpsc::channel());
@@ -52,11 +52,11 @@ fn login(flood: Talks, cancelled_after: Duration) -> (ConnectError, Duration) {
 
 #[test]
 fn a_flooding_server_is_disconnected_and_reported() {
-    for flood in [Talks::BeforeItsName, Talks::BeforeTheLogin, Talks::AfterTheLogin] {
+    for flood in [Flood::BeforeVersion, Flood::BeforeLogin, Flood::AfterLogin] {
         let (error, _) = login(flood, TIMEOUT);
         let message = error.to_string();
         let known = match flood {
-            Talks::BeforeItsName => {
+            Flood::BeforeVersion => {
                 message.contains("is not an SSH server; it answered \"no shell today")
             }
             _ => message.contains("keeps sending data"),
@@ -67,7 +67,7 @@ fn a_flooding_server_is_disconnected_and_reported() {
 
 #[test]
 fn a_login_to_a_slow_server_can_be_canceled() {
-    let (error, took) = login(Talks::Slowly, Duration::from_secs(1));
+    let (error, took) = login(Flood::Slowly, Duration::from_secs(1));
     assert!(matches!(error, ConnectError::Cancelled), "{error}");
     assert!(took < Duration::from_secs(2), "{took:?}");
 }

@@ -24,15 +24,15 @@ use openssl::{
 
 /// When and how a server floods its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Talks {
+pub(crate) enum Flood {
     /// Sends endless lines before the `SSH-` version string.
-    BeforeItsName,
+    BeforeVersion,
     /// Sends one line every 100 ms before the version string.
     Slowly,
     /// Sends packets of an unknown type instead of a key exchange.
-    BeforeTheLogin,
+    BeforeLogin,
     /// Sends packets of an unknown type after the login.
-    AfterTheLogin,
+    AfterLogin,
 }
 
 /// A message number reserved for private use (RFC 4250, 4.1.2).
@@ -48,7 +48,7 @@ pub(crate) struct Hostile {
 }
 
 impl Hostile {
-    pub(crate) fn start(ip: IpAddr, flood: Talks) -> Self {
+    pub(crate) fn start(ip: IpAddr, flood: Flood) -> Self {
         let listener = TcpListener::bind((ip, 0)).expect("an address");
         let address = listener.local_addr().expect("an address");
         let stopped = Arc::new(AtomicBool::new(false));
@@ -76,23 +76,23 @@ impl Drop for Hostile {
     }
 }
 
-fn serve(mut stream: TcpStream, flood: Talks, key: &PKey<Private>) -> io::Result<()> {
+fn serve(mut stream: TcpStream, flood: Flood, key: &PKey<Private>) -> io::Result<()> {
     match flood {
-        Talks::BeforeItsName => loop {
+        Flood::BeforeVersion => loop {
             stream.write_all(&LINE.repeat(1000))?;
         },
-        Talks::Slowly => loop {
+        Flood::Slowly => loop {
             stream.write_all(LINE)?;
             thread::sleep(Duration::from_millis(100));
         },
-        Talks::BeforeTheLogin => {
+        Flood::BeforeLogin => {
             write!(stream, "{VERSION}\r\n")?;
             let filler = packet(&[UNKNOWN; 100], 8, 4).repeat(1000);
             loop {
                 stream.write_all(&filler)?;
             }
         }
-        Talks::AfterTheLogin => {
+        Flood::AfterLogin => {
             let mut session = Session::handshake(stream, key)?;
             // Accept the request for ssh-userauth, and then any login.
             session.read()?;

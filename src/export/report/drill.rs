@@ -65,8 +65,8 @@ impl DrillRecord {
     fn render(&self) -> String {
         let mut out = table_header(&["time", "event"]);
         for (ms, description) in &self.timeline {
-            let at = format!("{}.{}", elapsed(*ms), ms % 1000 / 100);
-            out.push_str(&row([at.as_str(), description]));
+            let time = format!("{}.{}", elapsed(*ms), ms % 1000 / 100);
+            out.push_str(&row([time.as_str(), description]));
         }
         let total = self.state.total;
         let _ = writeln!(

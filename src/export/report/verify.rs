@@ -79,26 +79,26 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
     }
     let addresses = members.iter().map(|(name, (address, _))| (name.clone(), *address));
     let computed = Identity::of(&token, addresses);
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for (name, (address, id)) in &members {
-        let want = computed.members.get(name).copied();
-        if want != Some(*id) {
-            let want = want.map(|id| id.to_string()).unwrap_or_default();
-            wrong.push(format!("{name} at {} should be {want}, not {id}", address.ip()));
+        let expected = computed.members.get(name).copied();
+        if expected != Some(*id) {
+            let expected = expected.map(|id| id.to_string()).unwrap_or_default();
+            mismatches.push(format!("{name} at {} should be {expected}, not {id}", address.ip()));
         }
     }
     if computed.cluster != cluster {
-        wrong.push(format!("the cluster should be {}, not {cluster}", computed.cluster));
+        mismatches.push(format!("the cluster should be {}, not {cluster}", computed.cluster));
     }
     for (id, name, peer) in listed {
         let member = name.parse().ok().and_then(|name: MemberName| members.get(&name));
         if member
             .is_none_or(|(address, known)| known.to_string() != id || address.peer_url() != peer)
         {
-            wrong.push(format!("the member list says {name} is {id} at {peer}"));
+            mismatches.push(format!("the member list says {name} is {id} at {peer}"));
         }
     }
-    Ok(Verdict { token, members: members.len(), mismatches: wrong })
+    Ok(Verdict { token, members: members.len(), mismatches })
 }
 
 /// Splits a table row into cells, without padding or markup.
@@ -170,8 +170,8 @@ mod tests {
             ("141.22.30.34", "141.22.30.44"),
             ("f65430d6c44d7a2a", "f65430d6c44d7a2b"),
         ] {
-            let wrong = verify(&REPORT.replace(from, to)).unwrap().mismatches;
-            assert!(!wrong.is_empty(), "{from}");
+            let mismatches = verify(&REPORT.replace(from, to)).unwrap().mismatches;
+            assert!(!mismatches.is_empty(), "{from}");
         }
         let dropped: String = REPORT
             .lines()

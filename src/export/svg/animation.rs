@@ -56,10 +56,10 @@ impl Strip {
         let mut css = format!("@keyframes {name}{{");
         for (at_ms, variant) in &self.changes {
             let position = at_ms * 10_000 / total_ms.max(1);
-            let up = u32::try_from(*variant).unwrap_or(0) * CELL_HEIGHT / 10;
+            let offset_px = u32::try_from(*variant).unwrap_or(0) * CELL_HEIGHT / 10;
             let _ = write!(
                 css,
-                "{}.{:02}%{{transform:translateY(-{up}px)}}",
+                "{}.{:02}%{{transform:translateY(-{offset_px}px)}}",
                 position / 100,
                 position % 100
             );
@@ -77,12 +77,12 @@ pub struct Animation {
 }
 
 impl Animation {
-    pub fn push_frame(&mut self, at_ms: u64, picture: &Buffer) {
-        self.strips.resize_with(usize::from(picture.area.height), Strip::default);
-        for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(picture)) {
+    pub fn push_frame(&mut self, at_ms: u64, buffer: &Buffer) {
+        self.strips.resize_with(usize::from(buffer.area.height), Strip::default);
+        for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(buffer)) {
             strip.push(at_ms, Row::from_cells(cells));
         }
-        self.last = Some(picture.clone());
+        self.last = Some(buffer.clone());
         self.end_ms = at_ms;
     }
 
@@ -113,10 +113,10 @@ impl Animation {
                 svg,
                 "<svg y=\"{top}\" width=\"{width}\" height=\"{height}\"><g id=\"q{y}\">"
             );
-            for (index, look) in (0..).zip(&strip.variants) {
-                if !look.is_empty() {
-                    let down = format_tenths(index * CELL_HEIGHT);
-                    let _ = writeln!(svg, "<g transform=\"translate(0 {down})\">{look}</g>");
+            for (index, variant) in (0..).zip(&strip.variants) {
+                if !variant.is_empty() {
+                    let offset = format_tenths(index * CELL_HEIGHT);
+                    let _ = writeln!(svg, "<g transform=\"translate(0 {offset})\">{variant}</g>");
                 }
             }
             svg.push_str("</g></svg>\n");

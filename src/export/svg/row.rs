@@ -108,15 +108,15 @@ impl Row {
         }
         let x = format_tenths(column * CELL_WIDTH);
         let count = u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
-        let long = if text.is_ascii() && count > 1 {
+        let text_length = if text.is_ascii() && count > 1 {
             format!(" textLength=\"{}\"", format_tenths(count.saturating_mul(CELL_WIDTH)))
         } else {
             String::new()
         };
         let fill = text_style.fill.map(|fill| format!(" fill=\"{fill}\"")).unwrap_or_default();
         let style = text_style.classes;
-        let shown = escape(&text);
-        let _ = write!(self.text, "<tspan x=\"{x}\"{long}{style}{fill}>{shown}</tspan>");
+        let escaped = escape(&text);
+        let _ = write!(self.text, "<tspan x=\"{x}\"{text_length}{style}{fill}>{escaped}</tspan>");
     }
 
     /// Appends `rect`, or extends the previous rectangle if the two match and touch.

@@ -123,7 +123,7 @@ pub fn cluster(cx: &Context) -> Result<Cluster, String> {
     let members = nodes::members(&cx.nodes.form)?;
     let name = form.text(NAME).parse().map_err(|error| format!("The name {error}."))?;
     let token = form.text(TOKEN).parse().map_err(|error| format!("The token {error}."))?;
-    let login = Login::of(cx.access.user()).map_err(|why| format!("The user {why}."))?;
+    let login = Login::of(cx.access.user()).map_err(|error| format!("The user {error}."))?;
     let data_dir = PathBuf::from(form.text(DATA));
     if !data_dir.is_absolute() || data_dir.parent().is_none() {
         let text = form.text(DATA);

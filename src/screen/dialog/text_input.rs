@@ -7,12 +7,12 @@ use crate::{screen::Model, ssh::prompt::Prompt};
 
 /// Compares a fingerprint pasted from the machine's console with the one in the dialog. A match
 /// preselects Accept, but the user still has to confirm.
-pub(crate) fn compare(model: &mut Model, text: &str) -> Option<String> {
+pub(crate) fn compare_fingerprint(model: &mut Model, text: &str) -> Option<String> {
     let Some(Dialog::Prompt(pending)) = model.dialogs.front_mut() else { return None };
     let Prompt::HostKey { fingerprint, .. } = &pending.prompt else { return None };
-    let same = text.split_whitespace().any(|word| word == fingerprint);
-    pending.selected = usize::from(same);
-    Some(if same {
+    let is_match = text.split_whitespace().any(|word| word == fingerprint);
+    pending.selected = usize::from(is_match);
+    Some(if is_match {
         "It matches what you pasted. Press Enter to accept it.".to_owned()
     } else {
         "It does not match what you pasted: this may be another machine.".to_owned()
@@ -23,7 +23,7 @@ pub(crate) fn compare(model: &mut Model, text: &str) -> Option<String> {
 pub(crate) fn edit(model: &mut Model, request: InputRequest) {
     match model.dialogs.front_mut() {
         Some(Dialog::Prompt(pending)) => drop(pending.input.0.handle(request)),
-        Some(Dialog::Input { input: typed, .. }) => drop(typed.0.handle(request)),
+        Some(Dialog::Input { input, .. }) => drop(input.0.handle(request)),
         _ => {}
     }
 }

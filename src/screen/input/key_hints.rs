@@ -62,13 +62,13 @@ pub fn key_hints(model: &Model) -> Vec<KeyHint> {
         });
         key_hints.splice(0..0, overlay_hints(model, overlay));
     }
-    with_common(model, key_hints)
+    with_global_hints(model, key_hints)
 }
 
 /// The page's own key bindings, ignoring any overlay.
 #[must_use]
-pub fn below_overlay(model: &Model) -> Vec<KeyHint> {
-    with_common(model, page_hints(model))
+pub fn hints_without_overlay(model: &Model) -> Vec<KeyHint> {
+    with_global_hints(model, page_hints(model))
 }
 
 fn page_hints(model: &Model) -> Vec<KeyHint> {
@@ -87,7 +87,7 @@ fn page_hints(model: &Model) -> Vec<KeyHint> {
     key_hints
 }
 
-fn with_common(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
+fn with_global_hints(model: &Model, mut key_hints: Vec<KeyHint>) -> Vec<KeyHint> {
     if !model.typing() && !model.shell_has_focus() {
         key_hints.push(KeyHint::new(&[Command::Help], "help"));
     }

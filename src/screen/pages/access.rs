@@ -134,7 +134,7 @@ impl Page for Access {
                 effects.push(Effect::Exit(Exit::Quit));
                 return effects;
             }
-            Command::Enter => return enter(cx),
+            Command::Enter => return on_enter(cx),
             _ => {}
         }
         Vec::new()
@@ -196,7 +196,7 @@ impl Page for Access {
     }
 }
 
-fn enter(cx: &mut Context) -> Vec<Effect> {
+fn on_enter(cx: &mut Context) -> Vec<Effect> {
     let name = match &cx.access.focus {
         Focus::Continue => {
             let mut effects = leave(cx);

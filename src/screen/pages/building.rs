@@ -135,7 +135,7 @@ impl Page for Building {
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &sidebar::why_five(), skip);
+        sidebar::paragraphs(writer, &sidebar::quorum_help(), skip);
     }
 
     fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {

@@ -87,9 +87,9 @@ pub fn lesson_rows(rows: u16) -> u16 {
 /// emulators cannot handle less.
 #[must_use]
 pub fn shell_size(columns: u16, rows: u16) -> (u16, u16) {
-    let side = if columns >= 108 { (columns - 81).min(60) + 1 } else { 0 };
+    let sidebar_width = if columns >= 108 { (columns - 81).min(60) + 1 } else { 0 };
     let lesson = lesson_rows(rows);
-    (rows.saturating_sub(5 + lesson).max(2), (columns - side).saturating_sub(3).max(2))
+    (rows.saturating_sub(5 + lesson).max(2), (columns - sidebar_width).saturating_sub(3).max(2))
 }
 
 impl ByHand {
@@ -270,8 +270,8 @@ impl ByHand {
             vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
         if hint == Hint::Done {
             let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
-            let together = matches!(step, Step::Start | Step::Verify);
-            let nodes = if together { all } else { vec![node] };
+            let needs_all_nodes = matches!(step, Step::Start | Step::Verify);
+            let nodes = if needs_all_nodes { all } else { vec![node] };
             effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
         }
         effects
@@ -308,14 +308,14 @@ impl ByHand {
 
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let fill = (self.has_output
+        let type_command = (self.has_output
             && self.ended.is_none()
             && !self.done(cx)
             && self.command(cx).is_some())
         .then(|| KeyHint::new(&[Command::TypeCommand], "type the command"));
         if self.in_shell {
             let leave = KeyHint::new(&[Command::Focus], "leave the shell");
-            return std::iter::once(leave).chain(fill).collect();
+            return std::iter::once(leave).chain(type_command).collect();
         }
         let unstarted = self.unstarted_peers(cx);
         let label = match unstarted.len() {
@@ -336,7 +336,7 @@ impl Page for ByHand {
             };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
-        key_hints.extend(fill);
+        key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
             if self.can_undo(cx) {

@@ -36,8 +36,8 @@ pub struct Cluster {
 /// Whether to show the run's failure instead of the cluster's health. Health takes over once all
 /// members have recovered, or if a check failed because members are down.
 fn shows_failure(cx: &Context) -> bool {
-    let checked = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
-    !(cx.succeeded() || live::recovered(cx) || checked && live::if_unhealthy(cx).is_some())
+    let is_check = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
+    !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
 }
 
 /// The header's health label, such as `DEGRADED`; `None` if the health is unknown.
@@ -239,7 +239,7 @@ impl Page for Cluster {
 
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
         let lines = if shows_failure(cx) {
-            failure::view::ticket(&self.failure, cx)
+            failure::view::ticket_text(&self.failure, cx)
         } else {
             view::next_steps(cx)
         };

@@ -82,7 +82,7 @@ impl Page for Run {
         match command {
             Command::Up => cx.select_previous_node(),
             Command::Down => cx.select_next_node(),
-            Command::Pause => return pause(cx),
+            Command::Pause => return toggle_pause(cx),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
             Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
@@ -108,7 +108,7 @@ impl Page for Run {
     }
 }
 
-fn pause(cx: &mut Context) -> Vec<Effect> {
+fn toggle_pause(cx: &mut Context) -> Vec<Effect> {
     if cx.run_until.take().is_some() {
         return vec![Effect::Send(RunCommand::Go)];
     }

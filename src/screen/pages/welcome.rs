@@ -244,7 +244,7 @@ impl Page for Welcome {
     }
 
     fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
-        sidebar::paragraphs(writer, &sidebar::why_five(), skip);
+        sidebar::paragraphs(writer, &sidebar::quorum_help(), skip);
     }
 
     fn on_answer(&mut self, cx: &mut Context, _: DialogKind, choice: Choice) -> Vec<Effect> {

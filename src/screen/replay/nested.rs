@@ -18,8 +18,8 @@ pub struct LoadedReplay {
 }
 
 /// Covers the screen with the replay.
-pub(crate) fn open(model: &mut Model, opened: LoadedReplay) {
-    let LoadedReplay { state, run } = opened;
+pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
+    let LoadedReplay { state, run } = loaded;
     if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }

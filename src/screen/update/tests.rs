@@ -13,7 +13,7 @@ use crate::{
     ssh::prompt::{Prompt, Reply},
 };
 
-fn event(model: &mut Model, ms: u64, event: RunEvent) -> Vec<Effect> {
+fn send_event(model: &mut Model, ms: u64, event: RunEvent) -> Vec<Effect> {
     update(model, Msg::Run(Box::new(Stamped { ms, event })))
 }
 
@@ -26,7 +26,7 @@ fn ctrl_c(model: &mut Model) -> Vec<Effect> {
 }
 
 /// A run of two nodes, checked and ready to start.
-fn ready(mode: RunMode) -> Model {
+fn ready_model(mode: RunMode) -> Model {
     let mut model = Model::from(Context { mode, ..Context::default() });
     let members = ["n1", "n2"].map(|name| MemberPlan {
         name: name.parse().unwrap(),
@@ -46,7 +46,7 @@ fn ready(mode: RunMode) -> Model {
         steps: Step::BOOTSTRAP.to_vec(),
         frame: String::new(),
     };
-    event(&mut model, 0, RunEvent::RunStarted(started));
+    send_event(&mut model, 0, RunEvent::RunStarted(started));
     for node in ["n1", "n2"] {
         let node = node.parse().unwrap();
         let outcome = StepOutcome::Done;
@@ -57,28 +57,28 @@ fn ready(mode: RunMode) -> Model {
             took_ms: 1,
             by: By::Quorate,
         };
-        event(&mut model, 1, ended);
+        send_event(&mut model, 1, ended);
     }
-    event(&mut model, 2, RunEvent::Ready);
+    send_event(&mut model, 2, RunEvent::Ready);
     model
 }
 
 /// A run of two nodes that the user has started.
-fn running() -> Model {
-    let mut model = ready(RunMode::Live);
+fn running_model() -> Model {
+    let mut model = ready_model(RunMode::Live);
     model.page = PageId::Run;
-    event(&mut model, 3, RunEvent::Went);
+    send_event(&mut model, 3, RunEvent::Went);
     model
 }
 
 #[test]
 fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
-    let mut model = ready(RunMode::Live);
+    let mut model = ready_model(RunMode::Live);
     assert_eq!(model.page, PageId::Review);
     let leaves = press(&mut model, KeyCode::Enter);
     assert!(leaves.iter().any(|e| matches!(e, Effect::Exit(Exit::Quit))));
 
-    let mut model = ready(RunMode::Live);
+    let mut model = ready_model(RunMode::Live);
     press(&mut model, KeyCode::Right);
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "it asks first");
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
@@ -93,7 +93,7 @@ fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
 
 #[test]
 fn practice_preselects_guided_and_enter_runs_the_next_step() {
-    let mut model = ready(RunMode::Practice);
+    let mut model = ready_model(RunMode::Practice);
     press(&mut model, KeyCode::Enter);
     assert_eq!((model.page, model.pages.guided.step), (PageId::Guided, Some(Step::Preflight)));
     assert!(
@@ -110,19 +110,19 @@ fn practice_preselects_guided_and_enter_runs_the_next_step() {
 
 #[test]
 fn the_first_ctrl_c_only_asks_and_the_third_stops_at_once() {
-    let mut model = running();
+    let mut model = running_model();
     assert!(ctrl_c(&mut model).is_empty());
     assert!(model.dialogs.front().is_some_and(Dialog::is_stop));
     let stop = ctrl_c(&mut model);
     assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: false })]));
-    event(&mut model, 4, RunEvent::StopAsked { at_once: false });
+    send_event(&mut model, 4, RunEvent::StopAsked { at_once: false });
     let stop = ctrl_c(&mut model);
     assert!(matches!(stop.as_slice(), [Effect::Send(RunCommand::Stop { at_once: true })]));
 }
 
 #[test]
 fn q_preselects_continuing_and_esc_closes_the_dialog() {
-    let mut model = running();
+    let mut model = running_model();
     press(&mut model, KeyCode::Char('q'));
     assert!(press(&mut model, KeyCode::Enter).is_empty());
     assert!(model.dialogs.is_empty());
@@ -133,8 +133,8 @@ fn q_preselects_continuing_and_esc_closes_the_dialog() {
 
 #[test]
 fn p_pauses_all_nodes_and_a_second_p_continues() {
-    let mut model = running();
-    event(
+    let mut model = running_model();
+    send_event(
         &mut model,
         4,
         RunEvent::StepStarted { node: "n1".parse().unwrap(), step: Step::Install },
@@ -150,7 +150,7 @@ fn p_pauses_all_nodes_and_a_second_p_continues() {
 
 #[test]
 fn a_hangup_stops_the_run_and_leaves_at_once() {
-    let mut model = running();
+    let mut model = running_model();
     let effects = update(&mut model, Msg::Terminate);
     assert!(matches!(
         effects.as_slice(),
@@ -163,21 +163,21 @@ fn every_end_of_a_run_opens_the_cluster_page() {
     for ended in
         [Ended::Well, Ended::WithFindings, Ended::Incomplete, Ended::Refused, Ended::Stopped]
     {
-        let mut model = running();
+        let mut model = running_model();
         press(&mut model, KeyCode::Char('q'));
-        event(&mut model, 9, RunEvent::RunEnded { ended });
+        send_event(&mut model, 9, RunEvent::RunEnded { ended });
         assert_eq!(model.page, PageId::Cluster, "{ended:?}");
         assert!(model.dialogs.is_empty(), "there is nothing to stop any more");
         assert!(model.redraw_after().is_none(), "nothing moves any more");
     }
-    let mut model = running();
+    let mut model = running_model();
     update(&mut model, Msg::EngineExited);
     assert_eq!(model.page, PageId::Cluster);
 }
 
 #[test]
 fn a_password_is_hidden_and_sent_once() {
-    let mut model = running();
+    let mut model = running_model();
     let prompt = Prompt::Password {
         user: "ops".to_owned(),
         host: "n1".to_owned(),
@@ -200,7 +200,7 @@ fn a_password_is_hidden_and_sent_once() {
 
 #[test]
 fn enter_alone_does_not_accept_an_unknown_host_key() {
-    let mut model = running();
+    let mut model = running_model();
     let prompt = Prompt::HostKey {
         host: "n1".to_owned(),
         address: None,
@@ -219,7 +219,7 @@ fn enter_alone_does_not_accept_an_unknown_host_key() {
 
 #[test]
 fn a_key_that_does_nothing_says_so_until_the_next_key() {
-    let mut model = running();
+    let mut model = running_model();
     press(&mut model, KeyCode::Char('u'));
     assert!(status_line::status_line(&model).contains("does nothing here"));
     press(&mut model, KeyCode::Down);
@@ -228,7 +228,7 @@ fn a_key_that_does_nothing_says_so_until_the_next_key() {
 
 #[test]
 fn a_pasted_fingerprint_is_compared_as_a_whole() {
-    let mut model = running();
+    let mut model = running_model();
     let prompt = Prompt::HostKey {
         host: "n1".to_owned(),
         address: None,
@@ -249,10 +249,10 @@ fn a_pasted_fingerprint_is_compared_as_a_whole() {
 
 #[test]
 fn closing_a_shell_returns_to_where_it_was_opened() {
-    let mut model = running();
+    let mut model = running_model();
     assert!(press(&mut model, KeyCode::Char('s')).is_empty(), "no shell without the capability");
     model.capabilities.shell = true;
-    event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
+    send_event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Incomplete });
     let effects = press(&mut model, KeyCode::Char('s'));
     assert!(matches!(effects.as_slice(), [Effect::OpenShell { .. }]));
     let typed = ctrl_c(&mut model);
@@ -262,10 +262,10 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
     assert!(matches!(effects.as_slice(), [Effect::CloseShell]));
     assert_eq!(model.page, PageId::Cluster);
 
-    let mut model = running();
+    let mut model = running_model();
     model.capabilities.shell = true;
     press(&mut model, KeyCode::Char('s'));
-    event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Well });
+    send_event(&mut model, 9, RunEvent::RunEnded { ended: Ended::Well });
     assert_eq!(model.page, PageId::ByHand, "the shell stays while it is typed into");
     press(&mut model, KeyCode::F(2));
     press(&mut model, KeyCode::Enter);
@@ -275,7 +275,7 @@ fn closing_a_shell_returns_to_where_it_was_opened() {
 /// A failed step still offers hints, but not "do it for you", which would need a retry.
 #[test]
 fn a_shell_for_a_failed_step_has_a_checklist() {
-    let mut model = running();
+    let mut model = running_model();
     model.capabilities.shell = true;
     let (node, step): (MemberName, _) = ("n1".parse().unwrap(), Step::Install);
     let task = TaskPlan {
@@ -292,7 +292,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         RunEvent::StepEnded { node: node.clone(), step, outcome, took_ms: 1, by },
         RunEvent::Judged { ended: Ended::Incomplete },
     ] {
-        event(&mut model, 9, run_event);
+        send_event(&mut model, 9, run_event);
     }
     assert_eq!(model.page, PageId::Cluster);
     let effects = press(&mut model, KeyCode::Char('s'));
@@ -302,8 +302,8 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
         panic!("expected OpenShell and Watch");
     };
     assert_eq!(nodes.as_slice(), std::slice::from_ref(&node));
-    event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
-    event(&mut model, 11, RunEvent::Watched { node, step, wrong: None });
+    send_event(&mut model, 10, RunEvent::Watching { node: node.clone(), step, look: None });
+    send_event(&mut model, 11, RunEvent::Watched { node, step, wrong: None });
     press(&mut model, KeyCode::F(2));
     for _ in 0..2 {
         let effects = press(&mut model, KeyCode::Char('h'));
@@ -317,7 +317,7 @@ fn a_shell_for_a_failed_step_has_a_checklist() {
 
 #[test]
 fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
-    let mut model = running();
+    let mut model = running_model();
     model.capabilities.shell = true;
     press(&mut model, KeyCode::Char('g'));
     assert_eq!((model.page, model.run_until), (PageId::Guided, None));
@@ -335,7 +335,7 @@ fn guided_cannot_be_paused_and_s_opens_a_shell_for_its_step() {
 
 #[test]
 fn u_undoes_a_step_after_confirmation() {
-    let mut model = running();
+    let mut model = running_model();
     model.page = PageId::Guided;
     model.pages.guided.step = Some(Step::Certificates);
     let ended = |node: &str| RunEvent::StepEnded {
@@ -345,7 +345,7 @@ fn u_undoes_a_step_after_confirmation() {
         took_ms: 1,
         by: By::Person,
     };
-    event(&mut model, 5, ended("n2"));
+    send_event(&mut model, 5, ended("n2"));
     press(&mut model, KeyCode::Char('u'));
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
     press(&mut model, KeyCode::Char('u'));
@@ -360,7 +360,7 @@ fn u_undoes_a_step_after_confirmation() {
 
 #[test]
 fn every_hint_has_a_key_on_every_page() {
-    let mut model = running();
+    let mut model = running_model();
     for page in [
         PageId::Welcome,
         PageId::Building,
@@ -393,7 +393,7 @@ fn a_check_with_findings_offers_the_repair() {
         });
         for line in log.lines() {
             let stamped: Stamped = serde_json::from_str(line).unwrap();
-            event(&mut model, stamped.ms, stamped.event);
+            send_event(&mut model, stamped.ms, stamped.event);
         }
         assert_eq!(model.page, PageId::Cluster);
         model.run.nodes[0].ended.push((Step::Configure, outcome, 1));

@@ -28,7 +28,7 @@ pub(crate) fn draw(
     body: Rect,
     buf: &mut Buffer,
 ) -> Option<Position> {
-    let (title, paragraphs) = question(model, dialog);
+    let (title, paragraphs) = dialog_text(model, dialog);
     let width = MAX_SIZE.0.min(body.width);
     let available = usize::from(width.saturating_sub(4));
     let lines: Vec<_> = paragraphs.iter().flat_map(|w| text::wrap(w, available, "", "")).collect();
@@ -78,7 +78,7 @@ fn draw_input(line: &str, cursor: usize, inner: Rect, writer: &mut RowWriter<'_>
     Position::new(inner.x.saturating_add(column), inner.bottom().saturating_sub(1))
 }
 
-fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
+fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
     match dialog {
         Dialog::Choose { kind: DialogKind::StartRun, .. } => (
             "Change these machines now?",
@@ -140,7 +140,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             "Break something",
             vec!["Then find out what is wrong, and repair it.".to_owned()],
         ),
-        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => file(node, remedy),
+        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => remedy_text(node, remedy),
         Dialog::Choose { kind: DialogKind::Bookmark, .. } | Dialog::Input { kind: DialogKind::Bookmark, .. } => (
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
@@ -161,7 +161,7 @@ fn question(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
 }
 
 /// The title and text that preview a file to copy from another node.
-fn file(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
+fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>) {
     let Remedy::File { from, path, owner, lines } = remedy else { return ("", Vec::new()) };
     let mut paragraphs =
         vec![format!("{path} ({owner}), the same on all other nodes. From {from}:")];
@@ -231,9 +231,9 @@ fn lose_quorum_text(dialog: &Dialog) -> (&'static str, Vec<String>) {
     )
 }
 
-fn prompt_text(model: &Model, ask: &Prompt) -> (&'static str, Vec<String>) {
-    let again = |again: &bool| if *again { "That did not work. " } else { "" };
-    match ask {
+fn prompt_text(model: &Model, request: &Prompt) -> (&'static str, Vec<String>) {
+    let retry_prefix = |is_retry: &bool| if *is_retry { "That did not work. " } else { "" };
+    match request {
         Prompt::HostKey { host, key_type, fingerprint, replaces, .. } => {
             let mut paragraphs = vec![
                 match replaces {
@@ -255,20 +255,21 @@ fn prompt_text(model: &Model, ask: &Prompt) -> (&'static str, Vec<String>) {
             });
             ("Is this the machine you mean?", paragraphs)
         }
-        Prompt::Passphrase { file, is_retry: retry } => {
-            ("Passphrase", vec![format!("{}Passphrase for {}:", again(retry), model.path(file))])
+        Prompt::Passphrase { file, is_retry } => (
+            "Passphrase",
+            vec![format!("{}Passphrase for {}:", retry_prefix(is_retry), model.path(file))],
+        ),
+        Prompt::Password { user, host, is_retry, .. } => {
+            ("Password", vec![format!("{}Password for {user} on {host}:", retry_prefix(is_retry))])
         }
-        Prompt::Password { user, host, is_retry: retry, .. } => {
-            ("Password", vec![format!("{}Password for {user} on {host}:", again(retry))])
+        Prompt::Interactive { host, prompt, is_retry, .. } => {
+            ("The server asks", vec![format!("{}{host}: {prompt}", retry_prefix(is_retry))])
         }
-        Prompt::Interactive { host, prompt, is_retry: retry, .. } => {
-            ("The server asks", vec![format!("{}{host}: {prompt}", again(retry))])
-        }
-        Prompt::SudoPassword { user, host, is_retry: retry } => (
+        Prompt::SudoPassword { user, host, is_retry } => (
             "sudo password",
             vec![format!(
                 "{}sudo on {host} needs the password for {user}. It is tried on this machine first.",
-                again(retry)
+                retry_prefix(is_retry)
             )],
         ),
     }

@@ -28,14 +28,14 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 /// The change to the selected node's etcd settings, once the plan is known.
-pub(crate) fn settings(cx: &Context) -> Option<&FileChange> {
+pub(crate) fn env_file_change(cx: &Context) -> Option<&FileChange> {
     let node = &cx.selected()?.plan.name;
     cx.run.files.iter().find(|file| file.node == *node && file.path == env_file::PATH)
 }
 
 /// The changes to the selected node's etcd settings, in two columns below the page.
 pub(crate) fn draw_settings(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let Some(file) = settings(cx) else { return };
+    let Some(file) = env_file_change(cx) else { return };
     let name = &file.node;
     writer.rule(
         &format!("Change to {} on {name}: {} (↑↓ node)", file.path, summarize(file)),

@@ -39,10 +39,10 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_
     let shown = nodes.len().min(max_rows);
     let first = (cx.node + 1).saturating_sub(shown).min(nodes.len() - shown);
     for (index, node) in nodes.iter().enumerate().skip(first).take(shown) {
-        row(node, theme, index == cx.node, &columns, writer);
+        draw_row(node, theme, index == cx.node, &columns, writer);
     }
     if max_rows >= rows(cx) {
-        quorum(cx, theme, writer);
+        draw_quorum(cx, theme, writer);
     }
 }
 
@@ -102,7 +102,7 @@ impl Columns {
     }
 }
 
-fn row(
+fn draw_row(
     node: &NodeState,
     theme: &Theme,
     selected: bool,
@@ -126,7 +126,7 @@ fn row(
             if running { rest } else { width.map_or(rest, |width| rest.min(width - 1)) };
         writer.put(
             cells(column),
-            cell(node, step, theme, width.unwrap_or(MIN_LAST_WIDTH), available),
+            step_cell(node, step, theme, width.unwrap_or(MIN_LAST_WIDTH), available),
         );
         if running && !has_bar(node) {
             break;
@@ -153,7 +153,7 @@ fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
     }
 }
 
-fn cell(
+fn step_cell(
     node: &NodeState,
     step: Step,
     theme: &Theme,
@@ -165,11 +165,11 @@ fn cell(
     }
     let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
     let Some((_, outcome, took_ms)) = ended else {
-        return running(node, step, theme, width, available);
+        return unfinished_cell(node, step, theme, width, available);
     };
     match outcome {
         StepOutcome::Done | StepOutcome::Unchanged => {
-            let text = detail(node, step, *took_ms);
+            let text = step_detail(node, step, *took_ms);
             Line::from(vec![theme.ok(), Span::raw(text::fit(&text, available.saturating_sub(1)))])
         }
         StepOutcome::Failed => Line::from(vec![theme.error(), " failed".into()]),
@@ -179,7 +179,7 @@ fn cell(
 }
 
 /// A detail worth showing for a finished step.
-fn detail(node: &NodeState, step: Step, took_ms: u64) -> String {
+fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
     let survey = node.seen.as_ref();
     match step {
         _ if node.by_hand.contains(&step) => " by you".to_owned(),
@@ -208,7 +208,7 @@ fn has_bar(node: &NodeState) -> bool {
     node.progress.as_ref().is_some_and(|(percent, _)| *percent > 0)
 }
 
-fn running(
+fn unfinished_cell(
     node: &NodeState,
     step: Step,
     theme: &Theme,
@@ -226,7 +226,7 @@ fn running(
         return Line::raw("· in progress");
     }
     if let Some((percent, _)) = node.progress.as_ref().filter(|_| has_bar(node)) {
-        return bar(*percent, width, theme);
+        return progress_bar(*percent, width, theme);
     }
     let tasks: Vec<_> = node.tasks.iter().filter(|t| t.plan.id.step == step).collect();
     let current = tasks.iter().position(|t| t.running);
@@ -245,7 +245,7 @@ fn running(
 }
 
 /// A progress bar and its percentage, at most `width` cells wide.
-fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
+fn progress_bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     let number = format!("{percent:>3}%");
     let cells = MAX_BAR_WIDTH.min(width.saturating_sub(number.len() + 1));
     let filled = usize::from(percent.min(100)) * cells / 100;
@@ -257,7 +257,7 @@ fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
 }
 
 /// Draws a dot for each member, and whether there is a quorum.
-fn quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (total, needed) = (cx.run.nodes.len(), cx.run.quorum());
     // An existing cluster was up before the run started anything.
     let was_up = |n: &NodeState| {

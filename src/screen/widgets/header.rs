@@ -24,7 +24,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     // The last column stays blank, as in the last two rows.
     let column = usize::from(parts.header.width).saturating_sub(right_width + 1);
     let mut writer = RowWriter::new(parts.header, buf);
-    writer.put(0, text::fit(&name(model), column.saturating_sub(1)));
+    writer.put(0, text::fit(&cluster_label(model), column.saturating_sub(1)));
     writer.put(cells(column), right);
 
     let width = usize::from(parts.body.width);
@@ -41,7 +41,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     if let Some(area) = parts.sidebar {
         let column = area.x - 1;
         let reaches_bottom = parts.bottom_pane.is_none();
-        let title = text::fit(&title(model), usize::from(area.width).saturating_sub(4));
+        let title = text::fit(&sidebar_title(model), usize::from(area.width).saturating_sub(4));
         let title = Line::from(vec!["┬─ ".into(), Span::styled(title, theme.strong), " ".into()]);
         RowWriter::new(parts.breadcrumbs, buf).put(column, title);
         for y in area.top()..area.bottom() {
@@ -52,16 +52,16 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
         }
     }
     if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.following) {
-        replay::bar(replay, theme, parts.rule, buf);
+        replay::draw_progress_bar(replay, theme, parts.rule, buf);
     }
 }
 
-fn title(model: &Model) -> String {
+fn sidebar_title(model: &Model) -> String {
     let chapters = model.replay.is_some() && model.overlay != Some(Overlay::Why);
     if chapters { "Chapters".to_owned() } else { sidebar::title(model) }
 }
 
-fn name(model: &Model) -> String {
+fn cluster_label(model: &Model) -> String {
     let Some(started) = &model.run.started else {
         if wizard::is_open(model) {
             let (name, total) = (etcd::name(model), nodes::rows(&model.nodes.form));
@@ -99,10 +99,10 @@ fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
         return Line::from(vec![mode, format!(" · {state}").into()]);
     }
     let elapsed = text::align_right(&text::elapsed(model.run_ms()), 5);
-    Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state(model)))])
+    Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state_label(model)))])
 }
 
-fn state(model: &Model) -> String {
+fn state_label(model: &Model) -> String {
     let run = &model.run;
     let drill = run.drill.as_ref().filter(|drill| !drill.ended);
     match drill.map(|drill| drill.stopped().count()) {
@@ -143,14 +143,16 @@ fn is_about_cluster(model: &Model) -> bool {
 /// Labels every step if the line fits `width`, otherwise only current and failed steps.
 fn breadcrumbs(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let steps = model.breadcrumbs();
-    let full = line(&steps, theme, |_| true);
+    let full = breadcrumb_line(&steps, theme, |_| true);
     if full.width() < width {
         return full;
     }
-    line(&steps, theme, |status| matches!(status, StepStatus::Current | StepStatus::Failed))
+    breadcrumb_line(&steps, theme, |status| {
+        matches!(status, StepStatus::Current | StepStatus::Failed)
+    })
 }
 
-fn line(
+fn breadcrumb_line(
     steps: &[(StepStatus, &'static str)],
     theme: &Theme,
     shows_name: impl Fn(StepStatus) -> bool,

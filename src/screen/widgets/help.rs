@@ -15,8 +15,9 @@ const DESCRIPTION_COLUMN: usize = 13;
 
 /// Lists the keys of the page below, which work once the help is closed.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
-    let keys = keys(model, theme);
-    let lines = keys.into_iter().chain(glossary(theme, writer.width())).skip(model.scroll_offset);
+    let keys = key_lines(model, theme);
+    let lines =
+        keys.into_iter().chain(glossary_lines(theme, writer.width())).skip(model.scroll_offset);
     let lines: Vec<_> = lines.collect();
     // Leave room for the symbols and a blank line.
     let rows = writer.rows_left().saturating_sub(3);
@@ -43,20 +44,20 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     ]));
 }
 
-fn keys(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
-    let key_hints = key_hints::below_overlay(model);
+fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
+    let key_hints = key_hints::hints_without_overlay(model);
     let keys = KEYS.iter().filter_map(|key| {
-        let offer = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
-        let word =
-            if offer.label.is_empty() { key.description.into() } else { offer.label.clone() };
+        let binding = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
+        let label =
+            if binding.label.is_empty() { key.description.into() } else { binding.label.clone() };
         let name = Span::styled(text::fill(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
-        Some(Line::from(vec!["   ".into(), name, word.into_owned().into()]))
+        Some(Line::from(vec!["   ".into(), name, label.into_owned().into()]))
     });
     let title = Line::from(Span::styled(" Keys on this page", theme.strong));
     std::iter::once(title).chain(keys).collect()
 }
 
-fn glossary(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
+fn glossary_lines(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
     let title = Line::from(Span::styled(" Glossary", theme.strong));
     let entries = lesson::glossary().iter().flat_map(|(word, definition)| {
         let lines = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN + 1), "", "");

@@ -18,13 +18,13 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     // Back, Help and Quit are always right-aligned, in this order.
     let hint_for =
         |command: &Command| key_hints.iter().find(|entry| entry.commands.contains(command));
-    let right = hints(trailing.iter().filter_map(hint_for), theme);
+    let right = hint_line(trailing.iter().filter_map(hint_for), theme);
     let column = width.saturating_sub(right.width() + 1);
     let mut left = Line::default();
     for key_hint in
         key_hints.iter().filter(|entry| !entry.commands.iter().any(|c| trailing.contains(c)))
     {
-        let hint = hints(std::iter::once(key_hint), theme);
+        let hint = hint_line(std::iter::once(key_hint), theme);
         // Hints that do not fit are still listed in the help.
         if 1 + left.width() + hint.width() + 3 > column {
             break;
@@ -37,7 +37,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     writer.put(cells(column), right);
 }
 
-fn hints<'o>(key_hints: impl Iterator<Item = &'o KeyHint>, theme: &Theme) -> Line<'static> {
+fn hint_line<'o>(key_hints: impl Iterator<Item = &'o KeyHint>, theme: &Theme) -> Line<'static> {
     let mut line = Line::default();
     for hint in key_hints {
         if !line.spans.is_empty() {

@@ -9,9 +9,9 @@ pub(crate) fn draw_below_grid(
     cx: &Context,
     theme: &Theme,
     mut writer: RowWriter<'_>,
-    log_below: bool,
+    has_log_pane: bool,
 ) {
-    if !log_below {
+    if !has_log_pane {
         return draw(cx, theme, writer);
     }
     writer.rule("Latest output", theme.strong);
@@ -29,12 +29,12 @@ pub(crate) fn draw_below_grid(
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
     // For a member that is down, etcd's own log is more useful than quorate's.
-    let etcd = live::log(cx, node.plan.name.as_str());
+    let etcd_log = live::etcd_log(cx, node.plan.name.as_str());
     let log: Vec<&String> =
-        if etcd.is_empty() { node.log.iter().collect() } else { etcd.iter().collect() };
+        if etcd_log.is_empty() { node.log.iter().collect() } else { etcd_log.iter().collect() };
     let running = node.tasks.iter().find(|t| t.running).map(|t| t.plan.title.as_str());
     let title = match running {
-        _ if !etcd.is_empty() => format!("etcd's log on {}", node.plan.name),
+        _ if !etcd_log.is_empty() => format!("etcd's log on {}", node.plan.name),
         Some(task) => format!("{} · {task}", node.plan.name),
         None => node.plan.name.to_string(),
     };

@@ -40,7 +40,7 @@ pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
     } else {
         let (mut members, learners) = members(&cx.run);
         members.sort_by_key(|member| member.id);
-        narrow(&members, learners.then_some(LEARNER), writer.width())
+        compact_lines(&members, learners.then_some(LEARNER_COLUMN), writer.width())
     };
     for line in lines.into_iter().skip(cx.scroll_offset) {
         writer.line(line);
@@ -53,32 +53,33 @@ const ID_WIDTH: usize = 3 + 18;
 /// The last column's title and cell formatter. The column is right-aligned.
 pub(crate) type LastColumn<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
 
-const LEARNER: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
+const LEARNER_COLUMN: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
 
 /// Formats the table to fit `width`. A member's peer and client URLs usually share an address,
 /// which is shown once. If they differ or do not fit, every member takes several rows.
-pub(crate) fn narrow(
+pub(crate) fn compact_lines(
     members: &[KnownMember],
     last: Option<LastColumn<'_>>,
     width: usize,
 ) -> Vec<String> {
     let status =
         |member: &KnownMember| if member.name.is_empty() { "unstarted" } else { "started" };
-    let state = members.iter().map(|m| status(m).len()).max().unwrap_or_default() + 2;
+    let status_width = members.iter().map(|m| status(m).len()).max().unwrap_or_default() + 2;
     let widest = |measure: &dyn Fn(&KnownMember) -> usize| {
         members.iter().map(measure).max().unwrap_or_default()
     };
     let title = last.map_or("", |(title, _)| title);
     let last = |member: &KnownMember| last.map(|(_, cell)| cell(member)).unwrap_or_default();
     let longest = widest(&|m| text::width(&m.name)).max(4) + 2;
-    let name = longest.min(width.saturating_sub(ID_WIDTH + state + title.len()));
+    let name_width = longest.min(width.saturating_sub(ID_WIDTH + status_width + title.len()));
     let address = widest(&|m| shared_address(m).map_or(usize::MAX, |a| a.len())).max(21);
-    let one_row = (ID_WIDTH + state + longest + 1 + widest(&|m| last(m).len()))
+    let one_row = (ID_WIDTH + status_width + longest + 1 + widest(&|m| last(m).len()))
         .saturating_add(address)
         <= width;
     let line = |cells: [&str; 5]| {
         let [id, status, member_name, address, last] = cells;
-        let lead = format!("   {id:<18}{status:<state$}{}", text::fill(member_name, name));
+        let lead =
+            format!("   {id:<18}{status:<status_width$}{}", text::fill(member_name, name_width));
         let rest = width.saturating_sub(text::width(&lead) + text::width(last));
         format!("{lead}{}{last}", text::fill(address, rest)).trim_end().to_owned()
     };
@@ -89,13 +90,13 @@ pub(crate) fn narrow(
         let id = member.id.to_string();
         lines.push(line([&id, status(member), &member.name, &address, &last(member)]));
         if !one_row {
-            let truncated = text::width(&member.name) > name;
-            let more = [
+            let truncated = text::width(&member.name) > name_width;
+            let detail_rows = [
                 ("name  ", member.name.clone()),
                 ("peer  ", member.peer_urls.join(",")),
                 ("client", member.client_urls.join(",")),
             ];
-            for (label, text) in more.into_iter().skip(usize::from(!truncated)) {
+            for (label, text) in detail_rows.into_iter().skip(usize::from(!truncated)) {
                 let text = format!("     {label} {text}");
                 lines.extend(text::wrap_code(&text, width.saturating_sub(1)));
             }
@@ -131,7 +132,7 @@ mod tests {
     fn every_column_fits_in_80_cells() {
         let five = member("3085a2e022f4d9b4", "icc-etcd-5", "198.18.30.36", "198.18.30.36");
         let two = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "198.18.30.33");
-        insta::assert_snapshot!(narrow(&[five, two], Some(LEARNER), 80).join("\n"), @r"
+        insta::assert_snapshot!(compact_lines(&[five, two], Some(LEARNER_COLUMN), 80).join("\n"), @r"
         ID                STATUS   NAME        PEER AND CLIENT ADDRS          LEARNER
         3085a2e022f4d9b4  started  icc-etcd-5  https://198.18.30.36:2380,2379   false
         503dc7b516e412ac  started  icc-etcd-2  https://198.18.30.33:2380,2379   false
@@ -142,14 +143,14 @@ mod tests {
     fn a_member_takes_more_rows_if_it_does_not_fit_in_one() {
         let peer = "[2001:db8:1234:5678:9abc:def0:1234:5678]";
         let long = member("3085a2e022f4d9b4", "icc-etcd-5", peer, peer);
-        insta::assert_snapshot!(narrow(&[long], Some(LEARNER), 80).join("\n"), @r"
+        insta::assert_snapshot!(compact_lines(&[long], Some(LEARNER_COLUMN), 80).join("\n"), @r"
         ID                STATUS   NAME                                       LEARNER
         3085a2e022f4d9b4  started  icc-etcd-5                                   false
           peer   https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2380
           client https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2379
         ");
         let two_addresses = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "10.0.0.2");
-        insta::assert_snapshot!(narrow(&[two_addresses], None, 80).join("\n"), @r"
+        insta::assert_snapshot!(compact_lines(&[two_addresses], None, 80).join("\n"), @r"
         ID                STATUS   NAME
         503dc7b516e412ac  started  icc-etcd-2
           peer   https://198.18.30.33:2380
@@ -162,7 +163,7 @@ mod tests {
         let name = "a-member-with-a-rather-long-name";
         let long = member("3085a2e022f4d9b4", name, "198.18.30.36", "198.18.30.36");
         for width in 60..130 {
-            let lines = narrow(std::slice::from_ref(&long), Some(LEARNER), width);
+            let lines = compact_lines(std::slice::from_ref(&long), Some(LEARNER_COLUMN), width);
             assert!(lines.iter().all(|line| text::width(line) <= width), "{width}: {lines:?}");
             let all = lines.concat();
             for part in ["3085a2e022f4d9b4", name, "198.18.30.36:2380", "2379", "false"] {

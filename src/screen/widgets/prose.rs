@@ -43,12 +43,12 @@ pub(crate) fn lines(block: &Block<'_>, cells: usize) -> Vec<Line<'static>> {
             let lines = code.lines().flat_map(|line| text::wrap_code(&format!("  {line}"), cells));
             lines.map(Line::raw).collect()
         }
-        Block::Text(text) => wrapped(text, cells),
+        Block::Text(text) => wrap_with_emphasis(text, cells),
     }
 }
 
 /// Wraps text; words in `*`, `**` or backticks become bold.
-fn wrapped(text: &str, cells: usize) -> Vec<Line<'static>> {
+fn wrap_with_emphasis(text: &str, cells: usize) -> Vec<Line<'static>> {
     let mut lines = vec![Line::default()];
     let mut bold = false;
     for word in text.replace("**", "*").split_whitespace() {
@@ -56,13 +56,13 @@ fn wrapped(text: &str, cells: usize) -> Vec<Line<'static>> {
         let mut piece = String::new();
         for ch in word.chars() {
             if matches!(ch, '*' | '`') {
-                push(&mut spans, &mut piece, bold);
+                flush_span(&mut spans, &mut piece, bold);
                 bold = !bold;
             } else {
                 piece.push(ch);
             }
         }
-        push(&mut spans, &mut piece, bold);
+        flush_span(&mut spans, &mut piece, bold);
         let width: usize = spans.iter().map(Span::width).sum();
         let Some(last) = lines.last_mut() else { break };
         if last.width() > 0 && last.width() + 1 + width > cells {
@@ -77,7 +77,7 @@ fn wrapped(text: &str, cells: usize) -> Vec<Line<'static>> {
     lines
 }
 
-fn push(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool) {
+fn flush_span(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool) {
     if !piece.is_empty() {
         let style = if bold { Style::new().add_modifier(Modifier::BOLD) } else { Style::new() };
         spans.push(Span::styled(std::mem::take(piece), style));

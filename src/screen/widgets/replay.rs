@@ -16,7 +16,7 @@ pub(crate) fn position_label(replay: &State) -> String {
 }
 
 /// Draws the progress bar over the bottom border, so that the page keeps its layout.
-pub(crate) fn bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
+pub(crate) fn draw_progress_bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
     let speed = match (replay.speed / 100, replay.speed % 100) {
         (whole, 0) => format!("{whole}×"),
         (whole, rest) => format!("{whole}.{}×", format!("{rest:02}").trim_end_matches('0')),
@@ -46,7 +46,7 @@ pub(crate) fn bar(replay: &State, theme: &Theme, area: Rect, buf: &mut Buffer) {
 }
 
 /// The chapters, with the current one selected.
-pub(crate) fn chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
+pub(crate) fn draw_chapters(replay: &State, theme: &Theme, mut writer: RowWriter<'_>) {
     let current = replay.chapter();
     writer.blank();
     // Scroll to keep the current chapter centered.

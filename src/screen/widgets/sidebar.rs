@@ -63,7 +63,7 @@ pub(crate) fn lesson(
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
     let lesson = lesson_of(cx.lesson.or(step).unwrap_or(Step::Verify));
-    let head = |text: &'static str| Line::from(Span::styled(format!(" {text}"), theme.strong));
+    let heading = |text: &'static str| Line::from(Span::styled(format!(" {text}"), theme.strong));
     let parts = [
         ("Why", &lesson.purpose, all),
         ("The lab", &lesson.lab, all),
@@ -76,7 +76,7 @@ pub(crate) fn lesson(
     for (title, blocks, shown) in parts {
         if shown && !blocks.is_empty() {
             if !title.is_empty() {
-                prose::line(writer, head(title), &mut skip);
+                prose::line(writer, heading(title), &mut skip);
             }
             prose::write(writer, blocks, 1, &mut skip);
             prose::line(writer, Line::default(), &mut skip);
@@ -85,7 +85,7 @@ pub(crate) fn lesson(
 }
 
 /// Sidebar text on why a cluster has an odd number of members.
-pub(crate) fn why_five() -> Vec<String> {
+pub(crate) fn quorum_help() -> Vec<String> {
     let mut lines: Vec<String> = vec![
         "etcd stores everything a Kubernetes cluster knows. A write succeeds once more than half of \
          the members have it on disk. That majority is the quorum: 3 of 5."

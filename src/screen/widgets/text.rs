@@ -16,7 +16,7 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
     }
-    let mut cut = String::new();
+    let mut truncated = String::new();
     let mut used = 0;
     for grapheme in text.graphemes(true) {
         used += width(grapheme);
@@ -24,12 +24,12 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
         if used + 1 > cells {
             break;
         }
-        cut.push_str(grapheme);
+        truncated.push_str(grapheme);
     }
     if cells > 0 {
-        cut.push('…');
+        truncated.push('…');
     }
-    cut
+    truncated
 }
 
 /// Truncates `text` from the left to a width of `cells`, starting with `…` if it was too long.
@@ -156,8 +156,8 @@ pub(crate) fn bytes(bytes: u64) -> String {
 
 /// Formats usage as `612 MB of 8 GB`, or only the size if the limit is unknown.
 pub(crate) fn bytes_of(size: u64, limit: Option<u64>) -> String {
-    let of = limit.map_or_else(String::new, |limit| format!(" of {}", bytes(limit)));
-    format!("{}{of}", bytes(size))
+    let suffix = limit.map_or_else(String::new, |limit| format!(" of {}", bytes(limit)));
+    format!("{}{suffix}", bytes(size))
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use tempfile::TempDir;
 
 use crate::{
     practice::support::lab::{Lab, NODES, program},
-    support::hostile::{Hostile, Talks},
+    support::hostile::{Flood, Hostile},
 };
 
 /// How long `check` may take, whatever one of the machines does.
@@ -95,7 +95,7 @@ fn bridge(lab: &Lab) -> IpAddr {
 }
 
 pub(crate) fn a_server_that_floods_is_named_and_the_others_are_checked(lab: &Lab) {
-    for talks in [Talks::BeforeItsName, Talks::BeforeTheLogin, Talks::AfterTheLogin] {
+    for talks in [Flood::BeforeVersion, Flood::BeforeLogin, Flood::AfterLogin] {
         let server = Hostile::start(bridge(lab), talks);
         let (mut answered, mut named, mut memory) = (Vec::new(), false, 0);
         Check::start(lab, &server).events(|check, event| {
@@ -118,7 +118,7 @@ pub(crate) fn a_server_that_floods_is_named_and_the_others_are_checked(lab: &Lab
 }
 
 pub(crate) fn ctrl_c_ends_a_check_of_a_server_that_drips(lab: &Lab) {
-    let server = Hostile::start(bridge(lab), Talks::Slowly);
+    let server = Hostile::start(bridge(lab), Flood::Slowly);
     for signal in ["-INT", "-TERM"] {
         let mut check = Check::start(lab, &server);
         let pid = check.child.id().to_string();

@@ -19,7 +19,7 @@ pub(crate) const SWITCH: &str = "start.started";
 pub(crate) const REHEARSAL: &str = "configure.rehearse";
 
 const TIMEOUT: Duration = Duration::from_mins(10);
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 pub(crate) struct TaskStart {
     pub(crate) node: String,
@@ -65,7 +65,7 @@ impl BackgroundRun {
                 return !has_ended;
             }
             assert!(self.elapsed() < TIMEOUT, "quorate hangs:\n{}", self.output());
-            thread::sleep(POLL);
+            thread::sleep(POLL_INTERVAL);
         }
     }
 

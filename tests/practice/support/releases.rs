@@ -19,8 +19,8 @@ pub(crate) fn releases() -> PathBuf {
 
 fn build() -> PathBuf {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let own = std::env::var_os("QUORATE_RELEASES");
-    let folder = own.map_or_else(|| repository.join("target/releases"), PathBuf::from);
+    let prebuilt = std::env::var_os("QUORATE_RELEASES");
+    let folder = prebuilt.map_or_else(|| repository.join("target/releases"), PathBuf::from);
     let built = Command::new(repository.join("scripts/etcd-releases"))
         .arg(&folder)
         .args([PREVIOUS, VERSION])

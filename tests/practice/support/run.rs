@@ -26,13 +26,13 @@ pub(crate) struct RunOutput {
 }
 
 impl RunOutput {
-    pub(crate) fn new(output: &Output, took: Duration) -> Self {
+    pub(crate) fn new(output: &Output, elapsed: Duration) -> Self {
         let signal = || 128 + output.status.signal().unwrap_or_default();
         Self {
             code: output.status.code().unwrap_or_else(signal),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
             stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
-            elapsed: took,
+            elapsed,
         }
     }
 

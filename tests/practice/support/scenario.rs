@@ -34,9 +34,9 @@ pub(crate) const VARIABLE: &str = "ETCD_SNAPSHOT_COUNT=5000";
 /// Passes the rehearsal, but fails on the node: the port is etcd's own client port.
 pub(crate) const PORT_IN_USE: &str = "listen-metrics-urls = \"http://127.0.0.1:2379\"";
 
-const PIDS: &str = "pgrep -x etcd || :\n";
+const PIDS_SCRIPT: &str = "pgrep -x etcd || :\n";
 /// The files that decide how etcd starts.
-const FILES: &str = "sha256sum /etc/default/etcd /etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
+const FILES_SCRIPT: &str = "sha256sum /etc/default/etcd /etc/etcd/ca.pem /etc/etcd/kubernetes.pem \
     /etc/etcd/kubernetes-key.pem /etc/systemd/system/etcd.service 2>&1\n\
     ls /usr/bin/etcd 2>&1; readlink /opt/etcd/current || :\n";
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -199,15 +199,15 @@ impl<'a> Scenario<'a> {
     }
 
     pub(crate) fn pids(&self) -> Vec<String> {
-        self.on(&self.nodes, PIDS)
+        self.on(&self.nodes, PIDS_SCRIPT)
     }
 
     pub(crate) fn files(&self) -> Vec<String> {
-        self.on(&self.nodes, FILES)
+        self.on(&self.nodes, FILES_SCRIPT)
     }
 
     pub(crate) fn fingerprints(&self, nodes: &[&str]) -> Vec<String> {
-        self.on(nodes, &format!("{PIDS}{FILES}"))
+        self.on(nodes, &format!("{PIDS_SCRIPT}{FILES_SCRIPT}"))
     }
 
     /// Proves that the files on the nodes are enough to start the cluster.
@@ -239,9 +239,10 @@ impl<'a> Scenario<'a> {
         let key = Secret::new(file("kubernetes-key.pem"));
         let tls = TlsClient::new(&file("ca.pem"), &file("kubernetes.pem"), &key).expect("a client");
         let ip = self.lab.address(node).parse().expect("an address");
-        let wire = TcpStream::connect_timeout(&SocketAddr::new(ip, CLIENT_PORT), TIMEOUT).ok()?;
-        wire.set_read_timeout(Some(TIMEOUT)).ok()?;
-        let response = tls.send(wire, ip, request).ok().filter(|response| response.status < 300)?;
+        let socket = TcpStream::connect_timeout(&SocketAddr::new(ip, CLIENT_PORT), TIMEOUT).ok()?;
+        socket.set_read_timeout(Some(TIMEOUT)).ok()?;
+        let response =
+            tls.send(socket, ip, request).ok().filter(|response| response.status < 300)?;
         serde_json::from_slice(&response.body).ok()
     }
 }

@@ -57,7 +57,7 @@ pub(crate) fn on_host_key(cx: &mut Context, presented: &PresentedHostKey) -> Vec
     key.presented.status = presented.status.clone();
     key.presented.user = presented.user.clone().or(key.presented.user.take());
     key.presented_at = cx.now;
-    keys::compare(cx);
+    keys::match_pasted_keys(cx);
     auto_focus(cx);
     effects
 }
@@ -69,10 +69,9 @@ pub(crate) fn on_prompt(cx: &mut Context, id: u64, prompt: Prompt) -> Vec<Effect
     }
     let mut effects = Vec::new();
     if let Prompt::HostKey { host, address, key_type, fingerprint, replaces } = prompt {
-        let standing = HostKeyStatus::New;
+        let status = HostKeyStatus::New;
         let user = None;
-        let presented =
-            PresentedHostKey { host, address, key_type, fingerprint, status: standing, user };
+        let presented = PresentedHostKey { host, address, key_type, fingerprint, status, user };
         effects = on_host_key(cx, &presented);
         if let Some(key) = cx.access.keys.get_mut(&presented.host) {
             key.prompt_ids.push(id);

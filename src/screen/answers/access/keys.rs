@@ -32,11 +32,11 @@ pub struct HostKeyState {
 
 impl HostKeyState {
     pub(super) fn new(presented: PresentedHostKey) -> Self {
-        let (shown, pending, replaces) = Default::default();
+        let (presented_at, prompt_ids, replaces) = Default::default();
         Self {
             presented,
-            presented_at: shown,
-            prompt_ids: pending,
+            presented_at,
+            prompt_ids,
             replaces,
             accepted: false,
             skipped: false,
@@ -167,8 +167,8 @@ pub fn unconfirmed_count(cx: &Context) -> usize {
 
 /// Compares the new keys with the pasted ones, and accepts every match. A key is wrong if the paste
 /// has another one for its machine, or one of the same type that no machine shows.
-pub(super) fn compare(cx: &mut Context) {
-    let shown: Vec<_> = rows(cx)
+pub(super) fn match_pasted_keys(cx: &mut Context) {
+    let presented_keys: Vec<_> = rows(cx)
         .into_iter()
         .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.presented.clone())))
         .collect();
@@ -177,13 +177,13 @@ pub(super) fn compare(cx: &mut Context) {
     };
     // A line that names a machine counts only for that machine; other lines count for all.
     let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted_keys.iter().partition(|pasted| {
-        shown.iter().any(|(name, presented)| mentions(pasted, name, presented))
+        presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
     });
     let is_shown = |pasted: &PastedKey| {
-        shown.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
+        presented_keys.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
     };
     let mut verdicts = Vec::new();
-    for (name, presented) in &shown {
+    for (name, presented) in &presented_keys {
         let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
         let same_type = |pasted: &PastedKey| {
             pasted.kind.is_none() || pasted.kind == parse_key_type(&presented.key_type)

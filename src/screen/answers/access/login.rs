@@ -27,7 +27,7 @@ fn log_in_as(cx: &mut Context, user: &str) -> Vec<Effect> {
     effects.extend(ids.into_iter().map(|id| Effect::Reply { id, reply: Reply::No }));
     cx.nodes.logins.clear();
     // Unfinished lookups of SSH routes were stopped, too: forget them, so that they run again.
-    cx.nodes.routes.retain(|_, way| way.target.is_some());
+    cx.nodes.routes.retain(|_, route| route.target.is_some());
     if cx.page != PageId::Access {
         effects.extend(nodes::start_logins(cx));
         return effects;
@@ -80,10 +80,11 @@ pub(super) fn is_stale(cx: &Context, prompt: &Prompt) -> bool {
 #[must_use]
 pub fn is_refused(cx: &Context) -> bool {
     let members = nodes::members(&cx.nodes.form).unwrap_or_default();
-    let login = || members.iter().filter_map(|(_, address)| cx.nodes.logins.get(address));
-    let refuses =
-        |login: &LoginResult| matches!(login, LoginResult::Failed { stage: LoginStage::Login, .. });
-    login().any(refuses) && !login().any(|login| *login == LoginResult::Pending)
+    let logins = || members.iter().filter_map(|(_, address)| cx.nodes.logins.get(address));
+    let is_refusal = |logins: &LoginResult| {
+        matches!(logins, LoginResult::Failed { stage: LoginStage::Login, .. })
+    };
+    logins().any(is_refusal) && !logins().any(|logins| *logins == LoginResult::Pending)
 }
 
 #[cfg(test)]
@@ -109,20 +110,20 @@ mod tests {
 
     /// The user for each login that is started.
     fn login_users(effects: &[Effect]) -> Vec<Option<&str>> {
-        let tries = effects.iter().filter_map(|effect| match effect {
-            Effect::TryLogin { cluster: sketch, .. } => Some(sketch.login.user.as_deref()),
+        let users = effects.iter().filter_map(|effect| match effect {
+            Effect::TryLogin { cluster, .. } => Some(cluster.login.user.as_deref()),
             _ => None,
         });
-        tries.collect()
+        users.collect()
     }
 
-    fn pasted(text: &str) -> (Model, Vec<Effect>) {
+    fn paste_nodes(text: &str) -> (Model, Vec<Effect>) {
         let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
         let effects = update(&mut model, Msg::Paste(text.to_owned()));
         (model, effects)
     }
 
-    fn refuse(model: &mut Model) {
+    fn refuse_logins(model: &mut Model) {
         for n in 1..=2 {
             let address = format!("10.0.0.{n}").parse().unwrap();
             let reason = "not let in as root".to_owned();
@@ -132,19 +133,19 @@ mod tests {
     }
 
     /// Both machines refuse the login, before and after the page opens.
-    fn refused_twice() -> Model {
-        let (mut model, effects) = pasted("10.0.0.1 10.0.0.2");
+    fn with_refused_logins() -> Model {
+        let (mut model, effects) = paste_nodes("10.0.0.1 10.0.0.2");
         assert_eq!(login_users(&effects), [None, None]);
-        refuse(&mut model);
+        refuse_logins(&mut model);
         press(&mut model, KeyCode::Enter);
         assert_eq!(model.page, PageId::Access, "a refusal is something to answer");
-        refuse(&mut model);
+        refuse_logins(&mut model);
         model
     }
 
     #[test]
     fn after_a_refused_login_another_user_is_tried_on_all_machines() {
-        let mut model = refused_twice();
+        let mut model = with_refused_logins();
         assert_eq!(model.access.focus, Focus::Login);
         let effects = type_in(&mut model, "debian");
         assert!(matches!(effects.first(), Some(Effect::CancelLogins)), "before anything is tried");
@@ -166,7 +167,7 @@ mod tests {
 
     #[test]
     fn an_invalid_user_is_reported_and_stays_in_the_field() {
-        let mut model = refused_twice();
+        let mut model = with_refused_logins();
         assert!(type_in(&mut model, "de bian").is_empty());
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("contains ' '")));
         assert!(model.typing() && model.access.user().is_empty());
@@ -181,7 +182,7 @@ mod tests {
 
     #[test]
     fn prompts_for_the_previous_user_are_declined() {
-        let mut model = refused_twice();
+        let mut model = with_refused_logins();
         let prompt = |user: &str| {
             let (user, host) = (user.to_owned(), "10.0.0.1".to_owned());
             Prompt::Password { user, host, is_jump_host: false, is_retry: false }
@@ -204,11 +205,11 @@ mod tests {
     #[test]
     fn a_user_pasted_before_hosts_becomes_the_ssh_user_if_there_is_only_one() {
         for text in ["debian@10.0.0.1 debian@10.0.0.2", "debian@n1 10.0.0.1\n10.0.0.2 n2 # x@y"] {
-            let (model, effects) = pasted(text);
+            let (model, effects) = paste_nodes(text);
             assert_eq!(login_users(&effects), [Some("debian"), Some("debian")], "{text}");
             assert_eq!(model.notice, None);
         }
-        let (mut model, effects) = pasted("debian@10.0.0.1 admin@10.0.0.2");
+        let (mut model, effects) = paste_nodes("debian@10.0.0.1 admin@10.0.0.2");
         assert_eq!(login_users(&effects), [None, None]);
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
         let effects = update(&mut model, Msg::Paste("admin@10.0.0.1 admin@10.0.0.2".to_owned()));
@@ -217,7 +218,7 @@ mod tests {
 
     #[test]
     fn a_user_typed_before_an_address_becomes_the_ssh_user() {
-        let (mut model, _) = pasted("10.0.0.1 10.0.0.2");
+        let (mut model, _) = paste_nodes("10.0.0.1 10.0.0.2");
         let typed = |model: &mut Model, index, text: &str| {
             model.nodes.form.focus = index;
             press(model, KeyCode::Enter);

@@ -36,7 +36,7 @@ pub fn parse_key_type(word: &str) -> Option<&'static str> {
 }
 
 /// Every key in the text. A line without a key counts as the shell prompt for the keys after it.
-fn read_keys(text: &str) -> Vec<PastedKey> {
+fn parse_keys(text: &str) -> Vec<PastedKey> {
     let mut keys = Vec::new();
     let mut prompt_words = Vec::new();
     for line in text.split(['\r', '\n']) {
@@ -49,7 +49,7 @@ fn read_keys(text: &str) -> Vec<PastedKey> {
         let public = tokens.windows(2).find_map(|pair| {
             pair.join(" ").parse::<PublicKey>().ok().map(|key| host_keys::fingerprint(&key))
         });
-        let bare = tokens.iter().find_map(|token| fingerprint(token));
+        let bare = tokens.iter().find_map(|token| parse_fingerprint(token));
         let Some(fingerprint) = public.or(bare) else {
             if !words.is_empty() {
                 prompt_words = words;
@@ -64,7 +64,7 @@ fn read_keys(text: &str) -> Vec<PastedKey> {
 }
 
 /// The fingerprint in a word, without punctuation or padding.
-fn fingerprint(word: &str) -> Option<String> {
+fn parse_fingerprint(word: &str) -> Option<String> {
     let (_, after) = word.split_once("SHA256:")?;
     let is_base64 = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '+' | '/');
     let digest: String = after.chars().take_while(is_base64).collect();
@@ -73,7 +73,7 @@ fn fingerprint(word: &str) -> Option<String> {
 
 /// Handles pasted host keys. Returns `None` if there are none and a text field should get the text.
 pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
-    let pasted = read_keys(text);
+    let pasted = parse_keys(text);
     if pasted.is_empty() {
         if cx.dialogs.is_empty() && (cx.access.form.editing() || super::is_typing_secret(cx)) {
             return None;
@@ -84,19 +84,21 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     }
     cx.access.pasted_keys.extend(pasted);
     let before = unconfirmed_count(cx);
-    keys::compare(cx);
+    keys::match_pasted_keys(cx);
     let effects = keys::reply_to_accepted(cx);
-    let settled = before.saturating_sub(unconfirmed_count(cx));
+    let newly_accepted = before.saturating_sub(unconfirmed_count(cx));
     let mismatches = cx.access.keys.values().filter(|key| key.differs()).count();
-    cx.notice = Some(match (settled, mismatches) {
+    cx.notice = Some(match (newly_accepted, mismatches) {
         (0, 0) => "None of the new keys is in what you pasted.".to_owned(),
-        (n, 0) => format!("{} what you pasted. Accepted.", keys_match(n)),
+        (n, 0) => format!("{} what you pasted. Accepted.", describe_matches(n)),
         (0, n) => format!("Not what you pasted: {n} of the keys. Nothing is sent there."),
-        (n, m) => format!("{} what you pasted; {m} not. Nothing is sent there.", keys_match(n)),
+        (n, m) => {
+            format!("{} what you pasted; {m} not. Nothing is sent there.", describe_matches(n))
+        }
     });
     // Close comparison dialogs for keys that are now accepted.
     cx.dialogs.retain(|dialog| match dialog.presented_key() {
-        Some(seen) => cx.access.keys.get(&seen.host).is_some_and(|key| !key.accepted),
+        Some(presented) => cx.access.keys.get(&presented.host).is_some_and(|key| !key.accepted),
         None => true,
     });
     cx.access.focus_moved = false;
@@ -104,7 +106,7 @@ pub(crate) fn paste(cx: &mut Context, text: &str) -> Option<Vec<Effect>> {
     Some(effects)
 }
 
-fn keys_match(n: usize) -> String {
+fn describe_matches(n: usize) -> String {
     if n == 1 { "1 key matches".to_owned() } else { format!("{n} keys match") }
 }
 
@@ -134,7 +136,7 @@ mod tests {
             (format!("|1|abc=|def= {KEY}"), Some("ED25519")),
             (format!("[n1]:2201 {KEY} x"), Some("ED25519")),
         ] {
-            let keys = read_keys(&text);
+            let keys = parse_keys(&text);
             assert_eq!(keys.len(), 1, "{text}");
             assert_eq!((&keys[0].fingerprint, keys[0].kind), (&digest, kind), "{text}");
         }
@@ -152,7 +154,7 @@ mod tests {
             "198.18.30.32 198.18.30.33",
             "\u{1b}[31mSHA256:\u{7}",
         ] {
-            assert_eq!(read_keys(text), Vec::new(), "{text}");
+            assert_eq!(parse_keys(text), Vec::new(), "{text}");
         }
     }
 
@@ -160,7 +162,7 @@ mod tests {
     fn machine_names_come_from_the_line_itself_and_the_prompt_before_it() {
         let digest = format!("SHA256:{}", "a".repeat(DIGEST_LEN));
         let keys =
-            read_keys(&format!("ops@icc-etcd-2:~$ sudo x\n256 {digest} y (RSA)\n[N3] {digest}"));
+            parse_keys(&format!("ops@icc-etcd-2:~$ sudo x\n256 {digest} y (RSA)\n[N3] {digest}"));
         assert!(keys[0].words.iter().any(|word| word.starts_with("icc-etcd-2")), "{keys:?}");
         assert_eq!(keys[0].kind, Some("RSA"));
         assert!(keys[1].words.iter().any(|word| word == "n3"), "{keys:?}");

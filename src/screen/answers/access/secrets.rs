@@ -65,11 +65,12 @@ pub(crate) fn submit(cx: &mut Context) -> Vec<Effect> {
 
 /// Returns a message for the user if the secret cannot be sent yet.
 fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
-    let hop = match prompt {
+    let is_jump_host = match prompt {
         // A passphrase stays on this computer, where it unlocks a key file.
         Prompt::Passphrase { .. } => return None,
-        Prompt::Password { is_jump_host: hop, .. }
-        | Prompt::Interactive { is_jump_host: hop, .. } => *hop,
+        Prompt::Password { is_jump_host, .. } | Prompt::Interactive { is_jump_host, .. } => {
+            *is_jump_host
+        }
         _ => false,
     };
     let rows = rows(cx);
@@ -98,7 +99,7 @@ fn wait_reason(cx: &Context, prompt: &Prompt) -> Option<String> {
             // Machines behind a jump host show their keys only after the login to the jump host.
             None => {
                 row.login == Some(&LoginResult::Pending)
-                    && !hop
+                    && !is_jump_host
                     && !(jump_host_skipped && behind_jump_host())
             }
         }

@@ -66,12 +66,12 @@ fn with_pending_keys() -> Model {
     model
 }
 
-fn password(retry: bool) -> Prompt {
+fn password(is_retry: bool) -> Prompt {
     Prompt::Password {
         user: "ops".to_owned(),
         host: "10.0.0.1".to_owned(),
         is_jump_host: false,
-        is_retry: retry,
+        is_retry,
     }
 }
 
@@ -230,17 +230,11 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
 fn promise_a_changed_key_is_never_accepted() {
     let (mut model, _) = open_page();
     let location = EntryLocation { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
-    let standing = HostKeyStatus::Changed { location, known: fake_fingerprint('z') };
+    let status = HostKeyStatus::Changed { location, known: fake_fingerprint('z') };
     let (host, key_type) = ("10.0.0.2".to_owned(), "ssh-ed25519".to_owned());
     let fingerprint = fake_fingerprint('b');
-    let presented = PresentedHostKey {
-        host,
-        address: None,
-        key_type,
-        fingerprint,
-        status: standing,
-        user: None,
-    };
+    let presented =
+        PresentedHostKey { host, address: None, key_type, fingerprint, status, user: None };
     update(&mut model, Msg::HostKey(presented));
     // A changed key is rejected even if the pasted fingerprint matches.
     assert!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('b')))).is_empty());

@@ -171,9 +171,9 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         };
         notes.push((Verdict::Look, format!("{} {remedy}", finding.says)));
     }
-    let count = nodes::describe_tolerance(total);
+    let tolerance = nodes::describe_tolerance(total);
     if total % 2 == 0 || total < 3 {
-        notes.push((Verdict::Look, format!("{total} members: {count}.")));
+        notes.push((Verdict::Look, format!("{total} members: {tolerance}.")));
     }
     notes
 }

@@ -21,7 +21,7 @@ pub(super) fn selected_row(cx: &Context) -> Option<Row<'_>> {
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 
-fn ago(age: Duration) -> String {
+fn format_age(age: Duration) -> String {
     match age.as_secs() {
         0 => "just now".to_owned(),
         s @ 1..MINUTE => format!("{s} s ago"),
@@ -60,7 +60,7 @@ pub(crate) fn row_status(row: &Row<'_>, cx: &Context) -> String {
             format!("The key of {name} is not what you pasted. Nothing is sent to it.")
         }
         Some((key, _)) if key.is_unconfirmed() => {
-            let ago = ago(key_age(row, cx).unwrap_or_default());
+            let ago = format_age(key_age(row, cx).unwrap_or_default());
             format!("{name} showed this key {ago}. Nothing secret has been sent to it.")
         }
         Some((_, HostKeyStatus::Changed { .. })) => {

@@ -31,16 +31,16 @@ const ROWS_BELOW: usize = 6;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let (machines, unconfirmed) = (rows(cx), unconfirmed_count(cx));
-    let twins = duplicate_keys(&machines);
+    let duplicates = duplicate_keys(&machines);
     writer.blank();
-    for (index, text) in intro(&machines, unconfirmed, twins.as_ref()).iter().enumerate() {
-        let symbol = twins.as_ref().filter(|_| index == 0).map_or("   ", |_| " ! ");
+    for (index, text) in intro(&machines, unconfirmed, duplicates.as_ref()).iter().enumerate() {
+        let symbol = duplicates.as_ref().filter(|_| index == 0).map_or("   ", |_| " ! ");
         let text = text::fit(text, writer.width().saturating_sub(3));
         writer.line(Line::from(vec![Span::styled(symbol, theme.warn), text.into()]));
     }
     writer.blank();
-    let head = format!("   {:<NAME_WIDTH$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
-    writer.line(Span::styled(head, theme.strong));
+    let header = format!("   {:<NAME_WIDTH$}{:<KEY_WIDTH$}SHA-256 FINGERPRINT", "MACHINE", "KEY");
+    writer.line(Span::styled(header, theme.strong));
     let current = machines.iter().position(|row| cx.access.focus == Focus::Row(row.name.clone()));
     let visible = writer.visible(machines.len(), current.unwrap_or(0), ROWS_BELOW);
     let shown: Vec<_> =
@@ -48,7 +48,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let cells = writer.width().saturating_sub(3 + NAME_WIDTH + KEY_WIDTH + 1);
     let mut status: Vec<(bool, Vec<String>, RowStatus)> = shown
         .iter()
-        .map(|(index, row)| (current == Some(*index), row_status(cx, row, twins.as_ref(), theme)))
+        .map(|(index, row)| {
+            (current == Some(*index), row_status(cx, row, duplicates.as_ref(), theme))
+        })
         .map(|(selected, status)| (selected, status.lines(cells), status))
         .collect();
     // Text too long for its row wraps into the spare rows, the selected row's first.
@@ -59,7 +61,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         {
             let extra = lines.len().saturating_sub(1).min(spare);
             spare -= extra;
-            truncate_lines(lines, extra + 1, cells.saturating_sub(status.inset()));
+            truncate_lines(lines, extra + 1, cells.saturating_sub(status.symbol_width()));
         }
     }
     for ((_, row), (selected, lines, status)) in shown.into_iter().zip(status) {
@@ -75,7 +77,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         line.extend(status.symbol.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
         for (nth, text) in lines.into_iter().enumerate() {
             if nth > 0 {
-                line = " ".repeat(column + status.inset()).into();
+                line = " ".repeat(column + status.symbol_width()).into();
             }
             line.push_span(Span::styled(text, status.style));
             writer.line(std::mem::take(&mut line));
@@ -92,12 +94,16 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 /// The two lines above the table.
-fn intro(rows: &[Row<'_>], unconfirmed: usize, twins: Option<&(String, String)>) -> [String; 2] {
+fn intro(
+    rows: &[Row<'_>],
+    unconfirmed: usize,
+    duplicates: Option<&(String, String)>,
+) -> [String; 2] {
     let changed = rows.iter().filter(|row| {
         row.key.is_some_and(|key| matches!(key.presented.status, HostKeyStatus::Changed { .. }))
     });
     let changed = changed.count();
-    if let Some((one, other)) = twins {
+    if let Some((one, other)) = duplicates {
         return [
             format!("{one} and {other} have the same key: one machine twice, or a clone."),
             format!("On a clone, as root: {NEW_HOST_KEYS}"),
@@ -139,12 +145,12 @@ impl RowStatus {
     }
 
     /// The width of the symbol and the space after it, in cells.
-    fn inset(&self) -> usize {
+    fn symbol_width(&self) -> usize {
         self.symbol.as_ref().map_or(0, |symbol| symbol.width() + 1)
     }
 
     fn lines(&self, cells: usize) -> Vec<String> {
-        text::wrap(&self.text, cells.saturating_sub(self.inset()), "", "")
+        text::wrap(&self.text, cells.saturating_sub(self.symbol_width()), "", "")
     }
 }
 
@@ -157,7 +163,7 @@ fn truncate_lines(lines: &mut Vec<String>, max_lines: usize, cells: usize) {
 fn row_status(
     cx: &Context,
     row: &Row<'_>,
-    twins: Option<&(String, String)>,
+    duplicates: Option<&(String, String)>,
     theme: &Theme,
 ) -> RowStatus {
     let plain = Style::new();
@@ -191,8 +197,8 @@ fn row_status(
                 reason,
             }),
         ) => RowStatus::new(theme.warning(), reason, theme.warn),
-        _ if twins.is_some_and(|(_, other)| *other == row.name) => {
-            let text = format!("same key as {}", twins.map_or("", |(one, _)| one));
+        _ if duplicates.is_some_and(|(_, other)| *other == row.name) => {
+            let text = format!("same key as {}", duplicates.map_or("", |(one, _)| one));
             RowStatus::new(theme.warning(), text, theme.warn)
         }
         _ if key.matches_paste == Some(true) => {

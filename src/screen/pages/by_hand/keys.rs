@@ -9,20 +9,20 @@ pub fn encode_key(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
     if key.kind == KeyEventKind::Release {
         return Vec::new();
     }
-    let mut bytes = plain(key, application_cursor);
+    let mut bytes = encode_without_alt(key, application_cursor);
     if key.modifiers.contains(KeyModifiers::ALT) && !bytes.is_empty() {
         bytes.insert(0, 0x1b);
     }
     bytes
 }
 
-fn plain(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
+fn encode_without_alt(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
     let cursor = |ch: u8| {
         let intro = if application_cursor { b'O' } else { b'[' };
         vec![0x1b, intro, ch]
     };
     match key.code {
-        KeyCode::Char(ch) if key.modifiers.contains(KeyModifiers::CONTROL) => control(ch),
+        KeyCode::Char(ch) if key.modifiers.contains(KeyModifiers::CONTROL) => encode_control(ch),
         KeyCode::Char(ch) => ch.to_string().into_bytes(),
         KeyCode::Enter => vec![b'\r'],
         KeyCode::Tab => vec![b'\t'],
@@ -40,13 +40,13 @@ fn plain(key: &KeyEvent, application_cursor: bool) -> Vec<u8> {
         KeyCode::PageUp => b"\x1b[5~".to_vec(),
         KeyCode::PageDown => b"\x1b[6~".to_vec(),
         KeyCode::F(n @ 1..=4) => vec![0x1b, b'O', b'P' + (n - 1)],
-        KeyCode::F(n) => function(n),
+        KeyCode::F(n) => encode_function_key(n),
         _ => Vec::new(),
     }
 }
 
 /// Ctrl clears the upper three bits.
-fn control(ch: char) -> Vec<u8> {
+fn encode_control(ch: char) -> Vec<u8> {
     match ch {
         ' ' => vec![0],
         '?' => vec![0x7f],
@@ -54,7 +54,7 @@ fn control(ch: char) -> Vec<u8> {
     }
 }
 
-fn function(n: u8) -> Vec<u8> {
+fn encode_function_key(n: u8) -> Vec<u8> {
     let numbers = [15, 17, 18, 19, 20, 21, 23, 24];
     let number = usize::from(n).checked_sub(5).and_then(|index| numbers.get(index));
     number.map(|number| format!("\x1b[{number}~").into_bytes()).unwrap_or_default()

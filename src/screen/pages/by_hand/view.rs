@@ -38,7 +38,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
     let body = parts.body;
     let rows = by_hand::lesson_rows(cx.window.1).min(body.height);
     let above = Rect { height: rows.saturating_sub(1), ..body };
-    write(page, cx, theme, &mut RowWriter::new(above, buf));
+    draw_checklist(page, cx, theme, &mut RowWriter::new(above, buf));
     let rule = Rect { y: body.y + rows.saturating_sub(1), height: 1.min(body.height), ..body };
     let node = page.node.as_ref().map(ToString::to_string).unwrap_or_default();
     let mut writer = RowWriter::new(rule, buf);
@@ -64,7 +64,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
 }
 
 /// Draws the suggested command and the checklist, followed by a hint, the problems, or a note.
-fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_checklist(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let Some(step) = page.step else { return };
     let lesson = lesson(step);
     let line = lesson.manual_command().unwrap_or_default();
@@ -77,14 +77,14 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     let cells = writer.width().saturating_sub(6);
     // In a small window, open tasks matter more than the note.
     let note = if writer.rows_left() < 6 { 1 } else { NOTE_LINES };
-    let below = footer_lines(page, cx, theme, &lesson.by_hand, cells, note);
+    let footer = footer_lines(page, cx, theme, &lesson.by_hand, cells, note);
     let tasks = page.tasks(cx);
     // If the tasks do not all fit, the finished ones share one line.
-    let reserved = below.len().min(3);
+    let reserved = footer.len().min(3);
     let available = writer.rows_left().saturating_sub(reserved);
-    let folded = tasks.len() > available;
+    let collapse_done = tasks.len() > available;
     let done = tasks.iter().filter(|t| t.holds).count();
-    if folded && done > 0 {
+    if collapse_done && done > 0 {
         let total = tasks.len();
         writer.line(Line::from(vec![
             "   ".into(),
@@ -92,7 +92,7 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
             format!(" {done} of {total} done").into(),
         ]));
     }
-    for task in tasks.iter().filter(|t| !folded || !t.holds) {
+    for task in tasks.iter().filter(|t| !collapse_done || !t.holds) {
         if writer.rows_left() > reserved {
             writer.line(checklist_row(page, cx, task, theme, cells));
         }
@@ -100,10 +100,10 @@ fn write(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     if tasks.is_empty() && page.watch_state(cx).is_some() {
         writer.line("   …");
     }
-    if writer.rows_left() > below.len() {
+    if writer.rows_left() > footer.len() {
         writer.blank();
     }
-    for line in below {
+    for line in footer {
         writer.line(line);
     }
 }
@@ -242,26 +242,26 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
     writer.rule(&format!("{} · checks", node.plan.name), theme.strong);
     let mut skip = cx.scroll_offset;
     let available = writer.width().saturating_sub(8);
-    let mut write = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
+    let mut write_line = |line: Line<'_>| prose::line(&mut writer, line, &mut skip);
     for task in page.tasks(cx) {
         let symbol = if task.holds { theme.ok() } else { theme.error() };
         let title = Span::styled(format!(" {}", task.plan.title), theme.strong);
-        write(Line::from(vec![" ".into(), symbol, title]));
+        write_line(Line::from(vec![" ".into(), symbol, title]));
         // Output from before the task was done is out of date.
         let message = task.says.iter().filter(|_| !task.holds);
         for message in message
             .flat_map(|message| text::wrap_code(&format!("     returned  {message}"), available))
         {
-            write(Line::raw(message));
+            write_line(Line::raw(message));
         }
         let exit_status = if task.holds { "exit 0: yes" } else { "exit 1: no" };
-        write(Line::raw(format!("     {exit_status}")));
+        write_line(Line::raw(format!("     {exit_status}")));
         for line in task.plan.holds.lines().flat_map(|line| text::wrap_code(line, available)) {
-            write(Line::raw(format!("     | {line}")));
+            write_line(Line::raw(format!("     | {line}")));
         }
     }
     for finding in page.problems(cx) {
-        write(Line::from(vec![
+        write_line(Line::from(vec![
             " ".into(),
             theme.warning(),
             " ".into(),
@@ -269,7 +269,7 @@ pub(crate) fn draw_checks(page: &ByHand, cx: &Context, theme: &Theme, mut writer
         ]));
         for line in text::wrap(&format!("{} {}", finding.cause, finding.remedy), available, "", "")
         {
-            write(Line::raw(format!("     {line}")));
+            write_line(Line::raw(format!("     {line}")));
         }
     }
 }

@@ -125,7 +125,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
             .then_some(ClusterAction::Repair),
     );
     choices.extend(should_offer_renewal(cx).then_some(ClusterAction::Renew));
-    choices.extend((can_connect && for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
+    choices.extend((can_connect && is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.push(first);
     if cx.capabilities.archive {
         choices.push(ClusterAction::Report);
@@ -139,14 +139,15 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     if cx.capabilities.rerun {
         choices.push(ClusterAction::CheckAgain);
     }
-    choices.extend((can_connect && !for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
+    choices.extend((can_connect && !is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.extend(cx.capabilities.rerun.then_some(ClusterAction::Change));
     choices.push(ClusterAction::Leave);
     choices
 }
 
 fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
-    let log = cx.selected().is_some_and(|node| !live::log(cx, node.plan.name.as_str()).is_empty());
+    let log =
+        cx.selected().is_some_and(|node| !live::etcd_log(cx, node.plan.name.as_str()).is_empty());
     // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let choices = [
@@ -183,7 +184,7 @@ pub(super) fn should_offer_renewal(cx: &Context) -> bool {
 }
 
 /// Whether Kubernetes is probably the next step. Practice clusters are for learning.
-fn for_kubernetes(cx: &Context) -> bool {
+fn is_for_kubernetes(cx: &Context) -> bool {
     !cx.practice() && cx.version().is_some_and(kubeadm::accepts)
 }
 

@@ -95,10 +95,10 @@ impl FailurePanel {
             actions.push(FailureAction::Watch(cx.step().unwrap_or(Step::Preflight)));
         }
         actions.push(FailureAction::Leave);
-        let up = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
+        let is_up_run = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
         // Undoing a setup resets the cluster, which would destroy one that existed before the run.
         let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
-        if up && is_setup && cx.run.went && cx.capabilities.rerun {
+        if is_up_run && is_setup && cx.run.went && cx.capabilities.rerun {
             actions.push(FailureAction::UndoAll);
         }
         actions

@@ -29,7 +29,7 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
         writer.blank();
         return draw_choice_list(page, cx, theme, &mut writer);
     }
-    members(cx, theme, &mut writer);
+    draw_members(cx, theme, &mut writer);
     writer.blank();
     draw_facts(cx, theme, &mut writer);
     writer.skip_to_last(2);
@@ -93,13 +93,14 @@ fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
 
 /// Joins names without repeating their prefix: `icc-etcd-3, -4, -5`.
 fn join_names(names: &[&str]) -> String {
-    let ends: Vec<_> =
+    let split_names: Vec<_> =
         names.iter().map(|name| name.rsplit_once('-').unwrap_or(("", name))).collect();
-    let same_prefix =
-        ends.windows(2).all(|pair| matches!(pair, [(a, _), (b, _)] if a == b && !a.is_empty()));
+    let same_prefix = split_names
+        .windows(2)
+        .all(|pair| matches!(pair, [(a, _), (b, _)] if a == b && !a.is_empty()));
     match names {
         [first, ..] if same_prefix => {
-            let rest = ends.iter().skip(1).map(|(_, end)| format!(", -{end}"));
+            let rest = split_names.iter().skip(1).map(|(_, end)| format!(", -{end}"));
             (*first).to_owned() + &rest.collect::<String>()
         }
         _ => names.join(", "),
@@ -139,7 +140,7 @@ fn describe_tolerance(total: usize) -> String {
 }
 
 /// Draws the members in the order of the cluster file.
-fn members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (mut members, _) = member_table::members(&cx.run);
     let position =
         |name: &str| cx.run.nodes.iter().position(|node| node.plan.name.as_str() == name);
@@ -148,7 +149,7 @@ fn members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         members.iter().map(|member| role(cx, member).len()).max().unwrap_or_default().max(4);
     let role = |member: &KnownMember| format!("{:widest$}", role(cx, member));
     let title = format!("{:widest$}", "ROLE");
-    let lines = member_table::narrow(&members, Some((&title, &role)), writer.width());
+    let lines = member_table::compact_lines(&members, Some((&title, &role)), writer.width());
     let mut lines = lines.into_iter();
     writer.line(Span::styled(lines.next().unwrap_or_default(), theme.strong));
     lines.for_each(|line| writer.line(line));
@@ -174,7 +175,7 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     let run = &cx.run;
     let total = run.nodes.len();
-    version(cx, theme, writer);
+    draw_version(cx, theme, writer);
     let paths: Vec<_> = run.nodes.iter().flat_map(|n| &n.paths).collect();
     let fault = paths.iter().find(|p| p.fault.is_some());
     match fault {
@@ -213,7 +214,7 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
 }
 
-fn version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_version(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let members = || {
         cx.run.nodes.iter().filter_map(|node| {
             let latest = live::member(cx, node.plan.name.as_str());
@@ -243,14 +244,14 @@ fn draw_expiry_and_disk(
 ) {
     let mut line = Line::default();
     if let Some((day, days_left)) = cx.certificate_expiry() {
-        let soon = days_left < i64::from(SOON);
+        let expires_soon = days_left < i64::from(SOON);
         line.push_span("   Certificates  ");
         line.push_span(match days_left {
             ..0 => Span::styled(format!("expired {day}"), theme.bad),
-            _ if soon => format!("expire {day}, in {days_left} days").into(),
+            _ if expires_soon => format!("expire {day}, in {days_left} days").into(),
             _ => format!("expire {day}").into(),
         });
-        line.push_span(if soon { Span::styled("  ! ", theme.warn) } else { "    ".into() });
+        line.push_span(if expires_soon { Span::styled("  ! ", theme.warn) } else { "    ".into() });
     }
     if let Some((us, _)) = cx.run.nodes.iter().filter_map(|n| n.fsync).max() {
         if separate_rows && !line.spans.is_empty() {
@@ -261,8 +262,8 @@ fn draw_expiry_and_disk(
         if us > 10_000 {
             line.push_span(Span::styled(" !", theme.warn));
             if separate_rows {
-                let fine = if cx.practice() { "; fine for practice" } else { "" };
-                line.push_span(format!(" (goal: 10 ms{fine})"));
+                let practice_note = if cx.practice() { "; fine for practice" } else { "" };
+                line.push_span(format!(" (goal: 10 ms{practice_note})"));
             }
         }
     }
@@ -273,7 +274,7 @@ fn draw_expiry_and_disk(
 
 /// Draws the instructions for connecting Kubernetes. Indented lines are file names and commands, so
 /// they are wrapped as code.
-pub(crate) fn kubernetes(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>) {
+pub(crate) fn draw_kubernetes_help(page: &Cluster, cx: &Context, mut writer: RowWriter<'_>) {
     let available = writer.width().saturating_sub(4);
     let lines = page.kubernetes.lines().flat_map(|line| match line {
         "" => vec![String::new()],

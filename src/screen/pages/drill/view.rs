@@ -27,20 +27,20 @@ const BAR_WIDTH: usize = 49;
 const CELLS_BEFORE_STOP: usize = 8;
 
 pub(crate) fn draw(page: &Drill, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
-    let roomy = cx.run.nodes.len() <= 5;
+    let has_spare_rows = cx.run.nodes.len() <= 5;
     writer.blank();
     draw_intro(page, cx, &mut writer);
-    if roomy {
+    if has_spare_rows {
         writer.blank();
     }
     for node in &cx.run.nodes {
-        writer.line(member(cx, node, theme));
+        writer.line(member_line(cx, node, theme));
     }
     writer.blank();
     if let Some(drill) = &cx.run.drill {
         let quorum_lost = drill.most > cx.run.nodes.len() - cx.run.quorum();
         draw_bars(drill, quorum_lost, theme, &mut writer);
-        if roomy {
+        if has_spare_rows {
             writer.blank();
         }
         if let Some(text) = verdict(drill, no_quorum(cx)) {
@@ -85,7 +85,7 @@ fn draw_intro(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
     );
 }
 
-fn member(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
+fn member_line(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
     let name = text::fill(node.plan.name.as_str(), 12);
     let clock = |ms: u64| {
         let time = cx.clock(ms).unwrap_or_default();
@@ -111,12 +111,12 @@ fn member(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
     match leadership {
         _ if no_quorum(cx) => line.push_span(" running; no majority, so no leader"),
         Some((name, ms, term, followers)) if *name == node.plan.name => {
-            let short: Vec<_> = followers
+            let short_names: Vec<_> = followers
                 .iter()
                 .map(|f| f.as_str().rsplit('-').next().unwrap_or(f.as_str()).to_owned())
                 .collect();
             line.push_span(format!(" {} {}", text::fill("leader", 15), clock(*ms)));
-            line.push_span(format!("term {term}, followed by {}", short.join(", ")));
+            line.push_span(format!("term {term}, followed by {}", short_names.join(", ")));
         }
         None if leader(cx).as_ref() == Some(&node.plan.name) => line.push_span(" leader"),
         _ => {
@@ -133,10 +133,10 @@ fn member(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
 }
 
 /// Picks the count that a row shows.
-type Count = fn(&Pulse) -> u64;
+type PulseCounter = fn(&Pulse) -> u64;
 
 /// The visible part of the drill: its start in milliseconds, and a cell per tenth of a second.
-fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
+fn visible_pulses(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
     let newest = drill.pulses.back().map_or(0, |(ms, _)| *ms);
     let tenths = |n: usize| u64::try_from(n).unwrap_or_default() * 100;
     let start = match (drill.stop_ms, drill.gap) {
@@ -172,7 +172,7 @@ fn window(drill: &DrillState) -> (u64, Vec<Option<Pulse>>) {
 }
 
 fn draw_bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let (start, cells) = window(drill);
+    let (start, cells) = visible_pulses(drill);
     let cell_of = |ms: u64| {
         let index = usize::try_from(ms.checked_sub(start)? / 100).ok()?;
         (index < BAR_WIDTH).then_some(index)
@@ -197,7 +197,7 @@ fn draw_bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut 
     writer.line(marks);
     let total = drill.total;
     let lost = drill.checked.map_or(0, |(_, lost)| lost);
-    let mut rows: Vec<(&str, Count, String)> = vec![
+    let mut rows: Vec<(&str, PulseCounter, String)> = vec![
         ("writes", |p| p.written, format!("{} ok, {lost} lost", total.written)),
         ("reads", |p| p.read, format!("{} ok, {} wrong", total.read, total.wrong)),
     ];

@@ -42,7 +42,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::fill(label, 17).into()]);
         if index == PURPOSE {
-            line.extend(purposes(cx, theme));
+            line.extend(purpose_spans(cx, theme));
             writer.line(line);
             continue;
         }
@@ -54,7 +54,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.line(line);
     }
     writer.blank();
-    table(cx, theme, &mut writer);
+    draw_machines(cx, theme, &mut writer);
     for (verdict, message) in notes(cx) {
         // Leave a row for the button.
         if writer.rows_left() <= 1 {
@@ -73,7 +73,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 }
 
 /// The purpose selector, with the current choice in brackets.
-fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
     let selected = form.focus == PURPOSE;
     let chosen = purpose::current(&cx.etcd);
@@ -100,7 +100,7 @@ fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
 }
 
 /// Draws each machine's survey, and any error that prevents predicting the IDs.
-fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_machines(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let machines = machines(cx);
     let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
     let name_width = longest.clamp(10, 14) + 2;
@@ -118,7 +118,7 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         if writer.rows_left() <= 2 {
             break;
         }
-        writer.line(row(machine, name_width, theme));
+        writer.line(machine_line(machine, name_width, theme));
     }
     if writer.width() < 108 && predict_ids(cx).is_none() {
         let message = nodes::members(&cx.nodes.form).err();
@@ -128,7 +128,7 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
 }
 
-fn row(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
+fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
     let mut line = Line::from(format!("   {}", text::fill(machine.name.as_str(), name_width)));
     let summary = match &machine.survey {
         SurveyState::Done(summary) => summary,
@@ -193,9 +193,7 @@ pub(super) fn token_help(cx: &Context) -> Vec<String> {
     ];
     if let Some(identity) = predict_ids(cx) {
         lines.push("With this token, the IDs will be".to_owned());
-        lines.extend(
-            identity.members.iter().map(|(name_width, id)| format!("  {id}  {name_width}")),
-        );
+        lines.extend(identity.members.iter().map(|(name, id)| format!("  {id}  {name}")));
         lines.push(format!("  {}  cluster", identity.cluster));
         lines.push(String::new());
     }

@@ -30,7 +30,7 @@ pub(crate) fn draw(
     cx: &Context,
     theme: &Theme,
     mut writer: RowWriter<'_>,
-    log_below: bool,
+    has_log_pane: bool,
 ) {
     let choices = page.choices(cx);
     let free = writer.rows_left().saturating_sub(choices.len());
@@ -40,9 +40,9 @@ pub(crate) fn draw(
     let rows = above.saturating_sub(grid::rows(cx) + 2);
     let step = page.step(cx);
     let cells_left = writer.width() - usize::from(TEXT_COLUMN) - 1;
-    let file = settings(cx).filter(|_| step == Step::Configure);
+    let file = env_file_lines(cx).filter(|_| step == Step::Configure);
     let lesson_of_step = match file {
-        Some(file) => with_file(&lesson(step), &file, cells_left, rows),
+        Some(file) => file_preview_sections(&lesson(step), &file, cells_left, rows),
         None => lesson_sections(step, &lesson(step), cells_left, rows).into(),
     };
     for (label, lines) in lesson_of_step {
@@ -57,7 +57,7 @@ pub(crate) fn draw(
     grid::draw(cx, theme, &mut writer, max_rows);
     writer.skip_to_last(cells(below));
     if choices.is_empty() && page.is_running(cx) {
-        return log::draw_below_grid(cx, theme, writer, log_below);
+        return log::draw_below_grid(cx, theme, writer, has_log_pane);
     }
     let entry: Vec<_> = choices.iter().map(|option| describe_choice(page, cx, option)).collect();
     let widest = entry.iter().map(|(title, _)| text::width(title) + 2).max().unwrap_or_default();
@@ -116,28 +116,28 @@ fn lesson_sections(
     let (lab, quorate) = step_summary(step);
     let (lab, quorate) = (vec![Line::raw(lab)], vec![Line::raw(quorate)]);
     let why =
-        take(sentences(&lesson.purpose, width, rows.saturating_sub(lab.len() + quorate.len())));
+        take(fit_sentences(&lesson.purpose, width, rows.saturating_sub(lab.len() + quorate.len())));
     let (lab, quorate) = (take(lab), take(quorate));
-    let because =
-        if remaining > 1 { sentences(&lesson.rationale, width, remaining) } else { Vec::new() };
-    [("Why", why), ("The lab", lab), ("quorate", quorate), ("Because", because)]
+    let rationale =
+        if remaining > 1 { fit_sentences(&lesson.rationale, width, remaining) } else { Vec::new() };
+    [("Why", why), ("The lab", lab), ("quorate", quorate), ("Because", rationale)]
 }
 
 /// The lines of `/etc/default/etcd` that the selected node gets, once the plan is known.
-fn settings(cx: &Context) -> Option<Vec<String>> {
-    let diff = &diffs::settings(cx)?.diff;
+fn env_file_lines(cx: &Context) -> Option<Vec<String>> {
+    let diff = &diffs::env_file_change(cx)?.diff;
     let new: Vec<_> = diff.iter().filter_map(|line| line.strip_prefix("+ ")).collect();
     (!new.is_empty()).then(|| new.into_iter().map(str::to_owned).collect())
 }
 
 /// The Configure lesson, which previews the start of the one file that the step writes.
-fn with_file(
+fn file_preview_sections(
     lesson: &Lesson<'_>,
     file: &[String],
     width: usize,
     rows: usize,
 ) -> Vec<(&'static str, Vec<Line<'static>>)> {
-    let why = sentences(&lesson.purpose, width, 2);
+    let why = fit_sentences(&lesson.purpose, width, 2);
     let available = rows.saturating_sub(why.len());
     let shown = if file.len() > available { available.saturating_sub(1) } else { file.len() };
     let mut lines: Vec<_> = file.iter().take(shown).map(|l| text::fit(l, width).into()).collect();
@@ -149,7 +149,7 @@ fn with_file(
 }
 
 /// Wraps as many whole sentences as fit in `max_rows` lines, truncating the first if necessary.
-fn sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'static>> {
+fn fit_sentences(blocks: &[Block<'_>], cells: usize, max_rows: usize) -> Vec<Line<'static>> {
     let Some(Block::Text(text)) = blocks.first() else { return Vec::new() };
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let ends = text.match_indices(". ").map(|(index, _)| index + 1).chain([text.len()]);
@@ -207,7 +207,7 @@ mod tests {
     use super::*;
 
     /// The space above five nodes and five choices at 80×24, in cells and rows.
-    const SMALL: (usize, usize) = (66, 5);
+    const SMALL_LESSON_AREA: (usize, usize) = (66, 5);
 
     #[test]
     fn the_labs_command_is_in_the_lesson() {
@@ -224,7 +224,7 @@ mod tests {
     #[test]
     fn at_80_columns_each_lesson_says_why_what_the_lab_types_and_what_quorate_does() {
         for step in Step::BOOTSTRAP {
-            let (cells, rows) = SMALL;
+            let (cells, rows) = SMALL_LESSON_AREA;
             let [why, lab, quorate, _] = lesson_sections(step, &lesson(step), cells, rows);
             assert!(why.1.last().unwrap().to_string().ends_with('.'), "{step:?}: {why:?}");
             let short = lab.1.iter().chain(&quorate.1).filter(|line| line.width() <= cells);

@@ -22,7 +22,7 @@ use crate::{
 
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if page.is_short(cx) {
-        steps(cx, theme, &mut writer);
+        draw_overview(cx, theme, &mut writer);
     } else {
         draw_full_plan(cx, theme, &mut writer);
     }
@@ -38,7 +38,7 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
 }
 
 /// Draws the short review for practice machines: an overview of the five steps.
-fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
@@ -92,7 +92,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lead = if line.starts_with(' ') { "    " } else { "   " };
         writer.wrapped(lead, "       ", line.trim_start(), Style::new());
     }
-    for (label, text) in changes(cx).into_iter().filter(|_| planned.is_empty()) {
+    for (label, text) in step_changes(cx).into_iter().filter(|_| planned.is_empty()) {
         let label = text::fill(label, 15);
         writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
@@ -114,7 +114,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if writer.rows_left() > total + 4 {
         writer.blank();
     }
-    outcome(cx, theme, writer);
+    draw_planned_cluster(cx, theme, writer);
 }
 
 /// Numbers the first few changes and counts the rest, which the full plan lists.
@@ -138,9 +138,9 @@ fn rolling_changes(changes: &[String]) -> Vec<String> {
 }
 
 /// What each step changes, in one line each.
-fn changes(cx: &Context) -> Vec<(&'static str, String)> {
-    let resets = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
-    if resets {
+fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
+    let is_reset = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
+    if is_reset {
         let text = "stops etcd; renames its data, settings and certificates";
         return vec![("Reset", text.to_owned())];
     }
@@ -175,17 +175,17 @@ fn changes(cx: &Context) -> Vec<(&'static str, String)> {
     let mut changes = vec![
         ("Certificates", describe_certificates(cx)),
         ("Install", install),
-        ("Configure", settings(cx)),
+        ("Configure", describe_settings(cx)),
         ("Start", start),
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
     changes.extend(version.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
-    changes.extend(cx.slowest_disk.as_ref().map(|(us, node)| ("Disks", disks(*us, node))));
+    changes.extend(cx.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))));
     changes
 }
 
 /// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
-fn disks(us: u64, slowest: &MemberName) -> String {
+fn describe_disks(us: u64, slowest: &MemberName) -> String {
     let latency = text::millis(us);
     if us > 10_000 {
         format!("{latency} for a flush, on average on {slowest}: slow for etcd")
@@ -221,7 +221,7 @@ fn describe_certificates(cx: &Context) -> String {
 }
 
 /// Summarizes the diff of etcd's settings, if the summary is the same for all machines.
-fn settings(cx: &Context) -> String {
+fn describe_settings(cx: &Context) -> String {
     let path = env_file::PATH;
     let env_files = cx.run.files.iter().filter(|file| file.path == path);
     let mut summaries: Vec<_> = env_files.map(diffs::summarize).collect();
@@ -234,7 +234,7 @@ fn settings(cx: &Context) -> String {
 }
 
 /// The cluster after the run, with its IDs and peer URLs.
-fn outcome(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(Span::styled("   The cluster you will get, IDs included", theme.strong));
     let longest = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str())).max();
     let name = longest.unwrap_or_default().clamp(10, 20);

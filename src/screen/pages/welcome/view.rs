@@ -34,9 +34,9 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     }
     writer.blank();
     let selected = page.choice;
-    let fixed_items = choices.iter().take_while(|choice| is_new(choice)).count();
+    let fixed_items = choices.iter().take_while(|choice| is_fixed_item(choice)).count();
     for (index, choice) in choices.iter().take(fixed_items).enumerate() {
-        writer.line(row(page, choice, index == selected, theme));
+        writer.line(menu_line(page, choice, index == selected, theme));
     }
     writer.blank();
     draw_clusters(page, theme, &mut writer, &choices, fixed_items);
@@ -52,12 +52,12 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
         Some(MenuItem::KnownCluster(..)) => draw_cluster_details(page, cx, theme, &mut writer),
         Some(MenuItem::Practice) | None => {
             writer.rule("Practice on this computer: what you need", theme.strong);
-            checks(page, theme, &mut writer);
+            draw_checks(page, theme, &mut writer);
         }
     }
 }
 
-fn is_new(choice: &MenuItem) -> bool {
+fn is_fixed_item(choice: &MenuItem) -> bool {
     matches!(choice, MenuItem::Practice | MenuItem::OwnServers | MenuItem::Watch)
 }
 
@@ -85,11 +85,11 @@ fn draw_clusters(
     for (index, choice) in
         choices.iter().enumerate().skip(fixed_items + visible.start).take(visible.len())
     {
-        writer.line(row(page, choice, index == selected, theme));
+        writer.line(menu_line(page, choice, index == selected, theme));
     }
 }
 
-fn row(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -> Line<'static> {
+fn menu_line(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -> Line<'static> {
     let (pointer, style) = theme.pointer(selected);
     let mut line = Line::from(pointer);
     let (title, text, duration) = match choice {
@@ -101,7 +101,7 @@ fn row(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -> Line
         }
         MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~2 min"),
         MenuItem::ResumeDraft => {
-            line.extend(draft(page, style, theme));
+            line.extend(draft_spans(page, style, theme));
             return line;
         }
         MenuItem::KnownCluster(name, _) => {
@@ -118,7 +118,7 @@ fn row(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -> Line
     line
 }
 
-fn draft(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
+fn draft_spans(page: &Welcome, style: Style, theme: &Theme) -> Vec<Span<'static>> {
     let Some(draft) = &page.unfinished else { return Vec::new() };
     let pages = wizard::PAGES.len();
     let message = format!("{} of {pages} pages answered", draft.done.min(pages));
@@ -146,7 +146,7 @@ fn cluster_spans(known: &ClusterSummary, style: Style, theme: &Theme) -> Vec<Spa
 }
 
 /// Draws the prerequisite checks. Failed ones come first, each with its remedy.
-fn checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
     if page.checks.is_empty() {
         writer.line(Line::from(vec![
             "   ".into(),

@@ -47,14 +47,14 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
         writer.line(format!("   {}{value}{text}{others}", text::fill("Root access", LABEL_WIDTH)));
     }
     let pending = cx.access.secrets.front();
-    for given in answered_prompts(cx, pending) {
+    for answered in answered_prompts(cx, pending) {
         // Leave room for the prompt: it matters more than earlier answers.
         if writer.rows_left() > 1 + pending.map_or(0, |_| 2) {
-            writer.line(answer_status(cx, given, rows, theme));
+            writer.line(answer_status(cx, answered, rows, theme));
         }
     }
     if let Some(pending) = pending {
-        field(cx, pending, theme, writer);
+        draw_prompt(cx, pending, theme, writer);
     }
 }
 
@@ -127,16 +127,16 @@ fn labeled_line(label: &str, value: &str, symbol: Span<'static>, text: &str) -> 
 
 /// Earlier answers: the latest of each kind, except the kind being asked for now.
 fn answered_prompts<'a>(cx: &'a Context, pending: Option<&PendingPrompt>) -> Vec<&'a Prompt> {
-    let mut given: Vec<&Prompt> = Vec::new();
+    let mut answered: Vec<&Prompt> = Vec::new();
     for prompt in cx.access.answered.iter().rev() {
         let same = |other: &Prompt| label(other) == label(prompt);
-        if !given.iter().any(|other| same(other))
+        if !answered.iter().any(|other| same(other))
             && !pending.is_some_and(|pending| same(&pending.prompt))
         {
-            given.insert(0, prompt);
+            answered.insert(0, prompt);
         }
     }
-    given
+    answered
 }
 
 /// A row that shows whether the answer to `prompt` was accepted.
@@ -144,32 +144,40 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
     let (host, suffix) = match prompt {
         Prompt::Passphrase { file, .. } => {
             let text = format!("given once, for {}", cx.path(file));
-            return labeled_line(label(prompt), HIDDEN, theme.ok(), &text);
+            return labeled_line(label(prompt), SECRET_MASK, theme.ok(), &text);
         }
         Prompt::Password { host, .. } | Prompt::SudoPassword { host, .. } => {
-            (name(cx, host), ", tried only there")
+            (display_name(cx, host), ", tried only there")
         }
-        Prompt::Interactive { host, .. } | Prompt::HostKey { host, .. } => (name(cx, host), ""),
+        Prompt::Interactive { host, .. } | Prompt::HostKey { host, .. } => {
+            (display_name(cx, host), "")
+        }
     };
     // A prompt for the sudo password means that the login password worked.
     let pending = cx.access.secrets.front().map(|pending| &pending.prompt);
-    let for_root = |prompt: &Prompt| match prompt {
-        Prompt::SudoPassword { host: sudo_host, .. } => name(cx, sudo_host) == host,
+    let is_sudo_prompt = |prompt: &Prompt| match prompt {
+        Prompt::SudoPassword { host: sudo_host, .. } => display_name(cx, sudo_host) == host,
         _ => false,
     };
     let logged_in = matches!(prompt, Prompt::Password { .. })
-        && cx.access.answered.iter().chain(pending).any(for_root);
+        && cx.access.answered.iter().chain(pending).any(is_sudo_prompt);
     let row = rows.iter().find(|row| row.name == host).and_then(|row| row.login);
     match row {
-        login if logged_in || matches!(login, Some(LoginResult::LoggedIn { .. })) => {
-            labeled_line(label(prompt), HIDDEN, theme.ok(), &format!("works on {host}{suffix}"))
-        }
-        Some(LoginResult::Failed { .. }) => {
-            labeled_line(label(prompt), HIDDEN, theme.warning(), &format!("{host} rejected it"))
-        }
+        login if logged_in || matches!(login, Some(LoginResult::LoggedIn { .. })) => labeled_line(
+            label(prompt),
+            SECRET_MASK,
+            theme.ok(),
+            &format!("works on {host}{suffix}"),
+        ),
+        Some(LoginResult::Failed { .. }) => labeled_line(
+            label(prompt),
+            SECRET_MASK,
+            theme.warning(),
+            &format!("{host} rejected it"),
+        ),
         _ => labeled_line(
             label(prompt),
-            HIDDEN,
+            SECRET_MASK,
             theme.running(),
             &format!("trying it on {host} only"),
         ),
@@ -177,10 +185,10 @@ fn answer_status(cx: &Context, prompt: &Prompt, rows: &[Row<'_>], theme: &Theme)
 }
 
 /// Shown in place of a secret, whatever its length.
-const HIDDEN: &str = "••••••••";
+const SECRET_MASK: &str = "••••••••";
 
 /// Draws the prompt with its masked input.
-fn field(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_prompt(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mut RowWriter<'_>) {
     let selected = cx.access.focus == Focus::Secret;
     let (pointer, _) = theme.pointer(selected);
     let cursor_style = if selected && is_typing_secret(cx) { theme.selected } else { theme.strong };
@@ -208,22 +216,22 @@ fn label(prompt: &Prompt) -> &'static str {
 }
 
 /// Names the key file or account that the secret is for, and the machine it is tried on first.
-fn prompt_target(cx: &Context, ask: &Prompt) -> String {
-    match ask {
+fn prompt_target(cx: &Context, request: &Prompt) -> String {
+    match request {
         Prompt::Passphrase { file, .. } => format!("for {}", cx.path(file)),
         Prompt::Password { user, host, is_jump_host: true, .. } => {
             format!("for {user} on {host}, the jump host")
         }
         Prompt::Password { user, host, .. } | Prompt::SudoPassword { user, host, .. } => {
-            format!("for {user}, tried on {} first", name(cx, host))
+            format!("for {user}, tried on {} first", display_name(cx, host))
         }
-        Prompt::Interactive { host, prompt, .. } => format!("{}: {prompt}", name(cx, host)),
-        Prompt::HostKey { host, .. } => name(cx, host),
+        Prompt::Interactive { host, prompt, .. } => format!("{}: {prompt}", display_name(cx, host)),
+        Prompt::HostKey { host, .. } => display_name(cx, host),
     }
 }
 
 /// The member's name, or the SSH host name for other machines, such as a jump host.
-fn name(cx: &Context, host: &str) -> String {
+fn display_name(cx: &Context, host: &str) -> String {
     member_by_host(cx, host).map_or_else(|| host.to_owned(), |name| name.to_string())
 }
 

@@ -136,7 +136,7 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
 }
 
 /// Text to paste into a support ticket.
-pub(crate) fn ticket(page: &FailurePanel, cx: &Context) -> Vec<String> {
+pub(crate) fn ticket_text(page: &FailurePanel, cx: &Context) -> Vec<String> {
     let mut lines = Vec::new();
     let time = cx.clock(cx.run.ms).unwrap_or_default();
     if let Some(fault) = page.fault(cx) {
