@@ -59,7 +59,8 @@ fn header(buffer: &Buffer, title: &str, extra_css: &str) -> String {
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
          viewBox=\"0 0 {width} {height}\" role=\"img\">\n<title>{title}</title>\n\
-         <style>\n.quorate{{fill:{foreground}}}\n.quorate text{{font:14px ui-monospace,\"SF Mono\",Menlo,Consolas,\
+         <style>\n.quorate{{fill:{foreground}}}\n.quorate text{{font:14px ui-monospace,\
+         \"SF Mono\",Menlo,Consolas,\
          \"DejaVu Sans Mono\",\"Liberation Mono\",monospace;white-space:pre;\
          font-variant-ligatures:none}}\n\
          .quorate .b{{font-weight:bold}}.quorate .i{{font-style:italic}}\

@@ -52,7 +52,7 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
             continue;
         }
         let failed = node.tasks.iter().find_map(|t| match &t.outcome {
-            // If a task for another node failed, that is the other node's fault.
+            // Skip tasks that this node ran on behalf of another, which reports the failure itself.
             Some((TaskOutcome::Failed { error, tail }, _)) if node.failed() => {
                 Some((&t.plan.title, error, tail))
             }

@@ -78,7 +78,7 @@ pub enum Msg {
     BuildFinished(Result<(), String>),
     /// The results of checking whether this computer can run practice machines.
     HostChecked(Vec<Check>),
-    /// How ssh reaches a node.
+    /// A node's SSH route, resolved from the SSH config.
     RouteResolved {
         name: MemberName,
         route: SshRoute,
@@ -139,8 +139,8 @@ pub enum Effect {
     AcceptPrompts(bool),
     /// Cancel all login attempts, and ignore their results.
     CancelLogins,
-    /// Find the address of a node, then log in and survey it. Responds with [`Msg::RouteResolved`] and,
-    /// if there is an address, [`Msg::LoginFinished`].
+    /// Resolve a node's address, then log in and survey it. Responds with [`Msg::RouteResolved`]
+    /// and, if there is an address, [`Msg::LoginFinished`].
     TryLogin {
         name: MemberName,
         /// The host alias to look up in the SSH config.

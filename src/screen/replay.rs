@@ -64,7 +64,7 @@ pub struct SeekResult {
     pub next_ms: Option<u64>,
 }
 
-/// How to bring the run's state to the requested moment.
+/// The update that brings the run's state to the requested time.
 #[derive(Clone, Debug)]
 pub enum StateUpdate {
     /// Replace the state.

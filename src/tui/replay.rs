@@ -96,7 +96,6 @@ pub fn replay(
     })
 }
 
-/// Builds the initial state of a replay.
 fn initial_state(
     reader: &RunLogReader,
     options: &ReplayOptions,

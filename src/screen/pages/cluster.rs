@@ -317,7 +317,7 @@ pub(crate) fn on_report_written(cx: &mut Context, result: Result<PathBuf, String
     });
 }
 
-/// What the user did by hand: `3 of 5 steps on icc-etcd-1, with three hints`.
+/// Summarizes the manual steps: `3 of 5 steps on icc-etcd-1, with three hints`.
 #[must_use]
 pub fn manual_work_summary(run: &RunState) -> Option<String> {
     let steps = run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();

@@ -277,7 +277,7 @@ pub fn manual_watch(node: &NodeState, step: Step) -> Option<&WatchState> {
     node.watch.as_ref().filter(|watch| watch.step == step)
 }
 
-/// A node that has done the step, and whether by hand. Nodes done by hand come first.
+/// Finds a node that has finished `step`, preferring one done by hand. The flag is set if it was.
 #[must_use]
 pub fn first_done(cx: &Context, step: Step) -> Option<(&MemberName, bool)> {
     let mut nodes: Vec<_> = cx.run.nodes.iter().filter(|n| n.is_past(step)).collect();

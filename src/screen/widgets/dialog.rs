@@ -17,7 +17,7 @@ use crate::{
 
 /// The largest size, in columns and rows.
 const MAX_SIZE: (u16, u16) = (60, 12);
-/// How many lines of a file are shown.
+/// Limits the preview of a remedy's file.
 const MAX_FILE_LINES: usize = 3;
 
 /// Draws the dialog; returns the cursor's position if the user is typing.
@@ -140,7 +140,9 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
             "Break something",
             vec!["Then find out what is wrong, and repair it.".to_owned()],
         ),
-        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => remedy_text(node, remedy),
+        Dialog::Choose { kind: DialogKind::Remedy { node, remedy }, .. } => {
+            remedy_text(node, remedy)
+        }
         Dialog::Choose { kind: DialogKind::Bookmark, .. } | Dialog::Input { kind: DialogKind::Bookmark, .. } => (
             "Bookmark this moment",
             vec!["Give it a short name. It becomes a chapter of the replay.".to_owned()],
@@ -182,7 +184,7 @@ fn remedy_text(node: &MemberName, remedy: &Remedy) -> (&'static str, Vec<String>
     ("Write this file?", paragraphs)
 }
 
-/// A new key to compare, or both keys if it has changed.
+/// The title and text of a host key dialog. A changed key is shown with the previous one.
 fn host_key_text(model: &Model, presented: &PresentedHostKey) -> (&'static str, Vec<String>) {
     let (host, fingerprint) = (&presented.host, &presented.fingerprint);
     match &presented.status {

@@ -19,7 +19,7 @@ pub(crate) fn spans(form: &Form, index: usize, cells: usize, theme: &Theme) -> V
         // Truncate paths from the left, because they tend to share a prefix.
         let shown =
             if field.path { text::fit_end(value, available) } else { text::fit(value, available) };
-        // An empty field must be visible, too, if it is selected.
+        // Give an empty field one cell, so that its focus highlight is visible.
         let shown = if selected && shown.is_empty() { " ".to_owned() } else { shown };
         let pad = " ".repeat(cells.saturating_sub(text::width(&shown)));
         return vec![Span::styled(shown, style), pad.into()];

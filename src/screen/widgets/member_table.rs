@@ -40,7 +40,7 @@ pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
     } else {
         let (mut members, learners) = members(&cx.run);
         members.sort_by_key(|member| member.id);
-        compact_lines(&members, learners.then_some(LEARNER_COLUMN), writer.width())
+        compact_lines(&members, learners.then_some(LEARNER), writer.width())
     };
     for line in lines.into_iter().skip(cx.scroll_offset) {
         writer.line(line);
@@ -53,7 +53,7 @@ const ID_WIDTH: usize = 3 + 18;
 /// The last column's title and cell formatter. The column is right-aligned.
 pub(crate) type LastColumn<'a> = (&'a str, &'a dyn Fn(&KnownMember) -> String);
 
-const LEARNER_COLUMN: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
+const LEARNER: LastColumn<'_> = ("LEARNER", &|member| member.learner.to_string());
 
 /// Formats the table to fit `width`. A member's peer and client URLs usually share an address,
 /// which is shown once. If they differ or do not fit, every member takes several rows.
@@ -132,7 +132,7 @@ mod tests {
     fn every_column_fits_in_80_cells() {
         let five = member("3085a2e022f4d9b4", "icc-etcd-5", "198.18.30.36", "198.18.30.36");
         let two = member("503dc7b516e412ac", "icc-etcd-2", "198.18.30.33", "198.18.30.33");
-        insta::assert_snapshot!(compact_lines(&[five, two], Some(LEARNER_COLUMN), 80).join("\n"), @r"
+        insta::assert_snapshot!(compact_lines(&[five, two], Some(LEARNER), 80).join("\n"), @r"
         ID                STATUS   NAME        PEER AND CLIENT ADDRS          LEARNER
         3085a2e022f4d9b4  started  icc-etcd-5  https://198.18.30.36:2380,2379   false
         503dc7b516e412ac  started  icc-etcd-2  https://198.18.30.33:2380,2379   false
@@ -143,7 +143,7 @@ mod tests {
     fn a_member_takes_more_rows_if_it_does_not_fit_in_one() {
         let peer = "[2001:db8:1234:5678:9abc:def0:1234:5678]";
         let long = member("3085a2e022f4d9b4", "icc-etcd-5", peer, peer);
-        insta::assert_snapshot!(compact_lines(&[long], Some(LEARNER_COLUMN), 80).join("\n"), @r"
+        insta::assert_snapshot!(compact_lines(&[long], Some(LEARNER), 80).join("\n"), @r"
         ID                STATUS   NAME                                       LEARNER
         3085a2e022f4d9b4  started  icc-etcd-5                                   false
           peer   https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2380
@@ -163,7 +163,7 @@ mod tests {
         let name = "a-member-with-a-rather-long-name";
         let long = member("3085a2e022f4d9b4", name, "198.18.30.36", "198.18.30.36");
         for width in 60..130 {
-            let lines = compact_lines(std::slice::from_ref(&long), Some(LEARNER_COLUMN), width);
+            let lines = compact_lines(std::slice::from_ref(&long), Some(LEARNER), width);
             assert!(lines.iter().all(|line| text::width(line) <= width), "{width}: {lines:?}");
             let all = lines.concat();
             for part in ["3085a2e022f4d9b4", name, "198.18.30.36:2380", "2379", "false"] {

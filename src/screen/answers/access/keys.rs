@@ -60,7 +60,7 @@ impl HostKeyState {
         self.is_unconfirmed() && self.matches_paste == Some(false)
     }
 
-    /// Whether there are details to show: a comparison, or the earlier key.
+    /// Whether the key has a dialog: it is unconfirmed, changed or revoked.
     #[must_use]
     pub fn has_details(&self) -> bool {
         self.is_unconfirmed()

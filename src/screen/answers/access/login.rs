@@ -235,7 +235,7 @@ mod tests {
         assert_eq!((typed(&mut model, 2, "debian@n2").len(), model.notice.clone()), (1, None));
         assert_eq!(typed(&mut model, 3, "admin@10.0.0.2"), both("admin"));
         assert!(model.notice.as_deref().is_some_and(|message| message.contains("ssh_user")));
-        // An invalid user stays in the field, and its row says what is wrong.
+        // An invalid user stays in the field, and its row shows the error.
         typed(&mut model, 3, "-x@10.0.0.2");
         assert_eq!((model.nodes.form.text(3), model.access.user()), ("-x@10.0.0.2", "admin"));
     }

@@ -116,7 +116,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
         update(&mut model, Msg::LoginFinished { address: address(n), login });
     }
     assert!(!has_prompts(&model));
-    // The time includes the user's typing, so it says nothing about the machine.
+    // Login times are discarded, because they include the user's typing.
     let is_untimed =
         |login: &LoginResult| matches!(login, LoginResult::LoggedIn { took_ms: None, .. });
     assert!(model.nodes.logins.values().all(is_untimed));
@@ -180,7 +180,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
             vec![1],
             vec!["10.0.0.2", "10.0.0.3"],
         ),
-        // The name says which machine the key belongs to.
+        // A name on the line ties the key to that machine.
         (
             format!("{}\nn2: {}", fake_fingerprint('a'), fake_fingerprint('d')),
             vec![1],
@@ -192,7 +192,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
             vec![3],
             vec!["10.0.0.1"],
         ),
-        // An RSA key says nothing about an Ed25519 key.
+        // A pasted RSA key cannot contradict an Ed25519 key.
         (
             format!("{}\n2048 {} x (RSA)", fake_fingerprint('a'), fake_fingerprint('d')),
             vec![1],

@@ -29,7 +29,7 @@ pub enum SurveyState<'a> {
     Done(Box<SurveySummary>),
 }
 
-/// What the survey found, as text for the table.
+/// A machine's survey, formatted for the table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SurveySummary {
     /// The distribution and its version, for example `Debian 12`.

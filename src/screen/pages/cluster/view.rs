@@ -71,7 +71,7 @@ pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter
     writer.wrapped("     ", "     ", &status.headline(), theme.strong);
 }
 
-/// Why members are down, one line for each cause.
+/// Lists the members that are down, grouped by cause.
 fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
     let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
     for member in live::down_members(cx) {

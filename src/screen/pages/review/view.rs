@@ -137,7 +137,7 @@ fn rolling_changes(changes: &[String]) -> Vec<String> {
         .collect()
 }
 
-/// What each step changes, in one line each.
+/// A one-line summary of each step's changes.
 fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     let is_reset = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
     if is_reset {
