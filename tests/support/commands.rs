@@ -46,11 +46,11 @@ pub(crate) fn blocks(document: &str, language: &str) -> Vec<String> {
 /// What a command needs to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Needs {
-    /// Only the program.
+    /// The command needs only the quorate binary.
     Nothing,
-    /// Machines to log in to.
+    /// The command logs in to machines.
     Machines,
-    /// A clone of the repository, and its tools.
+    /// The command needs a clone of the repository, and its tools.
     Clone,
 }
 

@@ -1,4 +1,4 @@
-//! The run: the progress of all nodes.
+//! The Run page, which shows the progress of all nodes.
 
 pub(crate) mod view;
 
