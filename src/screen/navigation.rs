@@ -6,11 +6,11 @@ pub(super) mod wizard;
 use super::{Effect, Model, PageId};
 use crate::{cluster::MemberName, event::Step};
 
-/// A page to open, with what it needs to know.
+/// A page to open, with its parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Destination {
     Page(PageId),
-    /// The next page of the wizard that has a question.
+    /// The next wizard page that needs input.
     Next,
     /// The previous page of the wizard.
     Previous,
@@ -27,16 +27,15 @@ pub enum Destination {
     },
     /// A shell on the selected node.
     Shell,
-    /// The drill.
     Drill {
         /// Stop members until there is no quorum.
         breaks_quorum: bool,
     },
 }
 
-pub(crate) fn open(model: &mut Model, open: Destination) -> Vec<Effect> {
+pub(crate) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
     let cx = &mut model.cx;
-    let id = match open {
+    let id = match destination {
         Destination::Page(id) => id,
         Destination::Next => return wizard::go_forward(cx),
         Destination::Previous => return wizard::go_back(cx),

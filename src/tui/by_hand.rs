@@ -18,7 +18,6 @@ use crate::{
 /// The same diagnosis is not repeated within this time.
 const DEDUP_WINDOW: Duration = Duration::from_secs(1);
 
-/// Opens shells on nodes.
 #[derive(Clone)]
 pub struct ShellOpener {
     /// The cluster as planned.
@@ -37,7 +36,7 @@ impl OpenShell {
         messages: &SyncSender<Msg>,
     ) -> io::Result<Self> {
         let member = opener.cluster.member(node).ok_or(io::ErrorKind::NotFound)?.clone();
-        let connect = Arc::clone(&opener.connector);
+        let connector = Arc::clone(&opener.connector);
         let size = Size { cols, rows };
         let (mut diagnosis, mut last_seen) = (ShellDiagnosis::new(node.clone()), BTreeMap::new());
         let sender = messages.clone();
@@ -55,7 +54,7 @@ impl OpenShell {
             }
             ShellEvent::Ended(end) => sender.send(Msg::ShellEnded(describe_end(end))).is_ok(),
         };
-        let open = move |cancel: &_| connect.shell(&member, size, cancel);
+        let open = move |cancel: &_| connector.shell(&member, size, cancel);
         handle::spawn(node.as_str(), open, emit).map(Self)
     }
 
@@ -63,13 +62,12 @@ impl OpenShell {
         self.0.send(ShellInput::Keys(bytes));
     }
 
-    /// Tells the shell the new size of its pane.
     pub(crate) fn resize(&self, rows: u16, cols: u16) {
         self.0.send(ShellInput::Resize(Size { cols, rows }));
     }
 }
 
-/// Describes how the shell ended, as a clause.
+/// Completes the sentence "The shell on NODE …".
 fn describe_end(end: ShellEnd) -> String {
     match end {
         ShellEnd::Exit(_) | ShellEnd::Closed => "has ended".to_owned(),

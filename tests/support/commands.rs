@@ -7,7 +7,7 @@ pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Every page, by its path in the repository.
+/// The paths of all documentation pages, relative to the repository.
 pub(crate) fn documents() -> Vec<String> {
     let pages = fs::read_dir(root().join("docs")).unwrap();
     let pages = pages.map(|page| format!("docs/{}", page.unwrap().file_name().display()));
@@ -46,11 +46,11 @@ pub(crate) fn blocks(document: &str, language: &str) -> Vec<String> {
 /// What a command needs to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Needs {
-    /// Only the program.
+    /// The command needs only the quorate binary.
     Nothing,
-    /// Machines to log in to.
+    /// The command logs in to machines.
     Machines,
-    /// A clone of the repository, and its tools.
+    /// The command needs a clone of the repository, and its tools.
     Clone,
 }
 
@@ -60,7 +60,7 @@ pub(crate) struct Line {
     pub(crate) needs: Needs,
 }
 
-/// The lines of a block of commands.
+/// Parses a code block into commands, skipping blank lines and comments.
 pub(crate) fn lines(block: &str) -> Vec<Line> {
     let line = |text: &str| {
         let words = shlex::split(text).unwrap_or_else(|| panic!("unclosed quote: {text}"));

@@ -1,6 +1,6 @@
 //! Doing a step by hand: the command to type, a checklist and a shell on one screen.
 //!
-//! This page only keeps the shell's screen. The run checks the node and finds mistakes.
+//! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
 
 mod keys;
 pub(crate) mod view;
@@ -28,26 +28,26 @@ use crate::{
 
 /// Rows of the page body in an 80×24 terminal.
 const BODY_ROWS: u16 = 19;
-/// Rows above the shell at that size: command, checklist, problems, and the shell's title line.
+/// Rows above the shell at 80×24: command, checklist, problems, and the shell's title line.
 const LESSON_ROWS: u16 = 9;
 
 /// The step being done by hand, and the shell for it.
 #[derive(Debug, Default)]
 pub struct ByHand {
-    /// `None` while nothing is done by hand.
+    /// `None` while the page is closed.
     pub node: Option<MemberName>,
     pub step: Option<Step>,
     /// The page that Enter and Esc return to.
     pub return_to: PageId,
     /// The shell has sent output.
     pub has_output: bool,
-    /// Keys go to the shell.
+    /// Whether the shell has keyboard focus.
     pub in_shell: bool,
     /// How the shell ended, if it has.
     pub ended: Option<String>,
     /// The latest help given for the first open task.
     pub hint: Option<Hint>,
-    /// The task that `hint` is about.
+    /// The ID of the task that `hint` applies to.
     pub hinted_task: Option<String>,
     /// Set in a replay: shell output is not recorded.
     pub is_replay: bool,
@@ -87,9 +87,9 @@ pub fn lesson_rows(rows: u16) -> u16 {
 /// emulators cannot handle less.
 #[must_use]
 pub fn shell_size(columns: u16, rows: u16) -> (u16, u16) {
-    let side = if columns >= 108 { (columns - 81).min(60) + 1 } else { 0 };
+    let sidebar_width = if columns >= 108 { (columns - 81).min(60) + 1 } else { 0 };
     let lesson = lesson_rows(rows);
-    (rows.saturating_sub(5 + lesson).max(2), (columns - side).saturating_sub(3).max(2))
+    (rows.saturating_sub(5 + lesson).max(2), (columns - sidebar_width).saturating_sub(3).max(2))
 }
 
 impl ByHand {
@@ -246,8 +246,8 @@ impl ByHand {
         cx.running() && !cx.was_running && self.step.is_some_and(Step::has_tasks)
     }
 
-    /// First a hint, then the full command, then quorate does the task. It cannot do so in a step
-    /// that has ended: undo or retry that first.
+    /// Escalates from a hint to the full command to quorate doing the task. The last level is
+    /// unavailable once the step has ended, until it is undone or retried.
     fn next_hint(&self, cx: &Context) -> Option<Hint> {
         match self.hint {
             None => Some(Hint::Hint),
@@ -270,14 +270,14 @@ impl ByHand {
             vec![Effect::Send(RunCommand::RecordHint { node: node.clone(), task, hint })];
         if hint == Hint::Done {
             let all = cx.run.nodes.iter().map(|n| n.plan.name.clone()).collect();
-            let together = matches!(step, Step::Start | Step::Verify);
-            let nodes = if together { all } else { vec![node] };
+            let needs_all_nodes = matches!(step, Step::Start | Step::Verify);
+            let nodes = if needs_all_nodes { all } else { vec![node] };
             effects.push(Effect::Send(RunCommand::RunUntil { nodes, step }));
         }
         effects
     }
 
-    /// The command that the page shows: the one of the hint, or the lesson's.
+    /// The suggested command: the hint's if it was revealed, otherwise the lesson's.
     #[must_use]
     pub fn command(&self, cx: &Context) -> Option<String> {
         let hinted = || checklist_item(&self.open_task(cx)?.plan)?.command;
@@ -308,14 +308,14 @@ impl ByHand {
 
 impl Page for ByHand {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
-        let fill = (self.has_output
+        let type_command = (self.has_output
             && self.ended.is_none()
             && !self.done(cx)
             && self.command(cx).is_some())
         .then(|| KeyHint::new(&[Command::TypeCommand], "type the command"));
         if self.in_shell {
             let leave = KeyHint::new(&[Command::Focus], "leave the shell");
-            return std::iter::once(leave).chain(fill).collect();
+            return std::iter::once(leave).chain(type_command).collect();
         }
         let unstarted = self.unstarted_peers(cx);
         let label = match unstarted.len() {
@@ -336,7 +336,7 @@ impl Page for ByHand {
             };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
-        key_hints.extend(fill);
+        key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
             if self.can_undo(cx) {
@@ -441,7 +441,7 @@ impl Page for ByHand {
     }
 }
 
-/// Reports a known mistake in the shell's output: to the run, or here once that has ended.
+/// Records a mistake found in the shell's output: through the engine, or locally after the run.
 pub(crate) fn on_shell_finding(cx: &mut Context, finding: Finding) -> Vec<Effect> {
     if cx.running() {
         return vec![Effect::Send(RunCommand::RecordShellFinding(finding))];

@@ -1,4 +1,4 @@
-//! The run: the progress of all nodes.
+//! The Run page, which shows the progress of all nodes.
 
 pub(crate) mod view;
 
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// Has no state of its own: the run is in [`Context`].
+/// The Run page. Its state is in [`Context::run`].
 #[derive(Debug, Default)]
 pub struct Run;
 
@@ -82,7 +82,7 @@ impl Page for Run {
         match command {
             Command::Up => cx.select_previous_node(),
             Command::Down => cx.select_next_node(),
-            Command::Pause => return pause(cx),
+            Command::Pause => return toggle_pause(cx),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
             Command::Guided => return vec![Effect::Open(Destination::Page(PageId::Guided))],
             Command::Quit | Command::Interrupt => cx.dialogs.push_front(Dialog::stop()),
@@ -108,7 +108,7 @@ impl Page for Run {
     }
 }
 
-fn pause(cx: &mut Context) -> Vec<Effect> {
+fn toggle_pause(cx: &mut Context) -> Vec<Effect> {
     if cx.run_until.take().is_some() {
         return vec![Effect::Send(RunCommand::Go)];
     }

@@ -13,13 +13,13 @@ use crate::{
 pub struct LoadedReplay {
     /// The replay's initial position and settings.
     pub state: State,
-    /// The state of the run at that position.
+    /// The run's state at the initial position.
     pub run: RunState,
 }
 
 /// Covers the screen with the replay.
-pub(crate) fn open(model: &mut Model, opened: LoadedReplay) {
-    let LoadedReplay { state, run } = opened;
+pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
+    let LoadedReplay { state, run } = loaded;
     if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }
@@ -35,7 +35,7 @@ pub(crate) fn open(model: &mut Model, opened: LoadedReplay) {
     model.parent = Some(Box::new(parent));
 }
 
-/// Closes the replay: the screen below has kept up with its run.
+/// Closes the replay and restores the parent screen, which has kept receiving its events.
 pub(crate) fn leave(model: &mut Model) {
     let Some(parent) = model.parent.take() else { return };
     let (now, window) = (model.now, model.window);

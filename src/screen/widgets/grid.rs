@@ -1,5 +1,4 @@
-//! A grid of nodes and steps, which shows how far each node is. It never moves: steps fill up from
-//! left to right.
+//! The progress grid: a row per node and a column per step. Its layout stays fixed during a run.
 
 use ratatui::text::{Line, Span};
 
@@ -26,8 +25,8 @@ pub(crate) fn rows(cx: &Context) -> usize {
     cx.run.nodes.len() + 2
 }
 
-/// Draws the grid in at most that many rows. If there is no room, the quorum is left out first,
-/// then the titles, then the nodes furthest from the selected one.
+/// Draws the grid. To fit `max_rows`, drops the quorum row first, then the titles, then the nodes
+/// furthest from the selected one.
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_rows: usize) {
     let nodes = &cx.run.nodes;
     let columns = Columns::new(cx, writer.width());
@@ -40,10 +39,10 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_
     let shown = nodes.len().min(max_rows);
     let first = (cx.node + 1).saturating_sub(shown).min(nodes.len() - shown);
     for (index, node) in nodes.iter().enumerate().skip(first).take(shown) {
-        row(node, theme, index == cx.node, &columns, writer);
+        draw_row(node, theme, index == cx.node, &columns, writer);
     }
     if max_rows >= rows(cx) {
-        quorum(cx, theme, writer);
+        draw_quorum(cx, theme, writer);
     }
 }
 
@@ -103,7 +102,7 @@ impl Columns {
     }
 }
 
-fn row(
+fn draw_row(
     node: &NodeState,
     theme: &Theme,
     selected: bool,
@@ -127,7 +126,7 @@ fn row(
             if running { rest } else { width.map_or(rest, |width| rest.min(width - 1)) };
         writer.put(
             cells(column),
-            cell(node, step, theme, width.unwrap_or(MIN_LAST_WIDTH), available),
+            step_cell(node, step, theme, width.unwrap_or(MIN_LAST_WIDTH), available),
         );
         if running && !has_bar(node) {
             break;
@@ -136,7 +135,6 @@ fn row(
     writer.blank();
 }
 
-/// How far preflight is, before anything is changed on the node.
 fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
     let running = |text: String| Line::from(vec![theme.running(), Span::raw(format!(" {text}"))]);
     match (&node.link, node.outcome(Step::Preflight)) {
@@ -155,7 +153,7 @@ fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
     }
 }
 
-fn cell(
+fn step_cell(
     node: &NodeState,
     step: Step,
     theme: &Theme,
@@ -167,11 +165,11 @@ fn cell(
     }
     let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
     let Some((_, outcome, took_ms)) = ended else {
-        return running(node, step, theme, width, available);
+        return unfinished_cell(node, step, theme, width, available);
     };
     match outcome {
         StepOutcome::Done | StepOutcome::Unchanged => {
-            let text = detail(node, step, *took_ms);
+            let text = step_detail(node, step, *took_ms);
             Line::from(vec![theme.ok(), Span::raw(text::fit(&text, available.saturating_sub(1)))])
         }
         StepOutcome::Failed => Line::from(vec![theme.error(), " failed".into()]),
@@ -181,7 +179,7 @@ fn cell(
 }
 
 /// A detail worth showing for a finished step.
-fn detail(node: &NodeState, step: Step, took_ms: u64) -> String {
+fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
     let survey = node.seen.as_ref();
     match step {
         _ if node.by_hand.contains(&step) => " by you".to_owned(),
@@ -210,7 +208,7 @@ fn has_bar(node: &NodeState) -> bool {
     node.progress.as_ref().is_some_and(|(percent, _)| *percent > 0)
 }
 
-fn running(
+fn unfinished_cell(
     node: &NodeState,
     step: Step,
     theme: &Theme,
@@ -228,7 +226,7 @@ fn running(
         return Line::raw("· in progress");
     }
     if let Some((percent, _)) = node.progress.as_ref().filter(|_| has_bar(node)) {
-        return bar(*percent, width, theme);
+        return progress_bar(*percent, width, theme);
     }
     let tasks: Vec<_> = node.tasks.iter().filter(|t| t.plan.id.step == step).collect();
     let current = tasks.iter().position(|t| t.running);
@@ -246,8 +244,8 @@ fn running(
     Line::from(vec![theme.running(), Span::raw(text)])
 }
 
-/// A progress bar and its percentage, in a column of that many cells.
-fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
+/// A progress bar and its percentage, at most `width` cells wide.
+fn progress_bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     let number = format!("{percent:>3}%");
     let cells = MAX_BAR_WIDTH.min(width.saturating_sub(number.len() + 1));
     let filled = usize::from(percent.min(100)) * cells / 100;
@@ -258,8 +256,8 @@ fn bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
     ])
 }
 
-/// A dot for each member, and what the number of members up means.
-fn quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+/// Draws a dot for each member, and whether there is a quorum.
+fn draw_quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (total, needed) = (cx.run.nodes.len(), cx.run.quorum());
     // An existing cluster was up before the run started anything.
     let was_up = |n: &NodeState| {

@@ -1,4 +1,4 @@
-//! Rows 1 and 2, and the lines between the parts of the screen.
+//! Draws the title row, the breadcrumbs, and the borders between panes.
 
 use ratatui::{
     buffer::Buffer,
@@ -24,7 +24,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     // The last column stays blank, as in the last two rows.
     let column = usize::from(parts.header.width).saturating_sub(right_width + 1);
     let mut writer = RowWriter::new(parts.header, buf);
-    writer.put(0, text::fit(&name(model), column.saturating_sub(1)));
+    writer.put(0, text::fit(&cluster_label(model), column.saturating_sub(1)));
     writer.put(cells(column), right);
 
     let width = usize::from(parts.body.width);
@@ -41,7 +41,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
     if let Some(area) = parts.sidebar {
         let column = area.x - 1;
         let reaches_bottom = parts.bottom_pane.is_none();
-        let title = text::fit(&title(model), usize::from(area.width).saturating_sub(4));
+        let title = text::fit(&sidebar_title(model), usize::from(area.width).saturating_sub(4));
         let title = Line::from(vec!["┬─ ".into(), Span::styled(title, theme.strong), " ".into()]);
         RowWriter::new(parts.breadcrumbs, buf).put(column, title);
         for y in area.top()..area.bottom() {
@@ -52,17 +52,16 @@ pub(crate) fn draw(model: &Model, theme: &Theme, parts: &Parts, buf: &mut Buffer
         }
     }
     if let Some(replay) = model.replay.as_ref().filter(|replay| !replay.following) {
-        replay::bar(replay, theme, parts.rule, buf);
+        replay::draw_progress_bar(replay, theme, parts.rule, buf);
     }
 }
 
-/// The sidebar's title.
-fn title(model: &Model) -> String {
+fn sidebar_title(model: &Model) -> String {
     let chapters = model.replay.is_some() && model.overlay != Some(Overlay::Why);
     if chapters { "Chapters".to_owned() } else { sidebar::title(model) }
 }
 
-fn name(model: &Model) -> String {
+fn cluster_label(model: &Model) -> String {
     let Some(started) = &model.run.started else {
         if wizard::is_open(model) {
             let (name, total) = (etcd::name(model), nodes::rows(&model.nodes.form));
@@ -74,7 +73,7 @@ fn name(model: &Model) -> String {
     format!(" quorate  {} · {total} members · quorum {quorum}", started.cluster)
 }
 
-/// Whose machines these are, the state, and the elapsed time.
+/// The right side of the title row: run mode, state and elapsed time.
 fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
     let started = model.run.started.is_some() || model.page == PageId::Run;
     if !started && matches!(model.page, PageId::Welcome | PageId::Building) {
@@ -100,10 +99,10 @@ fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
         return Line::from(vec![mode, format!(" · {state}").into()]);
     }
     let elapsed = text::align_right(&text::elapsed(model.run_ms()), 5);
-    Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state(model)))])
+    Line::from(vec![mode, Span::raw(format!(" · {} · {elapsed}", state_label(model)))])
 }
 
-fn state(model: &Model) -> String {
+fn state_label(model: &Model) -> String {
     let run = &model.run;
     let drill = run.drill.as_ref().filter(|drill| !drill.ended);
     match drill.map(|drill| drill.stopped().count()) {
@@ -132,7 +131,7 @@ fn state(model: &Model) -> String {
     label.to_owned()
 }
 
-/// When the cluster was checked, if the page is about that. It then has no steps.
+/// The time of the last health check, which replaces the breadcrumbs on the cluster's pages.
 fn checked_at(model: &Model) -> Option<String> {
     cluster::checked_at(model).filter(|_| is_about_cluster(model))
 }
@@ -141,17 +140,19 @@ fn is_about_cluster(model: &Model) -> bool {
     matches!(model.page, PageId::Cluster | PageId::Changes)
 }
 
-/// The steps with all their names if they fit, otherwise only with the current one's.
+/// Labels every step if the line fits `width`, otherwise only current and failed steps.
 fn breadcrumbs(model: &Model, theme: &Theme, width: usize) -> Line<'static> {
     let steps = model.breadcrumbs();
-    let full = line(&steps, theme, |_| true);
+    let full = breadcrumb_line(&steps, theme, |_| true);
     if full.width() < width {
         return full;
     }
-    line(&steps, theme, |status| matches!(status, StepStatus::Current | StepStatus::Failed))
+    breadcrumb_line(&steps, theme, |status| {
+        matches!(status, StepStatus::Current | StepStatus::Failed)
+    })
 }
 
-fn line(
+fn breadcrumb_line(
     steps: &[(StepStatus, &'static str)],
     theme: &Theme,
     shows_name: impl Fn(StepStatus) -> bool,
@@ -172,7 +173,7 @@ fn line(
     line
 }
 
-/// A count of cells in the terminal's type.
+/// Converts a cell count to ratatui's `u16`, saturating.
 pub(crate) fn cells(count: usize) -> u16 {
     u16::try_from(count).unwrap_or(u16::MAX)
 }

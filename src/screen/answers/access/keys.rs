@@ -16,7 +16,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostKeyState {
     pub presented: PresentedHostKey,
-    /// When the host last showed the key, counted from the opening of the screen.
+    /// When the host last presented the key, as time since the screen opened.
     pub presented_at: Duration,
     /// IDs of the prompts that wait for an answer.
     pub prompt_ids: Vec<u64>,
@@ -26,17 +26,17 @@ pub struct HostKeyState {
     pub accepted: bool,
     /// The user closed the comparison without confirming the key.
     pub skipped: bool,
-    /// Whether the key  matches the pasted keys; `None` if none of them is about this host.
+    /// Whether the key matches a pasted one; `None` if no pasted key applies to this host.
     pub matches_paste: Option<bool>,
 }
 
 impl HostKeyState {
     pub(super) fn new(presented: PresentedHostKey) -> Self {
-        let (shown, pending, replaces) = Default::default();
+        let (presented_at, prompt_ids, replaces) = Default::default();
         Self {
             presented,
-            presented_at: shown,
-            prompt_ids: pending,
+            presented_at,
+            prompt_ids,
             replaces,
             accepted: false,
             skipped: false,
@@ -44,7 +44,6 @@ impl HostKeyState {
         }
     }
 
-    /// Whether the key  is new and not confirmed yet.
     #[must_use]
     pub fn is_unconfirmed(&self) -> bool {
         self.presented.status == HostKeyStatus::New && !self.accepted
@@ -56,13 +55,12 @@ impl HostKeyState {
         self.is_unconfirmed() && !self.skipped && !self.prompt_ids.is_empty()
     }
 
-    /// Whether the key  contradicts the pasted keys.
     #[must_use]
     pub fn differs(&self) -> bool {
         self.is_unconfirmed() && self.matches_paste == Some(false)
     }
 
-    /// Whether there are details to show: a comparison, or the earlier key.
+    /// Whether the key has a dialog: it is unconfirmed, changed or revoked.
     #[must_use]
     pub fn has_details(&self) -> bool {
         self.is_unconfirmed()
@@ -75,7 +73,7 @@ impl HostKeyState {
 
 #[derive(Clone, Debug)]
 pub struct Row<'a> {
-    /// The member's name, or a jump host as ssh knows it.
+    /// The member's name, or the SSH host name of a jump host.
     pub name: String,
     /// `false` for a jump host.
     pub is_member: bool,
@@ -162,7 +160,6 @@ fn strip_port(host: &str) -> &str {
     inner.map_or(host, |(inner, _)| inner)
 }
 
-/// How many keys still have to be confirmed.
 #[must_use]
 pub fn unconfirmed_count(cx: &Context) -> usize {
     cx.access.keys.values().filter(|key| key.is_unconfirmed()).count()
@@ -170,8 +167,8 @@ pub fn unconfirmed_count(cx: &Context) -> usize {
 
 /// Compares the new keys with the pasted ones, and accepts every match. A key is wrong if the paste
 /// has another one for its machine, or one of the same type that no machine shows.
-pub(super) fn compare(cx: &mut Context) {
-    let shown: Vec<_> = rows(cx)
+pub(super) fn match_pasted_keys(cx: &mut Context) {
+    let presented_keys: Vec<_> = rows(cx)
         .into_iter()
         .filter_map(|row| row.key.map(|key| (row.name.to_ascii_lowercase(), key.presented.clone())))
         .collect();
@@ -180,13 +177,13 @@ pub(super) fn compare(cx: &mut Context) {
     };
     // A line that names a machine counts only for that machine; other lines count for all.
     let (per_host, general): (Vec<_>, Vec<_>) = cx.access.pasted_keys.iter().partition(|pasted| {
-        shown.iter().any(|(name, presented)| mentions(pasted, name, presented))
+        presented_keys.iter().any(|(name, presented)| mentions(pasted, name, presented))
     });
     let is_shown = |pasted: &PastedKey| {
-        shown.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
+        presented_keys.iter().any(|(_, presented)| presented.fingerprint == pasted.fingerprint)
     };
     let mut verdicts = Vec::new();
-    for (name, presented) in &shown {
+    for (name, presented) in &presented_keys {
         let for_host = || per_host.iter().filter(|pasted| mentions(pasted, name, presented));
         let same_type = |pasted: &PastedKey| {
             pasted.kind.is_none() || pasted.kind == parse_key_type(&presented.key_type)
@@ -206,7 +203,7 @@ pub(super) fn compare(cx: &mut Context) {
     }
 }
 
-/// Answers the logins that were waiting for keys accepted since.
+/// Confirms the pending prompts of all accepted keys.
 pub(super) fn reply_to_accepted(cx: &mut Context) -> Vec<Effect> {
     let accepted = cx.access.keys.values_mut().filter(|key| key.accepted);
     let ids = accepted.flat_map(|key| std::mem::take(&mut key.prompt_ids));

@@ -66,12 +66,12 @@ fn with_pending_keys() -> Model {
     model
 }
 
-fn password(retry: bool) -> Prompt {
+fn password(is_retry: bool) -> Prompt {
     Prompt::Password {
         user: "ops".to_owned(),
         host: "10.0.0.1".to_owned(),
         is_jump_host: false,
-        is_retry: retry,
+        is_retry,
     }
 }
 
@@ -116,7 +116,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
         update(&mut model, Msg::LoginFinished { address: address(n), login });
     }
     assert!(!has_prompts(&model));
-    // The time includes the user's typing, so it says nothing about the machine.
+    // Login times are discarded, because they include the user's typing.
     let is_untimed =
         |login: &LoginResult| matches!(login, LoginResult::LoggedIn { took_ms: None, .. });
     assert!(model.nodes.logins.values().all(is_untimed));
@@ -162,7 +162,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
             vec![1, 2, 3],
             vec![],
         ),
-        // The paste has nothing about the third.
+        // No key was pasted for the third machine.
         (format!("{}\n{}", fake_fingerprint('a'), fake_fingerprint('b')), vec![1, 2], vec![]),
         // No machine shows the pasted key d, so it must be the third machine's real key.
         (
@@ -180,7 +180,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
             vec![1],
             vec!["10.0.0.2", "10.0.0.3"],
         ),
-        // The name says which machine the key belongs to.
+        // A name on the line ties the key to that machine.
         (
             format!("{}\nn2: {}", fake_fingerprint('a'), fake_fingerprint('d')),
             vec![1],
@@ -192,7 +192,7 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
             vec![3],
             vec!["10.0.0.1"],
         ),
-        // An RSA key says nothing about an Ed25519 key.
+        // A pasted RSA key cannot contradict an Ed25519 key.
         (
             format!("{}\n2048 {} x (RSA)", fake_fingerprint('a'), fake_fingerprint('d')),
             vec![1],
@@ -230,19 +230,13 @@ fn one_paste_accepts_all_matching_keys_and_reports_the_others() {
 fn promise_a_changed_key_is_never_accepted() {
     let (mut model, _) = open_page();
     let location = EntryLocation { file: PathBuf::from("/home/ops/.ssh/known_hosts"), line: 7 };
-    let standing = HostKeyStatus::Changed { location, known: fake_fingerprint('z') };
+    let status = HostKeyStatus::Changed { location, known: fake_fingerprint('z') };
     let (host, key_type) = ("10.0.0.2".to_owned(), "ssh-ed25519".to_owned());
     let fingerprint = fake_fingerprint('b');
-    let presented = PresentedHostKey {
-        host,
-        address: None,
-        key_type,
-        fingerprint,
-        status: standing,
-        user: None,
-    };
+    let presented =
+        PresentedHostKey { host, address: None, key_type, fingerprint, status, user: None };
     update(&mut model, Msg::HostKey(presented));
-    // Not even if the pasted fingerprint matches.
+    // A changed key is rejected even if the pasted fingerprint matches.
     assert!(accepted_ids(&update(&mut model, Msg::Paste(fake_fingerprint('b')))).is_empty());
     for _ in 0..3 {
         press(&mut model, KeyCode::Up);
@@ -277,7 +271,7 @@ fn no_password_is_sent_before_the_keys_are_settled() {
         press(&mut model, KeyCode::Down);
     }
     assert_eq!(model.access.focus, Focus::Secret);
-    // Letters that are commands elsewhere are text here.
+    // Shortcut letters type text in the password field.
     type_in(&mut model, "qwhr");
     assert!(secrets(&press(&mut model, KeyCode::Enter)).is_empty());
     assert!(
@@ -314,7 +308,7 @@ fn esc_clears_the_password_then_goes_back_and_leaves_no_login_waiting() {
     assert!(disables_prompts(&effects));
     assert_eq!(model.page, PageId::Nodes);
     assert!(model.access.secrets.is_empty());
-    // A prompt that was already on its way.
+    // A prompt sent just before the page closed opens no dialog.
     let effects = update(&mut model, Msg::Prompt { id: 5, prompt: password(false) });
     assert!(disables_prompts(&effects) && model.dialogs.is_empty());
     let mut model = with_pending_keys();

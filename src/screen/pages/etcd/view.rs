@@ -42,7 +42,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         let (pointer, _) = theme.pointer(form.focus == index);
         let mut line = Line::from(vec![pointer, text::fill(label, 17).into()]);
         if index == PURPOSE {
-            line.extend(purposes(cx, theme));
+            line.extend(purpose_spans(cx, theme));
             writer.line(line);
             continue;
         }
@@ -54,7 +54,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         writer.line(line);
     }
     writer.blank();
-    table(cx, theme, &mut writer);
+    draw_machines(cx, theme, &mut writer);
     for (verdict, message) in notes(cx) {
         // Leave a row for the button.
         if writer.rows_left() <= 1 {
@@ -72,8 +72,8 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     buttons(&mut writer, theme, form.on_button(), "Continue".to_owned());
 }
 
-/// What the cluster can be used for, with the choice in brackets.
-fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
+/// The purpose selector, with the current choice in brackets.
+fn purpose_spans(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     let form = &cx.etcd.form;
     let selected = form.focus == PURPOSE;
     let chosen = purpose::current(&cx.etcd);
@@ -99,8 +99,8 @@ fn purposes(cx: &Context, theme: &Theme) -> Vec<Span<'static>> {
     spans
 }
 
-/// What was found on each machine. If the IDs cannot be predicted, also says why.
-fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+/// Draws each machine's survey, and any error that prevents predicting the IDs.
+fn draw_machines(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let machines = machines(cx);
     let longest = machines.iter().map(|m| text::width(m.name.as_str())).max().unwrap_or_default();
     let name_width = longest.clamp(10, 14) + 2;
@@ -118,7 +118,7 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         if writer.rows_left() <= 2 {
             break;
         }
-        writer.line(row(machine, name_width, theme));
+        writer.line(machine_line(machine, name_width, theme));
     }
     if writer.width() < 108 && predict_ids(cx).is_none() {
         let message = nodes::members(&cx.nodes.form).err();
@@ -128,7 +128,7 @@ fn table(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
 }
 
-fn row(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
+fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
     let mut line = Line::from(format!("   {}", text::fill(machine.name.as_str(), name_width)));
     let summary = match &machine.survey {
         SurveyState::Done(summary) => summary,
@@ -158,7 +158,7 @@ pub(super) fn is_release_field(cx: &Context) -> bool {
     matches!(cx.etcd.form.focus, PURPOSE | SOURCE)
 }
 
-/// Why Kubernetes needs a newer etcd than Debian has, and where to get it.
+/// Sidebar text on why Kubernetes needs a newer etcd than Debian's, and where to get it.
 pub(super) fn release_help() -> Vec<String> {
     vec![
         format!(
@@ -183,7 +183,7 @@ pub(super) fn release_help() -> Vec<String> {
     ]
 }
 
-/// What the token is for, and the IDs calculated from it.
+/// Sidebar text on the token, with the IDs derived from it.
 pub(super) fn token_help(cx: &Context) -> Vec<String> {
     let mut lines: Vec<String> = vec![
         "etcd calculates every ID from the token and the addresses. If two clusters share both, their \
@@ -193,9 +193,7 @@ pub(super) fn token_help(cx: &Context) -> Vec<String> {
     ];
     if let Some(identity) = predict_ids(cx) {
         lines.push("With this token, the IDs will be".to_owned());
-        lines.extend(
-            identity.members.iter().map(|(name_width, id)| format!("  {id}  {name_width}")),
-        );
+        lines.extend(identity.members.iter().map(|(name, id)| format!("  {id}  {name}")));
         lines.push(format!("  {}  cluster", identity.cluster));
         lines.push(String::new());
     }

@@ -22,7 +22,7 @@ use crate::{
 
 pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     if page.is_short(cx) {
-        steps(cx, theme, &mut writer);
+        draw_overview(cx, theme, &mut writer);
     } else {
         draw_full_plan(cx, theme, &mut writer);
     }
@@ -37,8 +37,8 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
     writer.line(line);
 }
 
-/// What a student needs to know before the first step.
-fn steps(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+/// Draws the short review for practice machines: an overview of the five steps.
+fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
@@ -92,7 +92,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let lead = if line.starts_with(' ') { "    " } else { "   " };
         writer.wrapped(lead, "       ", line.trim_start(), Style::new());
     }
-    for (label, text) in changes(cx).into_iter().filter(|_| planned.is_empty()) {
+    for (label, text) in step_changes(cx).into_iter().filter(|_| planned.is_empty()) {
         let label = text::fill(label, 15);
         writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
@@ -102,7 +102,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.put(3, Line::from(theme.warning()));
         writer.wrapped("     ", "     ", &format!("{} {}", cost.says, cost.remedy), Style::new());
     }
-    // What the user agrees to matters more than the member table.
+    // If space is short, keep the warnings and drop the member table.
     if !costs.is_empty() && writer.rows_left() < total + 5 {
         return;
     }
@@ -114,10 +114,10 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if writer.rows_left() > total + 4 {
         writer.blank();
     }
-    outcome(cx, theme, writer);
+    draw_planned_cluster(cx, theme, writer);
 }
 
-/// As many changes as fit in the rows of the steps; the plan lists the rest.
+/// Numbers the first few changes and counts the rest, which the full plan lists.
 fn rolling_changes(changes: &[String]) -> Vec<String> {
     const MAX_CHANGES: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
@@ -137,10 +137,10 @@ fn rolling_changes(changes: &[String]) -> Vec<String> {
         .collect()
 }
 
-/// What each step changes, in one line each.
-fn changes(cx: &Context) -> Vec<(&'static str, String)> {
-    let resets = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
-    if resets {
+/// A one-line summary of each step's changes.
+fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
+    let is_reset = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Reset);
+    if is_reset {
         let text = "stops etcd; renames its data, settings and certificates";
         return vec![("Reset", text.to_owned())];
     }
@@ -175,17 +175,17 @@ fn changes(cx: &Context) -> Vec<(&'static str, String)> {
     let mut changes = vec![
         ("Certificates", describe_certificates(cx)),
         ("Install", install),
-        ("Configure", settings(cx)),
+        ("Configure", describe_settings(cx)),
         ("Start", start),
         ("Verify", "checks every member; writes through one, reads from another".to_owned()),
     ];
     changes.extend(version.map(|version| ("Kubernetes", kubernetes::verdict(cx, version))));
-    changes.extend(cx.slowest_disk.as_ref().map(|(us, node)| ("Disks", disks(*us, node))));
+    changes.extend(cx.slowest_disk.as_ref().map(|(us, node)| ("Disks", describe_disks(*us, node))));
     changes
 }
 
 /// etcd's goal is 10 ms for 99 of 100 flushes, so an average above that is much too slow.
-fn disks(us: u64, slowest: &MemberName) -> String {
+fn describe_disks(us: u64, slowest: &MemberName) -> String {
     let latency = text::millis(us);
     if us > 10_000 {
         format!("{latency} for a flush, on average on {slowest}: slow for etcd")
@@ -220,8 +220,8 @@ fn describe_certificates(cx: &Context) -> String {
     format!("{files}; signed by {signer}, expire {day}")
 }
 
-/// How many settings change, unless the machines differ.
-fn settings(cx: &Context) -> String {
+/// Summarizes the diff of etcd's settings, if the summary is the same for all machines.
+fn describe_settings(cx: &Context) -> String {
     let path = env_file::PATH;
     let env_files = cx.run.files.iter().filter(|file| file.path == path);
     let mut summaries: Vec<_> = env_files.map(diffs::summarize).collect();
@@ -234,7 +234,7 @@ fn settings(cx: &Context) -> String {
 }
 
 /// The cluster after the run, with its IDs and peer URLs.
-fn outcome(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.line(Span::styled("   The cluster you will get, IDs included", theme.strong));
     let longest = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str())).max();
     let name = longest.unwrap_or_default().clamp(10, 20);
