@@ -1,7 +1,8 @@
 //! Builds a node's tasks from its facts. This module does no I/O.
 //!
 //! [`survey()`] returns a read-only script whose output is parsed into [`Facts`]. [`tasks`] turns
-//! the facts into the tasks of a step, and [`check_across_nodes()`] finds conflicts between nodes.
+//! the facts and the [`NodeInputs`] into the tasks of a step, and [`check_across_nodes()`] finds
+//! conflicts between nodes.
 
 pub mod certificates;
 pub mod configure;
@@ -29,6 +30,7 @@ pub use self::{
     task::{
         ClientFiles, NodeFiles, Task,
         context::NodeContext,
+        inputs::{NodeInputs, SurveyedNode},
         manual_tasks,
         script::{LocalFile, Script, Upload},
         tasks,

@@ -377,8 +377,8 @@ impl Coordinator {
                 self.compare(node, resolves);
             }
             Message::JobFinished(node, result, took_ms) => {
-                if let JobResult::Surveyed(facts) = &result {
-                    self.surveyed.insert(node.clone(), (**facts).clone());
+                if let JobResult::Surveyed(surveyed) = &result {
+                    self.surveyed.insert(node.clone(), surveyed.facts.clone());
                 }
                 let events = self.run.apply_report(&self.config, &node, result, took_ms);
                 self.emit_all(events);

@@ -20,16 +20,16 @@ use crate::{
     plan::{ChangeKind, Plan, Reason, Rules},
     steps,
     steps::{
-        Facts, NodeContext, preflight, reconcile,
+        NodeContext, SurveyedNode, preflight, reconcile,
         reconcile::{Assessment, FileVersion, Inputs, KnownCluster},
         render::plan_text::{Basis, PlanText, review::differences},
         verify,
     },
 };
 
-/// The facts of all nodes, with the assessment and plan derived from them.
+/// The surveys of all nodes, with the assessment and plan derived from them.
 pub struct Overview {
-    pub facts: BTreeMap<MemberName, Facts>,
+    pub surveys: BTreeMap<MemberName, SurveyedNode>,
     pub assessment: Assessment,
     pub plan: Plan,
     known: Option<KnownCluster>,
@@ -37,11 +37,11 @@ pub struct Overview {
 
 impl Overview {
     #[must_use]
-    pub fn new(config: &RunConfig, mut facts: BTreeMap<MemberName, Facts>) -> Self {
+    pub fn new(config: &RunConfig, mut surveys: BTreeMap<MemberName, SurveyedNode>) -> Self {
         let known = config.known_cluster();
         let digest = FileVersion::digest(&config.cluster, config.vault.node_files());
-        let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut facts);
-        Self { plan: assessment.plan(), facts, assessment, known }
+        let assessment = Assessment::new(inputs(config, known.as_ref(), &digest), &mut surveys);
+        Self { plan: assessment.plan(), surveys, assessment, known }
     }
 
     fn inputs<'a>(&'a self, config: &'a RunConfig) -> Inputs<'a> {
@@ -56,12 +56,13 @@ impl Overview {
         let lock = config.lock.as_ref().map(|lock| lock.path());
         let local = reconcile::LocalNames { users: &users, lock: lock.as_deref() };
         let mut finding =
-            reconcile::reason(self.inputs(config), &self.assessment, &self.facts, reason, local);
+            reconcile::reason(self.inputs(config), &self.assessment, &self.surveys, reason, local);
         if reason == Reason::NotReviewed {
-            let changes = reconcile::describe(&config.cluster, &self.facts, &self.plan);
+            let changes = reconcile::describe(&config.cluster, &self.surveys, &self.plan);
             finding.evidence.extend(changes.first().map(|next| format!("needed now: {next}")));
-            let failures = self.facts.iter().flat_map(|(node, facts)| {
-                facts
+            let failures = self.surveys.iter().flat_map(|(node, surveyed)| {
+                surveyed
+                    .facts
                     .inspection
                     .failures
                     .iter()
@@ -103,12 +104,17 @@ fn inputs<'a>(
 /// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
 #[must_use]
 pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
-    let Overview { facts, assessment, plan, .. } = overview;
+    let Overview { surveys, assessment, plan, .. } = overview;
     let bundles = bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
-    let mut found =
-        reconcile::findings(overview.inputs(config), assessment, facts, plan, config.is_mutating());
+    let mut found = reconcile::findings(
+        overview.inputs(config),
+        assessment,
+        surveys,
+        plan,
+        config.is_mutating(),
+    );
     match config.intent {
         Intent::Members => return (expiry, Vec::new()),
         // A reset must not stop an etcd that belongs to another cluster.
@@ -119,16 +125,16 @@ pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observatio
         }
         Intent::Up | Intent::Check => {}
     }
-    let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), facts);
+    let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), surveys);
     found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
     found.extend(reconcile::preflight(nodes()));
-    found.extend(check_certificates(config, &bundles, facts));
+    found.extend(check_certificates(config, &bundles, surveys));
     found.extend(steps::install::tarball::findings(
         &config.cluster,
         config.vault.node_files(),
-        facts,
+        surveys,
     ));
-    found.extend(steps::check_across_nodes(&config.cluster, facts));
+    found.extend(steps::check_across_nodes(&config.cluster, surveys));
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
 
@@ -197,25 +203,25 @@ fn current_plan<T>(
     read: impl FnOnce(&PlanText<'_>) -> T,
 ) -> T {
     // A reviewed plan covers only the file, not what the user asked for on top of it.
-    let reviewed =
-        |facts: &Facts| Facts { may_move_aside: false, request: Arc::default(), ..facts.clone() };
-    let facts =
-        overview.facts.iter().map(|(name, facts)| (name.clone(), reviewed(facts))).collect();
+    let mut surveys = overview.surveys.clone();
+    for node in surveys.values_mut() {
+        (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
+    }
     let materials = config.vault.node_files();
-    let text = PlanText::new(&config.cluster, materials, &facts, Basis::Surveyed);
-    read(&text.with_changes(materials, &facts, &overview.assessment, overview.plan.clone()))
+    let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed);
+    read(&text.with_changes(materials, &surveys, &overview.assessment, overview.plan.clone()))
 }
 
 /// Checks each member's certificate against its node's clock, merging identical findings.
 fn check_certificates(
     config: &RunConfig,
     bundles: &[MemberBundle<'_>],
-    facts: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Finding> {
     let mut found: Vec<(Finding, Vec<&str>)> = Vec::new();
     for bundle in bundles {
         let name = &bundle.0.name;
-        let skew_secs = facts.get(name).map_or(0, |f| f.ahead_ms / 1000);
+        let skew_secs = surveys.get(name).map_or(0, |node| node.facts.ahead_ms / 1000);
         for finding in check_certificate(config, bundle, config.started_unix + skew_secs) {
             let name = name.as_str();
             match found.iter_mut().find(|(known, _)| known.says == finding.says) {
@@ -291,7 +297,7 @@ pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Ve
     let mut found = if verified { verify::findings(state) } else { Vec::new() };
     if config.intent == Intent::Up && run.preflight_passed && !run.reconciles {
         found.extend(reconcile::ignored_settings(
-            run.nodes.values().filter_map(|node| node.facts.as_ref()),
+            run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
         ));
     }
     let stopped = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Stopped));

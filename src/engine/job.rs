@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     event::{Finding, Remedy, Step, TaskId, TaskOutcome},
     steps::{
-        Facts, Task,
+        SurveyedNode, Task,
         install::peer_copy::{Deb, MissingItem, PeerCopy},
     },
 };
@@ -77,7 +77,7 @@ pub enum JobResult {
         /// The next survey connects again.
         will_retry: bool,
     },
-    Surveyed(Box<Facts>),
+    Surveyed(Box<SurveyedNode>),
     Locked,
     Unlocked,
     /// Another run has locked the node.

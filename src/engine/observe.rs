@@ -25,8 +25,8 @@ use crate::{
     ssh::{Cancel, Host, HostError, ScriptOutput},
     steps,
     steps::{
-        Facts, NodeContext, NodeFiles, ParseFactsError, Script, Task, diagnose::common_mistakes,
-        reconcile::KnownCluster, task::probe_passed, tasks,
+        Facts, NodeContext, NodeFiles, ParseFactsError, Script, SurveyedNode, Task,
+        diagnose::common_mistakes, reconcile::KnownCluster, task::probe_passed, tasks,
     },
 };
 
@@ -40,7 +40,8 @@ pub fn survey(
     member: &Member,
     etcd: &Arc<Etcd>,
 ) -> Result<Result<Facts, ParseFactsError>, HostError> {
-    let (_, mut facts) = survey_after(None, host, cluster, member, etcd)?;
+    let (_, surveyed) = survey_after(None, host, cluster, member, etcd)?;
+    let mut facts = surveyed.map(|node| node.facts);
     if let Ok(facts) = &mut facts {
         facts.running = discover::running_etcd(host, member, facts, None)?;
     }
@@ -54,7 +55,7 @@ pub(super) fn survey_after(
     cluster: &Cluster,
     member: &Member,
     etcd: &Arc<Etcd>,
-) -> Result<(Option<ScriptOutput>, Result<Facts, ParseFactsError>), HostError> {
+) -> Result<(Option<ScriptOutput>, Result<SurveyedNode, ParseFactsError>), HostError> {
     let script = steps::survey(cluster, member);
     let mut clock_received_ms = 0;
     let calls: Vec<_> = first.into_iter().chain([&script]).map(root_call).collect();
@@ -66,7 +67,7 @@ pub(super) fn survey_after(
     let output = answers.pop().map(|a| a.stdout).unwrap_or_default();
     Ok((
         answers.pop(),
-        Facts::parse(&output, clock_received_ms).map(|facts| facts.with_etcd_config(etcd)),
+        Facts::parse(&output, clock_received_ms).map(|facts| SurveyedNode::new(facts, etcd)),
     ))
 }
 
@@ -75,9 +76,10 @@ pub(super) fn check_release_download(
     host: &mut dyn Host,
     cluster: &Cluster,
     member: &Member,
-    facts: &mut Facts,
+    SurveyedNode { facts, inputs }: &mut SurveyedNode,
 ) -> Result<(), HostError> {
-    let Some(script) = steps::install::tarball::trial_download(cluster, member, facts) else {
+    let Some(script) = steps::install::tarball::trial_download(cluster, member, facts, inputs)
+    else {
         return Ok(());
     };
     let answers = host.run(&[root_call(&script)], &mut |_, _, _| {})?;
@@ -92,14 +94,14 @@ fn connect_and_survey(
     member: &Member,
     etcd: &Arc<Etcd>,
     connector: &dyn Connector,
-) -> Result<(Connection, Facts), Box<Finding>> {
+) -> Result<(Connection, SurveyedNode), Box<Finding>> {
     let survey_failed = |reason: &str| Box::new(survey_failed(&member.name, reason));
     let connection = connector.connect(member, &Cancel::default());
     let mut connection = connection.map_err(|failure| Box::new(failure.finding))?;
     match survey_after(None, connection.host.as_mut(), cluster, member, etcd)
-        .map(|(_, facts)| facts)
+        .map(|(_, surveyed)| surveyed)
     {
-        Ok(Ok(facts)) => Ok((connection, facts)),
+        Ok(Ok(surveyed)) => Ok((connection, surveyed)),
         Ok(Err(error)) => Err(survey_failed(&format!("the survey {error}"))),
         Err(error) => Err(survey_failed(&error.to_string())),
     }
@@ -115,21 +117,21 @@ pub fn survey_all(
     vault: Option<&Vault>,
     connector: &dyn Connector,
     known: Option<&KnownCluster>,
-) -> Result<BTreeMap<MemberName, Facts>, Vec<Finding>> {
-    let survey_node = |member: &Member| -> Result<Facts, Box<Finding>> {
+) -> Result<BTreeMap<MemberName, SurveyedNode>, Vec<Finding>> {
+    let survey_node = |member: &Member| -> Result<SurveyedNode, Box<Finding>> {
         let files = node_files
             .get(&member.name)
             .ok_or_else(|| survey_failed(&member.name, "it has no certificate"))?;
-        let (mut connection, mut facts) =
+        let (mut connection, mut surveyed) =
             connect_and_survey(cluster, member, &files.etcd, connector)?;
         let host = connection.host.as_mut();
         Examination { cluster, member, files, vault, known, unreachable: &[], intent: Intent::Up }
-            .run(host, &mut facts, &mut None)
-            .and_then(|()| check_release_download(host, cluster, member, &mut facts))
+            .run(host, &mut surveyed, &mut None)
+            .and_then(|()| check_release_download(host, cluster, member, &mut surveyed))
             .map_err(|error| Box::new(survey_failed(&member.name, &error.to_string())))?;
-        Ok(facts)
+        Ok(surveyed)
     };
-    let (mut facts, mut findings) = (BTreeMap::new(), Vec::new());
+    let (mut surveys, mut findings) = (BTreeMap::new(), Vec::new());
     let answers: Vec<_> = thread::scope(|scope| {
         let threads: Vec<_> =
             cluster.members.iter().map(|m| (m, scope.spawn(|| survey_node(m)))).collect();
@@ -137,8 +139,8 @@ pub fn survey_all(
     });
     for (member, answer) in answers {
         match answer {
-            Ok(Ok(node_facts)) => {
-                facts.insert(member.name.clone(), node_facts);
+            Ok(Ok(surveyed)) => {
+                surveys.insert(member.name.clone(), surveyed);
             }
             Ok(Err(finding)) => findings.push(*finding),
             // A panic fails only this node.
@@ -150,7 +152,7 @@ pub fn survey_all(
     if !findings.is_empty() {
         return Err(findings);
     }
-    Ok(facts)
+    Ok(surveys)
 }
 
 /// The probe results of one step on a node.
@@ -173,8 +175,8 @@ pub fn first_incomplete_step(
     files: &NodeFiles,
     connector: &dyn Connector,
 ) -> Result<Option<ObservedStep>, Box<Finding>> {
-    let (mut connection, facts) = connect_and_survey(cluster, member, &files.etcd, connector)?;
-    let node = NodeContext { cluster, member, files, facts: &facts };
+    let (mut connection, surveyed) = connect_and_survey(cluster, member, &files.etcd, connector)?;
+    let node = NodeContext::new(cluster, member, files, &surveyed);
     let host = connection.host.as_mut();
     for step in Step::BOOTSTRAP.into_iter().filter(|step| step.has_tasks()) {
         let (step_tasks, mistake_probe) = (tasks(step, &node), common_mistakes::probe(step));

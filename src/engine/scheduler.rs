@@ -57,7 +57,7 @@ fn next_action(
 ) -> Option<NextAction> {
     let job =
         || Job::Survey { delay: run.survey_delay, unreachable: run.unreachable_at_survey.clone() };
-    let survey = || progress.facts.is_none().then(|| NextAction::Job(job()));
+    let survey = || progress.surveyed.is_none().then(|| NextAction::Job(job()));
     if run.observing {
         return survey();
     }
@@ -92,7 +92,7 @@ fn next_action(
     if progress.is_manual && may_enter(config, run, name, progress.step) {
         return Some(NextAction::GoTo(progress.step));
     }
-    if progress.facts.is_none() {
+    if progress.surveyed.is_none() {
         return survey();
     }
     match progress.step {

@@ -231,7 +231,7 @@ impl Worker {
         let lock = self.lock.script_for_survey();
         let (cluster, member) = (&self.config.cluster, &self.member);
         let etcd = self.config.vault.etcd();
-        let (locked, facts) =
+        let (locked, surveyed) =
             observe::survey_after(lock.as_ref(), host.as_mut(), cluster, member, etcd)?;
         if let Some(locked) = &locked
             && let Some(conflict) = self.wait_for_lock(locked)?
@@ -239,18 +239,18 @@ impl Worker {
             return Ok(conflict);
         }
         // A survey taken while another run held the lock is stale.
-        let facts = if locked.is_some_and(|locked| locked.status != 0) {
+        let surveyed = if locked.is_some_and(|locked| locked.status != 0) {
             let host = self.host.as_mut().ok_or_else(not_connected)?;
             let etcd = self.config.vault.etcd();
             observe::survey_after(None, host.as_mut(), &self.config.cluster, &self.member, etcd)?.1
         } else {
-            facts
+            surveyed
         };
-        let mut facts = match facts {
-            Ok(facts) => facts,
+        let mut surveyed = match surveyed {
+            Ok(surveyed) => surveyed,
             Err(error) => return Ok(connection_lost(format!("the survey {error}"))),
         };
-        facts.request = Arc::clone(&self.config.request);
+        surveyed.inputs.request = Arc::clone(&self.config.request);
         if let Some((host, files)) =
             self.host.as_mut().zip(self.config.vault.files_for(&self.member.name))
         {
@@ -264,7 +264,7 @@ impl Worker {
                 unreachable,
                 intent: self.config.intent,
             };
-            examination.run(host.as_mut(), &mut facts, &mut self.probes)?;
+            examination.run(host.as_mut(), &mut surveyed, &mut self.probes)?;
         }
         // Test the download only before the first change. Later, the install step reports failures.
         if self.config.intent == Intent::Up && !self.tried_release {
@@ -273,24 +273,26 @@ impl Worker {
                 host.as_mut(),
                 &self.config.cluster,
                 &self.member,
-                &mut facts,
+                &mut surveyed,
             )?;
             self.tried_release = true;
         }
-        self.version = facts.installed;
+        self.version = surveyed.facts.installed;
         // The tasks will be new, and have not been checked.
         self.last_probe = manual_step::LastProbe::default();
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
             let (cluster, member) = (&self.config.cluster, &self.member);
-            let node = NodeContext { cluster, member, files, facts: &facts };
+            let node = NodeContext::new(cluster, member, files, &surveyed);
             let observation = Observation::Node(steps::preflight::summarize(&node));
             self.emit(RunEvent::Seen { what: observation });
         }
-        if let Some((count, ms)) = facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES) {
+        if let Some((count, ms)) =
+            surveyed.facts.flushes.filter(|(count, _)| *count >= MIN_FLUSH_SAMPLES)
+        {
             let (node, average_us) = (self.member.name.clone(), ms * 1000 / count);
             self.emit(RunEvent::Seen { what: Observation::Flush { node, average_us } });
         }
-        Ok(JobResult::Surveyed(Box::new(facts)))
+        Ok(JobResult::Surveyed(Box::new(surveyed)))
     }
 
     fn probe(&mut self, tasks: &[Task]) -> Result<JobResult, HostError> {

@@ -5,7 +5,7 @@ pub mod env_file;
 pub mod etcdctl_profile;
 
 use super::{
-    Facts, NodeContext, Script, Task,
+    NodeContext, NodeInputs, Script, Task,
     certificates::{CA, CERT, CLIENT_KEY, KEY, write_atomically},
     survey::facts::Data,
     task::script::fill,
@@ -22,24 +22,25 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 }
 
 pub(super) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {
-    [data_dir::create(node.cluster), key_permissions(node.facts)]
+    [data_dir::create(node.cluster), key_permissions(node.inputs)]
 }
 
 pub(super) fn move_foreign_data(node: &NodeContext<'_>) -> Option<Task> {
-    node.facts.foreign_data(node.cluster).map(|data| {
+    node.foreign_data().map(|data| {
         let removed = match data {
-            Data::Member(member, cluster) if cluster == node.facts.cluster(node.cluster) => {
-                Some(member)
-            }
+            Data::Member(member, cluster) if cluster == node.cluster_id() => Some(member),
             _ => None,
         };
-        data_dir::move_aside(node.cluster, node.facts.cluster(node.cluster), removed)
+        data_dir::move_aside(node.cluster, node.cluster_id(), removed)
     })
 }
 
-fn key_permissions(facts: &Facts) -> Task {
-    let keys =
-        if facts.etcd.client_ca.is_some() { format!("{KEY} {CLIENT_KEY}") } else { KEY.to_owned() };
+fn key_permissions(inputs: &NodeInputs) -> Task {
+    let keys = if inputs.etcd.client_ca.is_some() {
+        format!("{KEY} {CLIENT_KEY}")
+    } else {
+        KEY.to_owned()
+    };
     let probe = fill(
         include_str!("configure/key_probe.sh"),
         &[("CA", &CA), ("CERT", &CERT), ("KEYS", &keys), ("KEY", &KEY)],
@@ -56,10 +57,13 @@ pub(super) fn settings(node: &NodeContext<'_>) -> Task {
         read = env_file::READ_COMMAND,
         compared = env_file::compare_command(node, "is:        ", &[]),
     );
-    let change = env_file::record_removed_keys(node.facts)
+    let change = env_file::record_removed_keys(node)
         + &write_atomically(path, "root:root", "0644", node.facts, |temp| {
             env_file::write_script(node, temp)
         });
     Task::new(STEP, "settings", "Write /etc/default/etcd", Script::new(probe), Script::new(change))
-        .with_undo(format!("[ -e {path} ] || exit 0\n{}", env_file::remove_managed(node.facts)))
+        .with_undo(format!(
+            "[ -e {path} ] || exit 0\n{}",
+            env_file::remove_managed(node.facts, node.inputs)
+        ))
 }

@@ -17,13 +17,13 @@ use crate::event::Step;
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let mut tasks: Vec<_> = apt_cache::task(node).into_iter().collect();
-    tasks.extend(node.facts.peer_copies.iter().filter_map(peer_copy::copy_file));
+    tasks.extend(node.inputs.peer_copies.iter().filter_map(peer_copy::copy_file));
     // The unit of a running member is replaced only during its guarded restart.
     let is_serving = node.is_member() && node.facts.running.is_some();
-    if obstacles::has_conflicting_unit(node.cluster, node.facts) && !is_serving {
+    if obstacles::has_conflicting_unit(node) && !is_serving {
         tasks.push(move_user_unit_aside());
     }
-    if let Some(version) = node.facts.release(node.cluster) {
+    if let Some(version) = node.release() {
         tasks.extend(node.facts.dpkg_broken.then(apt::repair_dpkg));
         tasks.extend(tarball::tasks(node, version));
         return tasks;
@@ -34,7 +34,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     if node.facts.dpkg_broken {
         tasks.push(apt::repair_dpkg());
     }
-    let copy_tasks = node.facts.peer_copies.iter().find_map(|copy| match copy {
+    let copy_tasks = node.inputs.peer_copies.iter().find_map(|copy| match copy {
         PeerCopy::Packages { from, debs } => Some(peer_copy::receive_packages(from, debs)),
         PeerCopy::File { .. } => None,
     });

@@ -6,7 +6,7 @@ pub(crate) mod quorum_check;
 
 use std::time::Duration;
 
-use super::{Facts, Script, Task};
+use super::{Facts, NodeInputs, Script, Task};
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
@@ -23,6 +23,7 @@ pub struct Host<'a> {
     pub cluster: &'a Cluster,
     pub member: &'a Member,
     pub facts: &'a Facts,
+    pub inputs: &'a NodeInputs,
     /// The address on which the member currently serves clients.
     pub address: Address,
 }
@@ -32,7 +33,7 @@ impl Host<'_> {
     fn preamble(&self) -> String {
         format!(
             "{}own={}\nmembers=$(ctl $own member list) || exit 1\n",
-            quorum_check::functions(self.cluster, self.facts),
+            quorum_check::functions(self.cluster, self.facts, self.inputs),
             self.address.client_url(),
         )
     }
@@ -204,9 +205,9 @@ case "$*" in
 esac
 "#;
 
-    fn host<'a>(cluster: &'a Cluster, facts: &'a Facts) -> Host<'a> {
+    fn host<'a>(cluster: &'a Cluster, facts: &'a Facts, inputs: &'a NodeInputs) -> Host<'a> {
         let member = &cluster.members[0];
-        Host { cluster, member, facts, address: member.address }
+        Host { cluster, member, facts, inputs, address: member.address }
     }
 
     /// Runs a script against the mock. Returns its exit status, its output and the changes
@@ -229,8 +230,8 @@ esac
 
     #[test]
     fn promise_12_a_member_leaves_only_while_the_others_have_a_quorum() {
-        let (cluster, facts) = (lab(), Facts::default());
-        let host = host(&cluster, &facts);
+        let (cluster, facts, inputs) = (lab(), Facts::default(), NodeInputs::default());
+        let host = host(&cluster, &facts, &inputs);
         let change = |id: u64| remove(&host, MemberId(1), MemberId(id), "it").change.text;
         let run_remove = |id| run(tempfile::tempdir().unwrap().path(), &change(id));
         assert_eq!(run_remove(3), (0, "done\n".to_owned(), "member remove 3".to_owned()));
@@ -242,8 +243,8 @@ esac
 
     #[test]
     fn a_leader_hands_over_before_it_leaves() {
-        let (cluster, facts) = (lab(), Facts::default());
-        let host = host(&cluster, &facts);
+        let (cluster, facts, inputs) = (lab(), Facts::default(), NodeInputs::default());
+        let host = host(&cluster, &facts, &inputs);
         let dir = tempfile::tempdir().unwrap();
         let all_answer = ETCDCTL.replace("[ \"$url\" != https://10.0.0.3:2379 ]", ":");
         let script = remove(&host, MemberId(1), MemberId(2), "it").change.text;
@@ -261,8 +262,8 @@ esac
 
     #[test]
     fn a_learner_gets_its_vote_only_if_the_larger_quorum_does_not_need_it() {
-        let (cluster, facts) = (lab(), Facts::default());
-        let host = host(&cluster, &facts);
+        let (cluster, facts, inputs) = (lab(), Facts::default(), NodeInputs::default());
+        let host = host(&cluster, &facts, &inputs);
         let dir = tempfile::tempdir().unwrap();
         let task = promote(&host, MemberId(3), "c");
         assert_eq!(run(dir.path(), &task.probe.text).0, 0, "it votes");

@@ -132,7 +132,8 @@ fn check_apt_candidate(node: &NodeContext<'_>) -> Option<Finding> {
 /// Before 3.5, etcd's JSON gateway can only connect with the members' certificate.
 fn check_client_ca(node: &NodeContext<'_>) -> Option<Finding> {
     let version = node.facts.installed.or(node.facts.offered)?;
-    let is_unsupported = node.facts.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
+    let is_unsupported =
+        node.inputs.etcd.client_ca.is_some() && version < EtcdVersion::new(3, 5, 0);
     is_unsupported.then(|| node_finding(node, "client-ca-unsupported", &[("version", &version)]))
 }
 
@@ -151,7 +152,7 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
     }
     let finding = node_finding(node, "peer-port-blocked", &[("peers", &blocked.join(", "))]);
     // In an existing cluster, a peer that does not answer may just be powered off.
-    Some(if node.facts.existing.is_some() { finding.look() } else { finding })
+    Some(if node.inputs.existing.is_some() { finding.look() } else { finding })
 }
 
 fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
@@ -159,14 +160,12 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
     // finding.
     let harmless = node.facts.never_written || node.facts.running.is_some();
     // The planner decides about the data of removed members, and about damaged data.
-    let in_cluster = node.facts.existing.as_ref().is_some_and(|existing| {
+    let in_cluster = node.inputs.existing.as_ref().is_some_and(|existing| {
         matches!(existing.role(&node.member.name), Role::Lost(_))
             || node.facts.owner().is_some_and(|(_, cluster)| cluster == existing.id)
     });
-    let data = node
-        .facts
-        .foreign_data(node.cluster)
-        .filter(|_| !node.facts.may_move_aside && !harmless && !in_cluster)?;
+    let data =
+        node.foreign_data().filter(|_| !node.inputs.may_move_aside && !harmless && !in_cluster)?;
     let owner = match data {
         Data::Member(member, cluster) => format!("member {member} of cluster {cluster}"),
         Data::Unknown => "an unknown cluster".to_owned(),
@@ -180,7 +179,7 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
     Some(Finding {
         evidence: vec![
             state.to_owned(),
-            format!("{} is part of cluster {}", node.member.name, node.facts.cluster(node.cluster)),
+            format!("{} is part of cluster {}", node.member.name, node.cluster_id()),
         ],
         ..node_finding(node, key, &[("owner", &owner), ("dir", &dir), ("name", &node.cluster.name)])
     })
@@ -188,20 +187,20 @@ fn foreign_data(node: &NodeContext<'_>) -> Option<Finding> {
 
 /// Reports data in another directory, which the new cluster will not include.
 fn data_elsewhere(node: &NodeContext<'_>) -> Option<Finding> {
-    let is_new = node.facts.existing.is_none() && node.facts.running.is_none();
+    let is_new = node.inputs.existing.is_none() && node.facts.running.is_none();
     let dir = node.facts.elsewhere.as_ref().filter(|_| is_new)?.dir.display();
     Some(node_finding(node, "data-elsewhere", &[("dir", &dir)]))
 }
 
 fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
     let others = conflicting_files(node);
-    let existing = node.facts.existing.as_ref();
+    let existing = node.inputs.existing.as_ref();
     // Never suggest moving aside the files of an etcd that is in use.
     if others.is_empty()
-        || node.facts.may_move_aside
+        || node.inputs.may_move_aside
         || node.is_member() && node.facts.is_foreign()
         || existing.is_some_and(|existing| existing.other_data_dir(node.facts).is_some())
-        || node.facts.foreign_etcd(node.cluster).is_some()
+        || node.inputs.foreign_etcd(node.cluster, node.facts).is_some()
     {
         return None;
     }
@@ -212,10 +211,8 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
 /// Returns the paths that `--move-aside` would rename, the data directory first.
 #[must_use]
 pub fn conflicting_paths(node: &NodeContext<'_>) -> Vec<String> {
-    let data =
-        node.facts.foreign_data(node.cluster).map(|_| node.cluster.data_dir.display().to_string());
-    let unit = obstacles::has_conflicting_unit(node.cluster, node.facts)
-        .then(|| obstacles::LOCAL_UNIT_PATH.to_owned());
+    let data = node.foreign_data().map(|_| node.cluster.data_dir.display().to_string());
+    let unit = obstacles::has_conflicting_unit(node).then(|| obstacles::LOCAL_UNIT_PATH.to_owned());
     data.into_iter().chain(unit).chain(conflicting_files(node)).collect()
 }
 
@@ -247,11 +244,12 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
             && !node.facts.managed_files.contains(*path)
     };
     // A member's old certificates belong to this cluster, so replacing them is a renewal.
-    let role = node.facts.existing.as_ref().map(|existing| existing.role(&node.member.name));
+    let role = node.inputs.existing.as_ref().map(|existing| existing.role(&node.member.name));
     let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
     let renewed = |path: &str| is_ours && path != etcdctl_profile::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
-    let settings_differ = |member: &Member| env_file::differs(node.cluster, member, node.facts);
+    let settings_differ =
+        |member: &Member| env_file::differs(node.cluster, member, node.facts, node.inputs);
     // Settings for the member's previous address or name also belong to this cluster.
     let previous = || Member {
         address: env_file::address(node.facts).unwrap_or(node.member.address),
@@ -271,15 +269,13 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     let mut present = Vec::new();
     present.extend(node.facts.installed.map(|version| format!("etcd {version} installed")));
     present.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
-    present.extend(node.facts.data.map(|data| {
-        match (node.facts.foreign_data(node.cluster), data) {
-            (None, _) => "this cluster's data".to_owned(),
-            (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
-            (Some(_), Data::Unknown) => "unknown data".to_owned(),
-        }
+    present.extend(node.facts.data.map(|data| match (node.foreign_data(), data) {
+        (None, _) => "this cluster's data".to_owned(),
+        (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
+        (Some(_), Data::Unknown) => "unknown data".to_owned(),
     }));
     let clients = [CLIENT_CA, CLIENT_CERT, CLIENT_KEY];
-    let has_client_ca = node.facts.etcd.client_ca.is_some();
+    let has_client_ca = node.inputs.etcd.client_ca.is_some();
     let counts = |path: &&String| has_client_ca || !clients.contains(&path.as_str());
     let files =
         node.facts.files.keys().filter(counts).count() + usize::from(node.facts.has_settings());

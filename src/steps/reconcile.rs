@@ -28,7 +28,7 @@ pub use self::{
     round::{Stage, stages},
     tasks::{probes, tasks},
 };
-use super::{Facts, Request};
+use super::{Request, SurveyedNode};
 use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName},
     event::observation::KnownMember,
@@ -75,14 +75,14 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Also adds the existing cluster to each node's facts, as its tasks depend on that.
-    pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, Facts>) -> Self {
+    /// Also adds the existing cluster to each node's inputs, as its tasks depend on that.
+    pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
         let locked = inputs.known.map(|known| known.cluster);
         let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
-        for facts in all.values_mut() {
-            facts.existing.clone_from(&existing);
+        for node in all.values_mut() {
+            node.inputs.existing.clone_from(&existing);
         }
-        let observer = observe::Observer { inputs, facts: all, existing: existing.as_deref() };
+        let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
         let serving =
             existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));
         let known = serving.map(|etcd| KnownCluster {

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::{
-    Facts, NodeContext, Script, Task,
+    NodeContext, Script, Task,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     configure::{data_dir, env_file, etcdctl_profile},
     install::{apt, drop_in, tarball},
@@ -19,13 +19,8 @@ const STEP: Step = Step::Reset;
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let unmask = apt::unmask_unit(STEP).with_resurvey();
-    let mut tasks = vec![
-        stop_etcd(),
-        unmask,
-        disable_etcd(),
-        etcdctl_profile::reset(),
-        remove_settings(node.facts),
-    ];
+    let mut tasks =
+        vec![stop_etcd(), unmask, disable_etcd(), etcdctl_profile::reset(), remove_settings(node)];
     tasks.extend([data_dir::reset(node.cluster), drop_in::reset(node.cluster, node.member)]);
     let files = [("key", KEY), ("certificate", CERT), ("ca", CA)];
     tasks.extend(files.map(|(name, path)| move_file_aside(name, path)));
@@ -33,9 +28,9 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
         [("client-key", CLIENT_KEY), ("client-cert", CLIENT_CERT), ("client-ca", CLIENT_CA)];
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
     tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
-    tasks.extend(tarball::reset(node.cluster, node.facts));
+    tasks.extend(tarball::reset(node));
     tasks.extend(node.facts.has_state_dir.then(super::reconcile::reset));
-    if node.facts.request.remove_packages {
+    if node.inputs.request.remove_packages {
         tasks.push(remove_packages());
     }
     tasks
@@ -61,9 +56,9 @@ fn disable_etcd() -> Task {
     )
 }
 
-fn remove_settings(facts: &Facts) -> Task {
-    let change = Script::new(env_file::remove_managed(facts));
-    let probe = Script::new(env_file::probe_unconfigured(facts));
+fn remove_settings(node: &NodeContext<'_>) -> Task {
+    let change = Script::new(env_file::remove_managed(node.facts, node.inputs));
+    let probe = Script::new(env_file::probe_unconfigured(node.facts, node.inputs));
     Task::new(STEP, "settings", "Move the settings aside", probe, change)
 }
 

@@ -75,7 +75,7 @@ pub(super) fn reload_units() -> Task {
 /// A normal start comes first, to detect that there is a quorum after all or the member was
 /// removed.
 pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
-    let read = Query::Read.etcdctl(node.member.address, client_pair(&node.facts.etcd));
+    let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
     let probe = format!("{read} || {{ echo 'it waits for members that are gone'; exit 1; }}\n");
@@ -84,7 +84,7 @@ pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
         &[
             ("READ_UNIT", &READ_UNIT),
             ("CAN_READ", &read),
-            ("EXECUTABLE", &tarball::executable(node.cluster, node.facts)),
+            ("EXECUTABLE", &tarball::executable(node)),
         ],
     );
     Task::new(
@@ -119,8 +119,7 @@ pub(super) fn enable_etcd() -> Task {
 pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
-    let (is_release, executable) =
-        (node.facts.release(node.cluster).is_some(), tarball::executable(node.cluster, node.facts));
+    let (is_release, executable) = (node.release().is_some(), tarball::executable(node));
     let executable_check = if is_release {
         format!(
             "exe=$(readlink \"/proc/$MainPID/exe\")\n\
@@ -136,10 +135,10 @@ pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
         )
     };
     let mut ca_checks = check_ca(CA);
-    if node.facts.etcd.client_ca.is_some() {
+    if node.inputs.etcd.client_ca.is_some() {
         ca_checks += &check_ca(CLIENT_CA);
     }
-    let restart_check = node.facts.request.restart_unix.map_or_else(String::new, |since| {
+    let restart_check = node.inputs.request.restart_unix.map_or_else(String::new, |since| {
         let since_ms = since * 1000 + node.facts.ahead_ms;
         // Accurate to one 10 ms tick: etcd's start time is compared with that of a new process.
         format!(
@@ -169,7 +168,7 @@ pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
         String::new()
     };
     // A member may have come up since it was observed, unless there is no quorum that it could be part of.
-    let may_be_serving = node.facts.stage.as_ref().is_none_or(|stage| {
+    let may_be_serving = node.inputs.stage.as_ref().is_none_or(|stage| {
         !matches!(stage.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
     });
     let not_restarting = if is_release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
@@ -212,7 +211,7 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
     );
     // `systemctl start` joins the pending start job, and returns once etcd is ready.
     // An upstream release's unit has no start timeout of its own.
-    let start = if node.facts.release(node.cluster).is_some() {
+    let start = if node.release().is_some() {
         "timeout 90 systemctl start etcd || { echo 'etcd is not ready'; exit 1; }\n"
     } else {
         "systemctl start etcd || exit 1\n"

@@ -1,6 +1,7 @@
 //! Tasks: idempotent changes to a node, each with a probe that checks whether it is done.
 
 pub mod context;
+pub mod inputs;
 pub mod move_aside;
 pub mod script;
 
@@ -148,7 +149,7 @@ pub fn manual_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
 /// Returns a step's tasks for a node, in order. Preflight and verify have none.
 #[must_use]
 pub fn tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
-    if let Some(stage) = &node.facts.stage {
+    if let Some(stage) = &node.inputs.stage {
         return reconcile::tasks(step, stage, node);
     }
     match step {

@@ -48,7 +48,7 @@ fn numbered(edit: impl Fn(&mut Facts)) -> RunEvent {
             member.name.clone(),
             NodeFiles::placeholder("/home/ops/key.pem".into(), Arc::default()),
         );
-        facts.insert(member.name.clone(), found);
+        facts.insert(member.name.clone(), found.into());
     }
     let plan = PlanText::new(&cluster, &materials, &facts, Basis::Surveyed);
     RunEvent::Numbered { plan: plan.number(), text: plan.ticket(), files: plan.files().to_vec() }

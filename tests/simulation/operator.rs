@@ -6,7 +6,7 @@ use quorate::{
     cluster::{Cluster, Digest, MemberName},
     plan::{Action, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
     steps::{
-        Facts, Request,
+        Request, SurveyedNode,
         reconcile::{Assessment, Inputs, KnownCluster, Stage, stages},
     },
 };
@@ -70,7 +70,7 @@ pub(crate) type Crash = Option<u32>;
 
 /// One survey, and the product's assessment of it.
 pub(crate) struct View {
-    pub(crate) facts: BTreeMap<MemberName, Facts>,
+    pub(crate) surveys: BTreeMap<MemberName, SurveyedNode>,
     pub(crate) assessment: Assessment,
 }
 
@@ -145,7 +145,7 @@ impl Operator {
             self.store_lock(&mut view);
             match reconciler.decide(view.assessment.situation()) {
                 Decision::Run(round) => {
-                    let stages = stages(cluster, &view.assessment, &view.facts, &round);
+                    let stages = stages(cluster, &view.assessment, &view.surveys, &round);
                     let stages = &stages.ok_or(RunOutcome::Blocked(Reason::NoQuorum))?;
                     let done = RoundRunner { operator: self, view: &view, round: &round, stages }
                         .run(world);
@@ -197,7 +197,7 @@ impl Operator {
         let (change, actions) = (&plan.changes[0], ChangeKind::SetUp.rounds()[0]);
         let round = &Round { change: change.clone(), actions, nodes: change.nodes.clone() };
         let stage = |name: &MemberName| (name.clone(), Stage::new(change, actions.to_vec()));
-        let stages = &view.facts.keys().map(stage).collect();
+        let stages = &view.surveys.keys().map(stage).collect();
         RoundRunner { operator: self, view, round, stages }.run(world)?;
         self.store_lock(&mut self.assess(world, cluster));
         let is_verified = self.known.is_some() && serving_voters(world).len() == self.file.len();
@@ -206,10 +206,10 @@ impl Operator {
 
     fn assess(&self, world: &mut World, cluster: &Cluster) -> View {
         world.settle();
-        let mut facts = self.survey(world, cluster);
+        let mut surveys = self.survey(world, cluster);
         let (known, digest) = (self.known.as_ref(), &self.digest());
         let inputs = Inputs { cluster, request: &self.request, known, digest, rules: self.rules };
-        View { assessment: Assessment::new(inputs, &mut facts), facts }
+        View { assessment: Assessment::new(inputs, &mut surveys), surveys }
     }
 
     fn store_lock(&mut self, view: &mut View) {

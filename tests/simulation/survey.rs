@@ -10,7 +10,7 @@ use quorate::{
     event::{Step, TaskId},
     plan::{Access, Certificate, Trust},
     steps::{
-        Facts,
+        Facts, NodeInputs, SurveyedNode,
         reconcile::addresses_to_query,
         start::START_TASK,
         survey::{
@@ -34,7 +34,11 @@ fn quota_bytes(setup: u8) -> u64 {
 }
 
 impl Operator {
-    pub(crate) fn survey(&self, world: &World, cluster: &Cluster) -> BTreeMap<MemberName, Facts> {
+    pub(crate) fn survey(
+        &self,
+        world: &World,
+        cluster: &Cluster,
+    ) -> BTreeMap<MemberName, SurveyedNode> {
         let mut etcd = Etcd::default();
         etcd.version = Some(RELEASES[self.release]);
         etcd.settings
@@ -58,7 +62,8 @@ impl Operator {
                 let others = others.filter(|other| world.can_query(node, *other));
                 facts.remote_members = others.filter_map(|other| status(world, other)).collect();
             }
-            all.insert(name, facts);
+            let inputs = NodeInputs { etcd: Arc::clone(&etcd), ..NodeInputs::default() };
+            all.insert(name, SurveyedNode { facts, inputs });
         }
         all
     }
@@ -134,7 +139,7 @@ impl Operator {
     }
 }
 
-fn files_and_unit(world: &World, node: MachineIndex, etcd: &Arc<Etcd>) -> Facts {
+fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
     let machine = &world.machines[node];
     let addresses = [machine.address].into_iter().chain(machine.second_address);
     let installed = machine.installed.then(|| RELEASES[machine.release]);
@@ -158,7 +163,6 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Arc<Etcd>) -> Facts 
         installed,
         upstream: installed,
         offered: etcd.version,
-        etcd: Arc::clone(etcd),
         unit: entry(key, value),
         process: machine.is_running().then(process),
         settings_lines: settings_lines(machine),

@@ -29,7 +29,7 @@ use crate::{
     plain::{ask, lines},
     plan::Rules,
     steps::{
-        Facts, NodeFiles, Request,
+        Facts, NodeFiles, Request, SurveyedNode,
         reconcile::{Assessment, FileVersion, Inputs},
         render::{
             plan_text::{Basis, PlanText},
@@ -69,21 +69,21 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
     let cluster = &loaded.cluster;
     let node_files = load_node_files(&loaded)?;
-    let (facts, assessment, basis) = if args.live {
-        let (facts, assessment) = survey(&loaded, &node_files, args.accept_new_host_keys)?;
-        (facts, Some(assessment), Basis::Surveyed)
+    let (surveys, assessment, basis) = if args.live {
+        let (surveys, assessment) = survey(&loaded, &node_files, args.accept_new_host_keys)?;
+        (surveys, Some(assessment), Basis::Surveyed)
     } else {
-        let assumed = Facts::assumed(args.release).with_etcd_config(&loaded.etcd);
+        let assumed = SurveyedNode::new(Facts::assumed(args.release), &loaded.etcd);
         let names = cluster.members.iter().map(|m| m.name.clone());
-        let facts = names.map(|name| (name, assumed.clone())).collect();
-        (facts, None, Basis::Assumed(args.release))
+        let surveys = names.map(|name| (name, assumed.clone())).collect();
+        (surveys, None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(PlanFormat::Sh) {
-        shell_script::as_sh(cluster, &node_files, &facts, basis)
+        shell_script::as_sh(cluster, &node_files, &surveys, basis)
     } else {
-        let mut plan = PlanText::new(cluster, &node_files, &facts, basis);
+        let mut plan = PlanText::new(cluster, &node_files, &surveys, basis);
         if let Some(assessment) = &assessment {
-            plan = plan.with_changes(&node_files, &facts, assessment, assessment.plan());
+            plan = plan.with_changes(&node_files, &surveys, assessment, assessment.plan());
         }
         if args.save {
             let plan_id = plan.number();
@@ -99,14 +99,17 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
         if global.json { json(cluster, &plan)? } else { plan.text(&plan.table(), global.verbose) }
     };
     io::stdout().write_all(text.as_bytes())?;
-    if args.live { report_preflight(&loaded, &facts) } else { Ok(Exit::Success) }
+    if args.live { report_preflight(&loaded, &surveys) } else { Ok(Exit::Success) }
 }
 
 /// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.
-fn report_preflight(loaded: &LoadedCluster, facts: &BTreeMap<MemberName, Facts>) -> Result<Exit> {
+fn report_preflight(
+    loaded: &LoadedCluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Result<Exit> {
     let Ok(config) = run_config(loaded, Intent::Up) else { return Ok(Exit::Success) };
     let (_, findings) =
-        evaluate::before_run(&config, &evaluate::Overview::new(&config, facts.clone()));
+        evaluate::before_run(&config, &evaluate::Overview::new(&config, surveys.clone()));
     for line in
         findings.iter().flat_map(|finding| lines::format_finding(finding, lines::Paint(false)))
     {
@@ -146,11 +149,11 @@ fn survey(
     loaded: &LoadedCluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
     accept_new: bool,
-) -> Result<(BTreeMap<MemberName, Facts>, Assessment)> {
+) -> Result<(BTreeMap<MemberName, SurveyedNode>, Assessment)> {
     let prompter = Arc::new(ask::TerminalPrompter);
     let known = lock_file::open(loaded)?.and_then(|lock| lock.read());
     let connector = ssh_connector(loaded, prompter, accept_new);
-    let mut facts = observe::survey_all(
+    let mut surveys = observe::survey_all(
         &loaded.cluster,
         node_files,
         Vault::open(&loaded.cluster, &loaded.etcd).ok().as_ref(),
@@ -169,8 +172,8 @@ fn survey(
         digest: &FileVersion::digest(&loaded.cluster, node_files),
         rules: Rules::ALL,
     };
-    let assessment = Assessment::new(inputs, &mut facts);
-    Ok((facts, assessment))
+    let assessment = Assessment::new(inputs, &mut surveys);
+    Ok((surveys, assessment))
 }
 
 fn json(cluster: &Cluster, plan: &PlanText<'_>) -> Result<String> {

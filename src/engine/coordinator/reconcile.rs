@@ -20,7 +20,7 @@ impl Coordinator {
     /// Evaluates the latest survey. `None`: the nodes are surveyed again first.
     pub(super) fn assess(&mut self) -> Option<Overview> {
         (self.run.observing, self.run.survey_delay) = (false, Duration::ZERO);
-        let overview = Overview::new(&self.config, self.run.facts());
+        let overview = Overview::new(&self.config, self.run.surveys());
         self.run.set_existing(overview.assessment.existing.clone());
         if self.config.intent == Intent::Up && self.run.existing.is_some() && !self.run.stopping {
             if self.run.unreachable_at_survey != self.run.unreachable() {
@@ -45,7 +45,7 @@ impl Coordinator {
 
     /// Shows the changes and what they cost.
     pub(super) fn review_changes(&mut self, overview: &Overview) {
-        let Overview { facts, assessment, plan, .. } = overview;
+        let Overview { surveys, assessment, plan, .. } = overview;
         self.reconciler = Some(Reconciler::new(plan));
         if plan.changes.is_empty() {
             return;
@@ -53,7 +53,7 @@ impl Coordinator {
         // An empty round: all nodes wait for go. They are surveyed again only if the user is asked.
         self.run.round = Some(Round::default());
         self.run.observing = self.config.approved;
-        let changes = reconcile::describe(&self.config.cluster, facts, plan);
+        let changes = reconcile::describe(&self.config.cluster, surveys, plan);
         self.emit(RunEvent::Seen { what: Observation::Changes { changes } });
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
             self.emit(RunEvent::Found { finding });
@@ -95,9 +95,9 @@ impl Coordinator {
         let Some(reconciler) = &mut self.reconciler else { return };
         match reconciler.decide(overview.assessment.situation()) {
             Decision::Run(round) => {
-                let Overview { facts, assessment, .. } = &overview;
+                let Overview { surveys, assessment, .. } = &overview;
                 if let Some(stages) =
-                    reconcile::stages(&self.config.cluster, assessment, facts, &round)
+                    reconcile::stages(&self.config.cluster, assessment, surveys, &round)
                 {
                     self.overview = None;
                     return self.run.begin_round(Round::new(stages));
@@ -140,7 +140,7 @@ impl Coordinator {
                     index: assessment.known.as_ref().and_then(|known| known.index),
                     file: Some(FileVersion::with_newest_serial(
                         &assessment.file.digest,
-                        &overview.facts,
+                        &overview.surveys,
                     )),
                 }));
             }

@@ -25,7 +25,8 @@ impl Coordinator {
         if let Some(facts) = facts {
             let file = compare_nodes::missing_file(&self.surveyed, &node);
             // The packages are of no use to a node that gets an upstream release.
-            let packages = facts.etcd.version.is_none().then_some(MissingItem::Packages);
+            let packages =
+                self.config.vault.etcd().version.is_none().then_some(MissingItem::Packages);
             for missing in [packages, file].into_iter().flatten() {
                 self.run.start_donor_search(&node, facts, missing);
             }

@@ -18,7 +18,7 @@ use crate::{
     ssh::{Host, HostError, ScriptOutput},
     steps,
     steps::{
-        Facts, NodeContext, NodeFiles, Script, reconcile,
+        Facts, NodeContext, NodeFiles, NodeInputs, Script, SurveyedNode, reconcile,
         reconcile::KnownCluster,
         survey::{inspect, inspect::Inspection},
     },
@@ -73,7 +73,7 @@ impl Examination<'_> {
     pub(crate) fn run(
         &self,
         host: &mut dyn Host,
-        facts: &mut Facts,
+        SurveyedNode { facts, inputs }: &mut SurveyedNode,
         probes: &mut Option<ProbeCache>,
     ) -> Result<(), HostError> {
         let timeout = if self.intent == Intent::Up {
@@ -82,9 +82,10 @@ impl Examination<'_> {
             SHORT_READ_TIMEOUT
         };
         if facts.data.is_some() {
-            self.inspect(host, facts, probes, timeout)?;
-        } else if inspect::has_flags_to_check(facts) {
-            let output = run_one(host, &inspect::script(self.cluster, facts, timeout, false))?;
+            self.inspect(host, facts, inputs, probes, timeout)?;
+        } else if inspect::has_flags_to_check(facts, inputs) {
+            let output =
+                run_one(host, &inspect::script(self.cluster, facts, inputs, timeout, false))?;
             facts.inspection = Inspection::parse(&output);
         }
         facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
@@ -111,7 +112,8 @@ impl Examination<'_> {
             Rules::ALL,
         );
         if !others.is_empty() && facts.owner().is_some() {
-            let output = run_one(host, &steps::survey::local_etcd::query_remote(facts, &others))?;
+            let output =
+                run_one(host, &steps::survey::local_etcd::query_remote(facts, inputs, &others))?;
             let answer =
                 |address: &_| steps::survey::local_etcd::parse(&output, &format!("{address}"));
             facts.remote_members = others.iter().filter_map(answer).collect();
@@ -124,15 +126,17 @@ impl Examination<'_> {
         &self,
         host: &mut dyn Host,
         facts: &mut Facts,
+        inputs: &NodeInputs,
         probes: &mut Option<ProbeCache>,
         timeout: Duration,
     ) -> Result<(), HostError> {
         probes.take_if(|probes| !probes.is_valid_for(facts));
         let Self { cluster, member, files, .. } = *self;
         let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
-        let tasks =
-            is_due.then(|| reconcile::probes(&NodeContext { cluster, member, files, facts }));
-        let script = inspect::script(cluster, facts, timeout, !tls::is_identical(files, facts));
+        let tasks = is_due
+            .then(|| reconcile::probes(&NodeContext { cluster, member, files, facts, inputs }));
+        let script =
+            inspect::script(cluster, facts, inputs, timeout, !tls::is_identical(files, facts));
         let scripts = tasks.iter().flatten().map(|task| &task.probe).chain([&script]);
         let mut answers =
             host.run(&scripts.map(root_call).collect::<Vec<_>>(), &mut |_, _, _| {})?;

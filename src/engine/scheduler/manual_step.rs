@@ -51,9 +51,9 @@ pub fn check_finished(
         .manual_step
         .filter(|watch| watch.due)
         .and_then(|_| progress.finished_manual_step())?;
-    let Some(facts) = &progress.facts else { return Some(NextAction::Job(Job::SURVEY)) };
+    let Some(surveyed) = &progress.surveyed else { return Some(NextAction::Job(Job::SURVEY)) };
     let (member, files) = (config.cluster.member(name)?, config.vault.files_for(name)?);
-    let tasks = manual_tasks(step, &NodeContext { cluster: &config.cluster, member, files, facts });
+    let tasks = manual_tasks(step, &NodeContext::new(&config.cluster, member, files, surveyed));
     Some(NextAction::Job(Job::CheckManualStep(step, tasks)))
 }
 
@@ -83,7 +83,7 @@ impl RunProgress {
         for progress in self.nodes.values_mut() {
             if progress.manual_step.take().is_some() && !progress.is_manual {
                 // The user may have changed the node, so its facts are stale.
-                progress.facts = None;
+                progress.surveyed = None;
             }
         }
     }
@@ -109,7 +109,7 @@ impl RunProgress {
         debug_assert!(config.is_mutating(), "read-only runs have no manual steps");
         let watch = progress.manual_step;
         progress.go_to(step);
-        (progress.manual_step, progress.is_manual, progress.facts) = (watch, true, None);
+        (progress.manual_step, progress.is_manual, progress.surveyed) = (watch, true, None);
         vec![watch_event(node, step)]
     }
 }
@@ -139,7 +139,7 @@ impl NodeProgress {
     /// Announces the watch and drops the old survey.
     pub(crate) fn keep_watching(&mut self, node: &MemberName) -> Option<RunEvent> {
         let step = self.finished_manual_step()?;
-        self.facts = None;
+        self.surveyed = None;
         Some(watch_event(node, step))
     }
 
@@ -178,7 +178,7 @@ impl NodeProgress {
         } else {
             (StepOutcome::Unchanged, By::Quorate)
         };
-        (self.is_manual, self.facts) = (false, None);
+        (self.is_manual, self.surveyed) = (false, None);
         let end = self.end_step(node, outcome).into_iter().map(|event| match event {
             RunEvent::StepEnded { node, step, outcome, took_ms, .. } => {
                 RunEvent::StepEnded { node, step, outcome, took_ms, by }

@@ -13,7 +13,7 @@ use crate::{
     engine::{config::RunConfig, diagnose::failures, job::Job},
     event::{Remedy, RunEvent, StepOutcome},
     steps::{
-        Facts,
+        Facts, SurveyedNode,
         install::peer_copy::{MissingItem, PeerCopy},
     },
 };
@@ -124,7 +124,7 @@ pub(crate) fn next_donor_action(
     }
     let job = donor_job(run, name)?;
     // After a lost connection, a survey connects again.
-    Some(NextAction::Job(if progress.facts.is_some() { job } else { Job::SURVEY }))
+    Some(NextAction::Job(if progress.surveyed.is_some() { job } else { Job::SURVEY }))
 }
 
 fn donor_job(run: &RunProgress, name: &MemberName) -> Option<Job> {
@@ -158,11 +158,11 @@ fn next_candidate<'d>(
     if search.offered.is_some() || search.checked_peers.iter().any(busy) {
         return None;
     }
-    let is_candidate = |progress: &NodeProgress| match (&search.missing, &progress.facts) {
-        (MissingItem::Packages, Some(facts)) => {
+    let is_candidate = |progress: &NodeProgress| match (&search.missing, &progress.surveyed) {
+        (MissingItem::Packages, Some(SurveyedNode { facts, .. })) => {
             facts.installed.is_some() && search.platform == platform(facts)
         }
-        (MissingItem::File { .. }, facts) => facts.is_some(),
+        (MissingItem::File { .. }, surveyed) => surveyed.is_some(),
         (_, None) => false,
     };
     let others = run

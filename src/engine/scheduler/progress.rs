@@ -16,7 +16,7 @@ use crate::{
     },
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
-        Facts, NodeContext, Task,
+        NodeContext, SurveyedNode, Task,
         install::peer_copy::{MissingItem, PeerCopy},
         manual_tasks,
         reconcile::{ExistingCluster, Role, Stage, address::old_address},
@@ -72,7 +72,7 @@ pub struct NodeProgress {
     /// The node's worker is running a job.
     pub busy: bool,
     /// The last survey, unless something may have changed since then.
-    pub facts: Option<Facts>,
+    pub surveyed: Option<SurveyedNode>,
     pub step: Step,
     pub tasks: StepTasks,
     /// The current step is done by hand, so quorate only checks it.
@@ -160,7 +160,7 @@ impl NodeProgress {
         Self {
             given_up: false,
             busy: false,
-            facts: None,
+            surveyed: None,
             step,
             tasks: StepTasks::default(),
             is_manual: false,
@@ -227,16 +227,18 @@ impl RunProgress {
         self.nodes.iter().filter(|(name, _)| self.takes_part(name)).map(|(_, progress)| progress)
     }
 
-    /// The facts of the nodes that were reached.
+    /// The surveys of the nodes that were reached.
     #[must_use]
-    pub fn facts(&self) -> BTreeMap<MemberName, Facts> {
+    pub fn surveys(&self) -> BTreeMap<MemberName, SurveyedNode> {
         let nodes = self.nodes.iter();
-        nodes.filter_map(|(name, progress)| Some((name.clone(), progress.facts.clone()?))).collect()
+        nodes
+            .filter_map(|(name, progress)| Some((name.clone(), progress.surveyed.clone()?)))
+            .collect()
     }
 
     pub fn set_existing(&mut self, existing: Option<Arc<ExistingCluster>>) {
-        for facts in self.nodes.values_mut().filter_map(|progress| progress.facts.as_mut()) {
-            facts.existing.clone_from(&existing);
+        for surveyed in self.nodes.values_mut().filter_map(|progress| progress.surveyed.as_mut()) {
+            surveyed.inputs.existing.clone_from(&existing);
         }
         self.existing = existing;
     }
@@ -245,8 +247,8 @@ impl RunProgress {
     /// quorum, but none responds. Returns whether a survey was scheduled.
     pub fn survey_electing_members(&mut self, config: &RunConfig) -> bool {
         let lacks_quorum = |existing: &Arc<ExistingCluster>| existing.members.is_none();
-        let is_running = |f: &Facts| f.etcd_runs();
-        let nodes = self.nodes.iter().filter(|(_, p)| p.facts.as_ref().is_some_and(is_running));
+        let is_running = |node: &SurveyedNode| node.facts.etcd_runs();
+        let nodes = self.nodes.iter().filter(|(_, p)| p.surveyed.as_ref().is_some_and(is_running));
         let voters = nodes.filter(|(name, _)| !self.has_moved(config, name)).count();
         let is_electing =
             self.existing.as_ref().is_some_and(lacks_quorum) && voters >= config.cluster.quorum();
@@ -259,9 +261,11 @@ impl RunProgress {
     /// Whether a member's address in the cluster differs from the one in the cluster file.
     #[must_use]
     pub fn has_moved(&self, config: &RunConfig, node: &MemberName) -> bool {
-        let facts = self.nodes.get(node).and_then(|progress| progress.facts.as_ref());
+        let surveyed = self.nodes.get(node).and_then(|progress| progress.surveyed.as_ref());
         let member = config.cluster.member(node);
-        facts.zip(member).is_some_and(|(facts, member)| old_address(member, facts).is_some())
+        surveyed
+            .zip(member)
+            .is_some_and(|(node, member)| old_address(member, &node.facts).is_some())
     }
 
     /// Schedules another survey of members that are still starting. Returns `false` if there are
@@ -276,11 +280,11 @@ impl RunProgress {
             names.filter(|name| self.has_moved(config, name)).cloned().collect();
         // A member whose address has changed cannot respond until it is restarted.
         for (name, progress) in self.nodes.iter_mut().filter(|(name, _)| !moved.contains(*name)) {
-            let is_starting = |f: &mut Facts| {
-                f.etcd_runs() && f.running.is_none() && f.inspection.failures.is_empty()
+            let is_starting = |SurveyedNode { facts, .. }: &mut SurveyedNode| {
+                facts.etcd_runs() && facts.running.is_none() && facts.inspection.failures.is_empty()
             };
             if existing.role(name).entry().is_some()
-                && progress.facts.take_if(is_starting).is_some()
+                && progress.surveyed.take_if(is_starting).is_some()
             {
                 self.observing = true;
             }
@@ -315,18 +319,18 @@ impl RunProgress {
                 progress.end_step(node, StepOutcome::Failed)
             }
             JobResult::Disconnected { reason, will_retry: again } => {
-                (progress.facts, progress.given_up) = (None, !again);
+                (progress.surveyed, progress.given_up) = (None, !again);
                 let mut events = vec![RunEvent::Lost { node: node.clone(), reason, again }];
                 if !again {
                     events.extend(progress.end_step(node, StepOutcome::Failed));
                 }
                 events
             }
-            JobResult::Surveyed(mut facts) => {
-                facts.may_move_aside = config.request.move_aside.contains(node);
-                facts.peer_copies.clone_from(&progress.peer_copies.accepted);
-                facts.existing.clone_from(&self.existing);
-                progress.facts = Some(*facts);
+            JobResult::Surveyed(mut surveyed) => {
+                surveyed.inputs.may_move_aside = config.request.move_aside.contains(node);
+                surveyed.inputs.peer_copies.clone_from(&progress.peer_copies.accepted);
+                surveyed.inputs.existing.clone_from(&self.existing);
+                progress.surveyed = Some(*surveyed);
                 (progress.tasks.planned, progress.tasks.probed) = (false, false);
                 Vec::new()
             }
@@ -375,13 +379,15 @@ impl RunProgress {
         let (Some(progress), Some(member)) = (self.nodes.get_mut(node), member) else {
             return Vec::new();
         };
-        let (Some(facts), Some(files)) = (&mut progress.facts, config.vault.files_for(node)) else {
+        let (Some(surveyed), Some(files)) = (&mut progress.surveyed, config.vault.files_for(node))
+        else {
             return Vec::new();
         };
-        facts.stage = self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
+        surveyed.inputs.stage =
+            self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
         let first = !progress.tasks.announced;
         let build_tasks = if progress.is_manual { manual_tasks } else { tasks };
-        let context = NodeContext { cluster: &config.cluster, member, files, facts };
+        let context = NodeContext::new(&config.cluster, member, files, surveyed);
         let tasks = build_tasks(progress.step, &context);
         let plans = tasks.iter().map(Task::plan).collect();
         progress.tasks.todo = tasks.into();
@@ -439,7 +445,7 @@ impl NodeProgress {
             TaskOutcome::Unchanged | TaskOutcome::Differs { .. } => {}
         }
         if self.tasks.todo.pop_front().is_some_and(|task| task.resurvey) {
-            self.facts = None;
+            self.surveyed = None;
         }
         Vec::new()
     }
@@ -473,7 +479,7 @@ impl NodeProgress {
     /// Lets a failed node repeat its step.
     fn forget_failure(&mut self) {
         self.ended.retain(|_, outcome| *outcome != StepOutcome::Failed);
-        self.facts = None;
+        self.surveyed = None;
         // Copied files stay on the node. Packages are used only if the user accepts them again.
         (self.peer_copies.searches, self.peer_copies.pending) = (Vec::new(), None);
         self.peer_copies.accepted.retain(|copy| matches!(copy, PeerCopy::File { .. }));
@@ -484,7 +490,8 @@ impl NodeProgress {
         self.step = step;
         self.tasks = StepTasks::default();
         // After a manual step, the facts may be stale.
-        self.facts = self.facts.take().filter(|_| !self.is_manual && self.manual_step.is_none());
+        self.surveyed =
+            self.surveyed.take().filter(|_| !self.is_manual && self.manual_step.is_none());
         (self.is_manual, self.manual_step) = (false, self.kept_manual_step());
     }
 }

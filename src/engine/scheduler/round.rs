@@ -66,6 +66,6 @@ impl RunProgress {
     pub(crate) fn observe(&mut self) {
         self.observing = true;
         self.unreachable_at_survey = self.unreachable();
-        self.nodes.values_mut().for_each(|progress| progress.facts = None);
+        self.nodes.values_mut().for_each(|progress| progress.surveyed = None);
     }
 }

@@ -9,7 +9,7 @@ use crate::{
     cluster::{MemberName, Release},
     engine::config::RunConfig,
     event::{RunEvent, Step, TaskOutcome},
-    steps::{Facts, NodeContext, Task, tasks},
+    steps::{Facts, NodeContext, SurveyedNode, Task, tasks},
 };
 
 impl RunProgress {
@@ -28,9 +28,9 @@ impl RunProgress {
             return false;
         }
         // No undo script depends on the facts.
-        let assumed = Facts::assumed(Release::Bookworm).with_etcd_config(&files.etcd);
-        let facts = progress.facts.as_ref().unwrap_or(&assumed);
-        let context = NodeContext { cluster: &config.cluster, member, files, facts };
+        let assumed = SurveyedNode::new(Facts::assumed(Release::Bookworm), &files.etcd);
+        let surveyed = progress.surveyed.as_ref().unwrap_or(&assumed);
+        let context = NodeContext::new(&config.cluster, member, files, surveyed);
         let undo: VecDeque<Task> = steps
             .filter(|s| (step..=progress.step).contains(s))
             .flat_map(|s| tasks(*s, &context).into_iter().rev())
@@ -64,7 +64,7 @@ impl RunProgress {
         }
         let previous = config.steps().iter().take_while(|s| **s != step).last().copied();
         progress.ended.retain(|ended, _| *ended < step);
-        (progress.undo, progress.facts, progress.verified) = (None, None, false);
+        (progress.undo, progress.surveyed, progress.verified) = (None, None, false);
         progress.tasks.todo.clear();
         progress.go_to(previous.unwrap_or(step));
         if let Some(previous) = previous {

@@ -12,7 +12,7 @@ use crate::{
     engine::*,
     event::{Ended, RunEvent, RunState, Step, StepOutcome, state::NodeState},
     ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
-    steps::{Facts, NodeContext, tasks},
+    steps::{Facts, NodeContext, NodeInputs, tasks},
 };
 
 const SURVEY: &str = "survey 1\nclock NOW.000\nos debian 12 bookworm\nlists there\n\
@@ -43,7 +43,13 @@ impl FakeCluster {
         let mut changes = BTreeMap::new();
         for member in &config.cluster.members {
             let files = config.vault.files_for(&member.name).unwrap();
-            let node = NodeContext { cluster: &config.cluster, member, files, facts: &assumed };
+            let node = NodeContext {
+                cluster: &config.cluster,
+                member,
+                files,
+                facts: &assumed,
+                inputs: &NodeInputs::default(),
+            };
             for step in config.steps() {
                 for task in tasks(*step, &node) {
                     let change = config.vault.fill_placeholder(&task.change);

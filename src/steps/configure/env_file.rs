@@ -6,7 +6,7 @@ use super::data_dir;
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     steps::{
-        Facts, NodeContext,
+        Facts, NodeContext, NodeInputs,
         certificates::CLIENT_CA,
         task::{
             OUTDATED,
@@ -98,13 +98,15 @@ type Setting = (Cow<'static, str>, String);
 /// Renders the settings as `KEY="value"` lines. Validation ensures that no value contains a quote.
 fn content(node: &NodeContext<'_>) -> String {
     let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
-    let names: String = node.facts.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
+    let names: String = node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
     let mark = if names.is_empty() { names } else { format!("{KEY_LIST_PREFIX}{names}\n") };
-    let generated: String =
-        generated_settings(node.cluster, node.member, node.facts).iter().map(line).collect();
+    let generated: String = generated_settings(node.cluster, node.member, node.facts, node.inputs)
+        .iter()
+        .map(line)
+        .collect();
     generated
         + &mark
-        + &cluster_file_settings(node.facts).map(|setting| line(&setting)).collect::<String>()
+        + &cluster_file_settings(node.inputs).map(|setting| line(&setting)).collect::<String>()
 }
 
 /// Parses the variable names from a [`KEY_LIST_PREFIX`] line.
@@ -115,22 +117,29 @@ pub(crate) fn parse_key_list(line: &str) -> BTreeSet<String> {
     names.map(str::to_owned).collect()
 }
 
-fn cluster_file_settings(facts: &Facts) -> impl Iterator<Item = Setting> {
-    facts.etcd.variables().map(|(key, value)| (key.into(), value.to_owned()))
+fn cluster_file_settings(inputs: &NodeInputs) -> impl Iterator<Item = Setting> {
+    inputs.etcd.variables().map(|(key, value)| (key.into(), value.to_owned()))
 }
 
 /// Settings that quorate once took from the cluster file, and that are no longer in it.
-pub(crate) fn removed_keys(facts: &Facts) -> impl Iterator<Item = &String> {
+pub(crate) fn removed_keys<'a>(
+    facts: &'a Facts,
+    inputs: &NodeInputs,
+) -> impl Iterator<Item = &'a String> {
     facts
         .set_by_file
         .iter()
-        .filter(|key| !facts.etcd.variables().any(|(wanted, _)| wanted == **key))
+        .filter(|key| !inputs.etcd.variables().any(|(wanted, _)| wanted == **key))
 }
 
 /// A regular expression for the settings managed on this node, including `[etcd.settings]`.
-fn managed_pattern(facts: &Facts) -> Cow<'static, str> {
-    let extra_keys: BTreeSet<_> =
-        facts.etcd.variables().map(|(key, _)| key).chain(removed_keys(facts).cloned()).collect();
+fn managed_pattern(facts: &Facts, inputs: &NodeInputs) -> Cow<'static, str> {
+    let extra_keys: BTreeSet<_> = inputs
+        .etcd
+        .variables()
+        .map(|(key, _)| key)
+        .chain(removed_keys(facts, inputs).cloned())
+        .collect();
     if extra_keys.is_empty() {
         return MANAGED_PATTERN.into();
     }
@@ -139,18 +148,18 @@ fn managed_pattern(facts: &Facts) -> Cow<'static, str> {
 
 /// Whether a node's file differs from `[etcd.settings]`.
 #[must_use]
-pub fn lacks_settings(facts: &Facts) -> bool {
+pub fn lacks_settings(facts: &Facts, inputs: &NodeInputs) -> bool {
     let has_prefix =
         |line: &str| facts.settings_lines.iter().any(|actual| actual.starts_with(line));
-    cluster_file_settings(facts)
+    cluster_file_settings(inputs)
         .any(|(key, value)| !facts.settings_lines.contains(&format!("{key}={value}")))
-        || removed_keys(facts).any(|key| has_prefix(&format!("{key}=")))
+        || removed_keys(facts, inputs).any(|key| has_prefix(&format!("{key}=")))
 }
 
 /// Remembers removed settings until etcd has restarted, because a run may be interrupted before that.
 #[must_use]
-pub fn record_removed_keys(facts: &Facts) -> String {
-    let names: Vec<_> = removed_keys(facts).map(String::as_str).collect();
+pub fn record_removed_keys(node: &NodeContext<'_>) -> String {
+    let names: Vec<_> = removed_keys(node.facts, node.inputs).map(String::as_str).collect();
     if names.is_empty() {
         return String::new();
     }
@@ -173,24 +182,34 @@ done
 }
 
 /// All settings for a node's first start.
-fn first_start_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
-    generated_settings(cluster, member, facts)
+fn first_start_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
+    generated_settings(cluster, member, facts, inputs)
         .into_iter()
-        .chain(cluster_file_settings(facts))
+        .chain(cluster_file_settings(inputs))
         .collect()
 }
 
 /// The generated settings for a node's first start. A member that joins a running cluster must list
 /// exactly the current members' peer URLs. etcd ignores all names in that list except its own.
-fn generated_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
+fn generated_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
     let mut entries: Vec<Setting> =
         settings(cluster, member).into_iter().map(|(key, value)| (key.into(), value)).collect();
-    if facts.etcd.client_ca.is_some() {
+    if inputs.etcd.client_ca.is_some() {
         let clients = entries.iter_mut().filter(|(key, _)| key == "ETCD_TRUSTED_CA_FILE");
         clients.for_each(|(_, value)| CLIENT_CA.clone_into(value));
     }
-    let running = facts.existing.as_ref().and_then(|existing| existing.members.as_ref());
-    let joins = facts.data.is_none() || facts.foreign_data(cluster).is_some();
+    let running = inputs.existing.as_ref().and_then(|existing| existing.members.as_ref());
+    let joins = facts.data.is_none() || inputs.foreign_data(cluster, facts).is_some();
     let Some(members) = running.filter(|_| joins) else { return entries };
     let own = member.address.peer_url();
     let peers = members.iter().flat_map(|known| {
@@ -207,9 +226,14 @@ fn generated_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<
 
 /// Returns the settings that the node's file should contain.
 #[must_use]
-pub fn planned_settings(cluster: &Cluster, member: &Member, facts: &Facts) -> Vec<Setting> {
-    let has_data = facts.data.is_some() && facts.foreign_data(cluster).is_none();
-    let first = first_start_settings(cluster, member, facts);
+pub fn planned_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Vec<Setting> {
+    let has_data = facts.data.is_some() && inputs.foreign_data(cluster, facts).is_none();
+    let first = first_start_settings(cluster, member, facts, inputs);
     if has_data { with_overrides(first, joined_settings(member)) } else { first }
 }
 
@@ -228,13 +252,13 @@ fn with_overrides(
 
 /// Whether a node's file already has managed settings that differ from the planned ones.
 #[must_use]
-pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts) -> bool {
-    let wanted = generated_settings(cluster, member, facts);
+pub fn differs(cluster: &Cluster, member: &Member, facts: &Facts, inputs: &NodeInputs) -> bool {
+    let wanted = generated_settings(cluster, member, facts, inputs);
     let is_generated = |line: &String| {
         line.split_once('=').is_some_and(|(key, _)| wanted.iter().any(|(known, _)| *known == key))
     };
     // The settings for joining an existing cluster are rewritten each time.
-    let first_start = facts.data.is_none() && facts.existing.is_none();
+    let first_start = facts.data.is_none() && inputs.existing.is_none();
     let is_compared = |key: &str| first_start || !is_bootstrap_setting(key);
     facts.settings_lines.iter().any(is_generated)
         && wanted.iter().any(|(key, value)| {
@@ -270,13 +294,14 @@ pub fn lost_its_data(node: &NodeContext<'_>) -> bool {
 /// each mismatch after `label` and exits with 1. Keys `overridden` by another file are skipped.
 #[must_use]
 pub fn compare_command(node: &NodeContext<'_>, label: &str, overridden: &[String]) -> String {
-    let wanted: String = first_start_settings(node.cluster, node.member, node.facts)
+    let wanted: String = first_start_settings(node.cluster, node.member, node.facts, node.inputs)
         .into_iter()
         .filter(|(key, _)| !overridden.iter().any(|other| other == key))
         .map(|(key, value)| format!("{key}={value}\n"))
         .collect();
-    let dropped: String =
-        removed_keys(node.facts).map(|key| format!("|{}=", key.replace("ETCD_", ""))).collect();
+    let dropped: String = removed_keys(node.facts, node.inputs)
+        .map(|key| format!("|{}=", key.replace("ETCD_", "")))
+        .collect();
     fill(
         include_str!("env_file/compare.sh"),
         &[
@@ -290,8 +315,8 @@ pub fn compare_command(node: &NodeContext<'_>, label: &str, overridden: &[String
 
 /// Returns a command that prints the file's comments and the user's own settings.
 #[must_use]
-pub fn print_unmanaged(facts: &Facts) -> String {
-    let pattern = managed_pattern(facts);
+pub fn print_unmanaged(facts: &Facts, inputs: &NodeInputs) -> String {
+    let pattern = managed_pattern(facts, inputs);
     let mark =
         if pattern == MANAGED_PATTERN { String::new() } else { format!("|^{KEY_LIST_PREFIX}") };
     print_without(&pattern, &mark)
@@ -310,7 +335,7 @@ pub fn write_script(node: &NodeContext<'_>, temp: &str) -> String {
     format!(
         "{}# Comments and your own settings stay.\n[ ! -e {PATH} ] || {} >>{temp}\n",
         write_managed(node, temp),
-        print_unmanaged(node.facts),
+        print_unmanaged(node.facts, node.inputs),
     )
 }
 
@@ -361,22 +386,22 @@ pub fn mark_joined(member: &Member) -> String {
 
 /// Returns a script that removes the managed settings and keeps a dated copy of the file.
 #[must_use]
-pub fn remove_managed(facts: &Facts) -> String {
+pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
     let temp = "/etc/default/.etcd.new.$$";
     format!(
         "set -e\n\
          {rest} >{temp}\n\
          chmod 0644 {temp}\n\
          {keep}mv -f {temp} {PATH}\n",
-        rest = print_unmanaged(facts),
+        rest = print_unmanaged(facts, inputs),
         keep = crate::steps::task::move_aside::back_up(PATH)
     )
 }
 
 /// Returns a probe that fails if the file contains managed settings.
 #[must_use]
-pub fn probe_unconfigured(facts: &Facts) -> String {
-    let pattern = managed_pattern(facts);
+pub fn probe_unconfigured(facts: &Facts, inputs: &NodeInputs) -> String {
+    let pattern = managed_pattern(facts, inputs);
     format!(
         "[ ! -e {PATH} ] || ! grep -qE '^[[:space:]]*{pattern}[[:space:]]*=' {PATH} || {{ echo '{PATH} has settings'; exit 1; }}\n"
     )
@@ -399,6 +424,7 @@ mod tests {
         cluster: Cluster,
         files: NodeFiles,
         facts: Facts,
+        inputs: NodeInputs,
     }
 
     impl Node {
@@ -407,12 +433,18 @@ mod tests {
             fs::write(dir.path().join("etcd"), file).unwrap();
             let cluster = Cluster { data_dir: dir.path().join("data"), ..lab() };
             let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
-            Self { dir, cluster, files, facts: Facts::default() }
+            Self { dir, cluster, files, facts: Facts::default(), inputs: NodeInputs::default() }
         }
 
         fn context(&self) -> NodeContext<'_> {
             let member = &self.cluster.members[0];
-            NodeContext { cluster: &self.cluster, member, files: &self.files, facts: &self.facts }
+            NodeContext {
+                cluster: &self.cluster,
+                member,
+                files: &self.files,
+                facts: &self.facts,
+                inputs: &self.inputs,
+            }
         }
 
         fn create_data(&self) {
@@ -500,8 +532,8 @@ mod tests {
             assert!(node.file().contains(kept), "{}", node.file());
         }
         assert!(!node.file().contains("still"), "{}", node.file());
-        node.run(&remove_managed(&Facts::default()));
-        assert_eq!(node.run(&probe_unconfigured(&Facts::default())).0, 0);
+        node.run(&remove_managed(&Facts::default(), &NodeInputs::default()));
+        assert_eq!(node.run(&probe_unconfigured(&Facts::default(), &NodeInputs::default())).0, 0);
         assert_eq!(node.file().lines().count(), 3, "{}", node.file());
     }
 
@@ -516,10 +548,8 @@ mod tests {
             })
         };
         let mut node = Node::new("ETCD_LOG_LEVEL=warn\nETCD_SNAPSHOT_COUNT=5\n");
-        node.facts = Facts::default().with_etcd_config(&etcd_with(&[
-            ("quota-backend-bytes", "8589934592"),
-            ("snapshot-count", "10000"),
-        ]));
+        node.inputs.etcd =
+            etcd_with(&[("quota-backend-bytes", "8589934592"), ("snapshot-count", "10000")]);
         let output = node.differs().1;
         assert!(
             output.contains("is: ETCD_SNAPSHOT_COUNT=5\nshould be: ETCD_SNAPSHOT_COUNT=10000\n")
@@ -533,7 +563,7 @@ mod tests {
             .lines()
             .find_map(|line| line.strip_prefix("# ").filter(|l| KEY_LIST_PREFIX.contains(&l[..8])));
         node.facts.set_by_file = parse_key_list(mark.unwrap());
-        node.facts.etcd = etcd_with(&[("quota-backend-bytes", "1")]);
+        node.inputs.etcd = etcd_with(&[("quota-backend-bytes", "1")]);
         let output = node.differs().1;
         assert!(
             output.contains("is: ETCD_SNAPSHOT_COUNT=10000\nshould be: no ETCD_SNAPSHOT_COUNT\n"),
@@ -544,7 +574,7 @@ mod tests {
         let last = "# Set by the cluster file: ETCD_QUOTA_BACKEND_BYTES\n\
                     ETCD_QUOTA_BACKEND_BYTES=\"1\"\nETCD_LOG_LEVEL=warn\n";
         assert!(node.file().ends_with(last), "{}", node.file());
-        node.run(&remove_managed(&node.facts));
+        node.run(&remove_managed(&node.facts, &node.inputs));
         assert_eq!(node.file(), "ETCD_LOG_LEVEL=warn\n");
     }
 
@@ -601,8 +631,9 @@ mod tests {
             members: Some(vec![known(10, 0), known(11, 1)]),
             roles: [].into(),
         };
-        let facts = Facts { existing: Some(Arc::new(existing)), ..Facts::default() };
-        let settings = generated_settings(&cluster, &cluster.members[1], &facts);
+        let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
+        let settings =
+            generated_settings(&cluster, &cluster.members[1], &Facts::default(), &inputs);
         let (_, members) = settings.iter().find(|(key, _)| key == INITIAL_CLUSTER).unwrap();
         let [first, own] = [0, 1].map(|index| cluster.members[index].address.peer_url());
         assert_eq!(*members, format!("{}={first},{}={own}", MemberId(10), cluster.members[1].name));

@@ -6,10 +6,10 @@
 //! read no profile.
 
 use crate::{
-    cluster::{Cluster, Digest, EtcdVersion},
+    cluster::{Digest, EtcdVersion},
     event::Step,
     steps::{
-        Facts, NodeContext, Script, Task,
+        NodeContext, Script, Task,
         certificates::{CA, client_pair, probe_content, probe_world_readable, write_atomically},
         install::tarball,
         task::{
@@ -30,8 +30,8 @@ const LEGACY_HEADER: &str = "# etcdctl talks to the cluster ";
 const HEADER: &str = "# etcdctl asks the etcd on this machine";
 
 /// The wrapper puts the real etcdctl first in `PATH`, so that it never calls itself.
-fn wrapper_script(cluster: &Cluster, facts: &Facts) -> String {
-    let etcdctl = tarball::program(cluster, facts, "etcdctl");
+fn wrapper_script(node: &NodeContext<'_>) -> String {
+    let etcdctl = tarball::program(node.cluster, node.facts, node.inputs, "etcdctl");
     let dir = etcdctl.trim_end_matches("/etcdctl");
     format!(
         "\
@@ -54,7 +54,7 @@ pub fn profile(node: &NodeContext<'_>) -> String {
         .installed
         .or(node.facts.offered)
         .is_some_and(|version| version < EtcdVersion::new(3, 4, 0));
-    let [cert, key] = client_pair(&node.facts.etcd);
+    let [cert, key] = client_pair(&node.inputs.etcd);
     let api = if defaults_to_v2 { "    export ETCDCTL_API=\"${ETCDCTL_API-3}\"\n" } else { "" };
     fill(
         include_str!("etcdctl_profile/profile.sh"),
@@ -92,7 +92,7 @@ fn wrapper_is_managed() -> String {
 /// Writes the profile and the wrapper. A user's own etcdctl at the wrapper's path is left in place.
 #[must_use]
 pub fn task(node: &NodeContext<'_>) -> Task {
-    let (profile, wrapper) = (profile(node), wrapper_script(node.cluster, node.facts));
+    let (profile, wrapper) = (profile(node), wrapper_script(node));
     let probe = fill(
         include_str!("etcdctl_profile/probe.sh"),
         &[

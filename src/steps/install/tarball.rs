@@ -12,8 +12,8 @@ use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
     event::Step,
     steps::{
-        Facts, NodeContext, Script, Task, certificates::public_file, preflight::obstacles,
-        task::script::fill,
+        Facts, NodeContext, NodeInputs, Script, Task, certificates::public_file,
+        preflight::obstacles, task::script::fill,
     },
 };
 
@@ -52,15 +52,16 @@ pub fn checksum<'a>(sums: &'a str, name: &str) -> Option<&'a str> {
 
 /// The version-independent path of an etcd binary on a node.
 #[must_use]
-pub fn program(cluster: &Cluster, facts: &Facts, name: &str) -> String {
-    let dir = if facts.release(cluster).is_some() { "/opt/etcd/current" } else { "/usr/bin" };
+pub fn program(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs, name: &str) -> String {
+    let dir =
+        if inputs.release(cluster, facts).is_some() { "/opt/etcd/current" } else { "/usr/bin" };
     format!("{dir}/{name}")
 }
 
 /// The expected target of `/proc/PID/exe` for the node's etcd.
 #[must_use]
-pub fn executable(cluster: &Cluster, facts: &Facts) -> String {
-    path(facts.release(cluster), "etcd")
+pub fn executable(node: &NodeContext<'_>) -> String {
+    path(node.release(), "etcd")
 }
 
 /// The path of a binary in an upstream release, or in the package if `release` is `None`.
@@ -79,30 +80,35 @@ fn url(etcd: &Etcd, version: EtcdVersion) -> Option<String> {
 }
 
 /// The release that a node gets, if it does not have it yet. A member goes up one minor version at most.
-fn missing_release(cluster: &Cluster, facts: &Facts) -> Option<EtcdVersion> {
+fn missing_release(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> Option<EtcdVersion> {
     let is_next = |wanted: &EtcdVersion| {
         facts.installed.is_some_and(|installed| {
             (installed.minor..=installed.minor + 1).contains(&wanted.minor)
         })
     };
-    let wanted = facts.etcd.version.filter(is_next).or_else(|| facts.release(cluster));
+    let wanted = inputs.etcd.version.filter(is_next).or_else(|| inputs.release(cluster, facts));
     wanted.filter(|version| facts.upstream != Some(*version))
 }
 
 /// Returns a preflight script that checks whether a node can download its release. Only one node
 /// downloads the whole archive.
 #[must_use]
-pub fn trial_download(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Script> {
-    let version = missing_release(cluster, facts)?;
+pub fn trial_download(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+) -> Option<Script> {
+    let version = missing_release(cluster, facts, inputs)?;
     let check_archive = cluster.asked_first().is_some_and(|first| first.name == member.name);
-    let text = scripts::trial(&url(&facts.etcd, version)?, version, check_archive);
+    let text = scripts::trial(&url(&inputs.etcd, version)?, version, check_archive);
     Some(Script::new(text).with_timeout(Duration::from_mins(2)))
 }
 
 /// Installs the release and everything that the package would provide: user, binaries and unit.
 pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     let mut tasks = download(node, version);
-    if node.facts.stage.is_some() {
+    if node.inputs.stage.is_some() {
         tasks.extend([create_user(), link_current(version), retire_package(node)]);
     } else {
         tasks.extend([
@@ -268,17 +274,17 @@ fn pin(facts: &Facts) -> Task {
 }
 
 /// Whether an upstream release is requested for the node, or at least partly installed.
-fn uses_release(facts: &Facts) -> bool {
-    facts.etcd.version.is_some()
-        || facts.upstream.is_some()
-        || facts.obstacles.unit == Some(obstacles::LocalUnit::Managed)
+fn uses_release(node: &NodeContext<'_>) -> bool {
+    node.inputs.etcd.version.is_some()
+        || node.facts.upstream.is_some()
+        || node.facts.obstacles.unit == Some(obstacles::LocalUnit::Managed)
 }
 
 /// Uninstalls the releases, for `reset`. They are deleted, since they can be downloaded again.
 /// Directories that quorate did not create are kept.
 #[must_use]
-pub fn reset(cluster: &Cluster, facts: &Facts) -> Vec<Task> {
-    if !uses_release(facts) {
+pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
+    if !uses_release(node) {
         return Vec::new();
     }
     let mark = scripts::MARKER_FILE;
@@ -297,5 +303,5 @@ pub fn reset(cluster: &Cluster, facts: &Facts) -> Vec<Task> {
     let title = "Remove the upstream release";
     let release =
         Task::new(Step::Reset, "upstream", title, Script::new(probe), Script::new(change));
-    vec![unit::reset(cluster), release]
+    vec![unit::reset(node.cluster), release]
 }

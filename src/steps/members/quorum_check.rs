@@ -3,7 +3,7 @@
 use crate::{
     cluster::{Address, Cluster},
     steps::{
-        Facts,
+        Facts, NodeInputs,
         certificates::{CA, CERT, KEY, client_pair},
         install::tarball,
         task::script::fill,
@@ -25,11 +25,11 @@ pub(crate) fn is_listening(address: Address, port: u16) -> String {
 ///   the output of `member list`.
 /// - `answers URL` succeeds if the member serves a linearizable read, which needs a quorum.
 #[must_use]
-pub(crate) fn functions(cluster: &Cluster, facts: &Facts) -> String {
-    let etcdctl = match facts.stage.as_ref().filter(|stage| stage.kind.switches()) {
+pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> String {
+    let etcdctl = match inputs.stage.as_ref().filter(|stage| stage.kind.switches()) {
         // The link to the current release changes during a switch.
-        Some(_) => tarball::path(facts.release(cluster), "etcdctl"),
-        None => tarball::program(cluster, facts, "etcdctl"),
+        Some(_) => tarball::path(inputs.release(cluster, facts), "etcdctl"),
+        None => tarball::program(cluster, facts, inputs, "etcdctl"),
     };
     let command = |[cert, key]: [&str; 2]| {
         format!(
@@ -37,7 +37,7 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts) -> String {
         )
     };
     // While a separate client CA is rolled out, some members still trust only the members' CA.
-    let (client, member) = (client_pair(&facts.etcd), [CERT, KEY]);
+    let (client, member) = (client_pair(&inputs.etcd), [CERT, KEY]);
     let fallback =
         if client == member { String::new() } else { format!(" ||\n{}", command(member)) };
     fill(

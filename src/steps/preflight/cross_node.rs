@@ -6,7 +6,7 @@ use crate::{
     cluster::{Cluster, EtcdVersion, MemberName},
     event::{Finding, Severity},
     findings,
-    steps::Facts,
+    steps::{Facts, SurveyedNode},
 };
 
 /// The skew at which etcd warns (etcd `server/etcdserver/api/rafthttp/probing_status.go`).
@@ -16,20 +16,24 @@ const MAX_SKEW_MS: i64 = 30_000;
 
 /// Checks for clock skew, shared or cloned machines, and mixed etcd versions.
 #[must_use]
-pub fn check_across_nodes(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+pub fn check_across_nodes(
+    cluster: &Cluster,
+    nodes: &BTreeMap<MemberName, SurveyedNode>,
+) -> Vec<Finding> {
     let mut found = check_clocks(nodes);
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
     found
 }
 
-fn check_clocks(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
-    let mut sorted: Vec<_> = nodes.values().map(|facts| facts.ahead_ms).collect();
+fn check_clocks(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
+    let mut sorted: Vec<_> = nodes.values().map(|node| node.facts.ahead_ms).collect();
     sorted.sort_unstable();
     let Some(median) = sorted.get(sorted.len() / 2).copied() else { return Vec::new() };
     let skew_ms = |facts: &Facts| facts.ahead_ms - median;
     nodes
         .iter()
+        .map(|(name, node)| (name, &node.facts))
         .filter(|(_, facts)| skew_ms(facts).abs() > SKEW_WARNING_MS)
         .map(|(name, facts)| {
             let stop = skew_ms(facts).abs() > MAX_SKEW_MS;
@@ -50,9 +54,9 @@ fn check_clocks(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
 pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; dpkg-reconfigure openssh-server";
 
 /// Finds members that share a machine, a machine ID or an SSH host key.
-fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
     let mut found = Vec::new();
-    let names: Vec<_> = nodes.iter().collect();
+    let names: Vec<_> = nodes.iter().map(|(name, node)| (name, &node.facts)).collect();
     for (index, (a, first)) in names.iter().enumerate() {
         for (b, second) in names.iter().skip(index + 1) {
             let has_address_of = |f: &Facts, other: &MemberName| {
@@ -78,13 +82,13 @@ fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, Facts>) -> V
 }
 
 /// Different minor versions are meant only for the duration of an upgrade.
-fn check_versions(nodes: &BTreeMap<MemberName, Facts>) -> Vec<Finding> {
+fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
     // With a version in the cluster file, each node is checked against that instead.
-    if nodes.values().any(|facts| facts.etcd.version.is_some()) {
+    if nodes.values().any(|node| node.inputs.etcd.version.is_some()) {
         return Vec::new();
     }
     let mut by_minor: BTreeMap<(u16, u16), Vec<(&MemberName, EtcdVersion)>> = BTreeMap::new();
-    for (name, facts) in nodes {
+    for (name, SurveyedNode { facts, .. }) in nodes {
         if let Some(version) = facts.installed.or(facts.offered) {
             by_minor.entry((version.major, version.minor)).or_default().push((name, version));
         }
@@ -116,7 +120,7 @@ mod tests {
             f.addresses = vec![m.address.ip()];
             f.machine_id = m.name.to_string();
             change(m.name.as_str(), &mut f);
-            (m.name.clone(), f)
+            (m.name.clone(), f.into())
         };
         let nodes = cluster.members.iter().map(facts).collect();
         check_across_nodes(&cluster, &nodes)

@@ -2,10 +2,9 @@
 
 use super::node_finding;
 use crate::{
-    cluster::Cluster,
     event::Finding,
     findings::found,
-    steps::{Facts, NodeContext, configure::env_file},
+    steps::{NodeContext, configure::env_file},
 };
 
 /// The obstacles that the survey found.
@@ -78,12 +77,12 @@ impl Obstacles {
 /// Whether a local unit file would start the wrong etcd, or prevent masking the unit during
 /// installation (see `mask` in systemctl(1)).
 #[must_use]
-pub fn has_conflicting_unit(cluster: &Cluster, facts: &Facts) -> bool {
-    let release = facts.release(cluster).is_some();
-    match facts.obstacles.unit {
+pub fn has_conflicting_unit(node: &NodeContext<'_>) -> bool {
+    let release = node.release().is_some();
+    match node.facts.obstacles.unit {
         Some(LocalUnit::Managed) => !release,
         Some(LocalUnit::Foreign) => true,
-        Some(LocalUnit::Compatible) => release || facts.installed.is_none(),
+        Some(LocalUnit::Compatible) => release || node.facts.installed.is_none(),
         None => false,
     }
 }
@@ -91,11 +90,7 @@ pub fn has_conflicting_unit(cluster: &Cluster, facts: &Facts) -> bool {
 pub(crate) fn findings(node: &NodeContext<'_>) -> Vec<Finding> {
     let found = [check_unrelated_files(node), check_read_only(node), check_unit(node)];
     // Holds and `/usr/bin/etcd` do not affect an upstream release.
-    let package = node
-        .facts
-        .release(node.cluster)
-        .is_none()
-        .then(|| [check_holds(node), check_executable(node)]);
+    let package = node.release().is_none().then(|| [check_holds(node), check_executable(node)]);
     let found = found.into_iter().chain(package.into_iter().flatten());
     found.flatten().chain(check_overrides(node)).collect()
 }
@@ -117,16 +112,15 @@ fn check_unit(node: &NodeContext<'_>) -> Option<Finding> {
     // An existing member with a custom unit is handled by the takeover.
     let is_taken_over = node.is_member() && node.facts.is_foreign();
     let is_foreign = node.facts.obstacles.unit != Some(LocalUnit::Managed) && !is_taken_over;
-    let source = if node.facts.release(node.cluster).is_some() { "quorate" } else { "the package" };
-    (has_conflicting_unit(node.cluster, node.facts) && is_foreign && !node.facts.may_move_aside)
-        .then(|| {
-            let name = &node.cluster.name;
-            node_finding(
-                node,
-                "other-unit",
-                &[("source", &source), ("path", &LOCAL_UNIT_PATH), ("name", name)],
-            )
-        })
+    let source = if node.release().is_some() { "quorate" } else { "the package" };
+    (has_conflicting_unit(node) && is_foreign && !node.inputs.may_move_aside).then(|| {
+        let name = &node.cluster.name;
+        node_finding(
+            node,
+            "other-unit",
+            &[("source", &source), ("path", &LOCAL_UNIT_PATH), ("name", name)],
+        )
+    })
 }
 
 fn check_holds(node: &NodeContext<'_>) -> Option<Finding> {

@@ -7,10 +7,16 @@ use super::{
 use crate::{
     cluster::{ClusterId, MemberId, Release, file::tests::lab},
     event::Severity,
-    steps::{Facts, NodeFiles, reconcile::ExistingCluster, survey::facts::OtherDataDir},
+    steps::{
+        Facts, NodeFiles, NodeInputs, reconcile::ExistingCluster, survey::facts::OtherDataDir,
+    },
 };
 
 fn findings_after(change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
+    findings_with(&NodeInputs::default(), change)
+}
+
+fn findings_with(inputs: &NodeInputs, change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
     let cluster = lab();
     let m = cluster.members.first().unwrap();
     let mut f = Facts::assumed(Release::Bookworm);
@@ -20,7 +26,7 @@ fn findings_after(change: impl FnOnce(&mut Facts)) -> Vec<(String, Severity)> {
     change(&mut f);
     let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
     let findings =
-        check_node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f });
+        check_node(&NodeContext { cluster: &cluster, member: m, files: &files, facts: &f, inputs });
     assert!(findings.iter().all(|finding| finding.says.starts_with("icc-etcd-1 ")));
     findings.into_iter().map(|finding| (finding.id, finding.severity)).collect()
 }
@@ -85,7 +91,7 @@ fn joined_settings() -> Vec<String> {
     let cluster = lab();
     let m = &cluster.members[0];
     let f = Facts { data: Some(own_data()), ..Facts::default() };
-    let settings = env_file::planned_settings(&cluster, m, &f).into_iter();
+    let settings = env_file::planned_settings(&cluster, m, &f, &NodeInputs::default()).into_iter();
     settings.map(|(key, value)| format!("{key}={value}")).collect()
 }
 
@@ -145,11 +151,11 @@ fn a_members_own_settings_are_not_in_the_way() {
         let previous = Member { name: "old".parse().unwrap(), ..first.clone() };
         let roles = [(first.name.clone(), role)].into();
         let existing = ExistingCluster { id, members: None, roles };
-        findings_after(|f| {
+        let inputs = NodeInputs { existing: Some(Arc::new(existing)), ..NodeInputs::default() };
+        findings_with(&inputs, |f| {
             f.data = Some(own_data());
             let settings = env_file::settings(&cluster, &previous).into_iter();
             f.settings_lines = settings.map(|(key, value)| format!("{key}={value}")).collect();
-            f.existing = Some(Arc::new(existing));
             change(f);
         })
     };
@@ -169,9 +175,9 @@ fn move_aside_suppresses_conflict_findings() {
         f.data = Some(Data::Unknown);
         f.settings_lines = vec!["ETCD_NAME=old".to_owned()];
         f.obstacles.unit = Some(LocalUnit::Foreign);
-        f.may_move_aside = true;
     };
-    assert_eq!(findings_after(agreed), []);
+    let inputs = NodeInputs { may_move_aside: true, ..NodeInputs::default() };
+    assert_eq!(findings_with(&inputs, agreed), []);
 }
 
 #[test]
@@ -181,7 +187,13 @@ fn the_owner_of_data_is_named() {
     let data = Data::Member(MemberId(0x8e9e_05c5_2164_694d), ClusterId(0xcdf8_1819_4e3a_8c32));
     let f = Facts { data: Some(data), ..Facts::assumed(Release::Bookworm) };
     let files = NodeFiles::placeholder(PathBuf::new(), Arc::default());
-    let node = NodeContext { cluster: &cluster, member: m, files: &files, facts: &f };
+    let node = NodeContext {
+        cluster: &cluster,
+        member: m,
+        files: &files,
+        facts: &f,
+        inputs: &NodeInputs::default(),
+    };
     let finding = foreign_data(&node).unwrap();
     assert_eq!(
         finding.says,

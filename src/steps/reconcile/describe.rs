@@ -8,14 +8,14 @@ use crate::{
     event::Finding,
     findings::found,
     plan::{CaStage, Change, ChangeKind, Plan, Trust, formatter::PlanFormatter},
-    steps::{Facts, configure::env_file},
+    steps::{Facts, NodeInputs, SurveyedNode, configure::env_file},
 };
 
 /// One line for each change.
 #[must_use]
 pub fn describe(
     cluster: &Cluster,
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     plan: &Plan,
 ) -> Vec<String> {
     let names = PlanFormatter::new(cluster);
@@ -24,13 +24,13 @@ pub fn describe(
         let mut details = Vec::new();
         for index in &change.nodes {
             let Some(member) = cluster.members.get(*index) else { continue };
-            let Some(facts) = surveys.get(&member.name) else { continue };
+            let Some(SurveyedNode { facts, inputs }) = surveys.get(&member.name) else { continue };
             let is_first = !configured.contains(index);
             if is_first && (change.kind.switches() || change.kind.starts()) {
                 configured.push(*index);
-                details.extend(new_settings(cluster, member, facts, change));
+                details.extend(new_settings(cluster, member, facts, inputs, change));
             }
-            let reasons = reasons(facts, change, is_first && details.is_empty());
+            let reasons = reasons(facts, inputs, change, is_first && details.is_empty());
             details.extend(reasons);
         }
         details.sort();
@@ -44,10 +44,14 @@ pub fn describe(
     plan.changes.iter().map(line).collect()
 }
 
-fn removed_name<'a>(surveys: &'a BTreeMap<MemberName, Facts>, change: &Change) -> Option<&'a str> {
+fn removed_name<'a>(
+    surveys: &'a BTreeMap<MemberName, SurveyedNode>,
+    change: &Change,
+) -> Option<&'a str> {
     let id =
         change.about.filter(|_| change.kind == ChangeKind::Remove && change.nodes.is_empty())?;
-    let members = surveys.values().find_map(|facts| facts.existing.as_ref()?.members.as_ref())?;
+    let members =
+        surveys.values().find_map(|node| node.inputs.existing.as_ref()?.members.as_ref())?;
     members.iter().find(|known| known.id == id && !known.name.is_empty()).map(|known| &*known.name)
 }
 
@@ -55,16 +59,22 @@ fn flag(variable: &str) -> String {
     variable.trim_start_matches("ETCD_").to_ascii_lowercase().replace('_', "-")
 }
 
-fn new_settings(cluster: &Cluster, member: &Member, facts: &Facts, change: &Change) -> Vec<String> {
-    let mut facts = facts.clone();
-    facts.follow_renames(change.version);
+fn new_settings(
+    cluster: &Cluster,
+    member: &Member,
+    facts: &Facts,
+    inputs: &NodeInputs,
+    change: &Change,
+) -> Vec<String> {
+    let mut inputs = inputs.clone();
+    inputs.follow_renames(facts, change.version);
     let old = |key: &str| match &facts.process {
         Some(process) => process.setting(key),
-        None => env_file::value(&facts, key),
+        None => env_file::value(facts, key),
     };
-    let wanted = env_file::planned_settings(cluster, member, &facts);
+    let wanted = env_file::planned_settings(cluster, member, facts, &inputs);
     let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
-    let dropped = env_file::removed_keys(&facts).map(|key| (key.as_str(), None));
+    let dropped = env_file::removed_keys(facts, &inputs).map(|key| (key.as_str(), None));
     // A move changes four URLs in the same way, and a takeover all paths.
     let is_implied = |key: &str| match change.kind {
         ChangeKind::TakeOver => env_file::is_managed(key),
@@ -89,7 +99,7 @@ fn new_settings(cluster: &Cluster, member: &Member, facts: &Facts, change: &Chan
 
 /// Details of a change other than settings. `needs_reason` is set if nothing explains the change
 /// yet.
-fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
+fn reasons(facts: &Facts, inputs: &NodeInputs, change: &Change, needs_reason: bool) -> Vec<String> {
     let has_old_ca = facts.tls.as_ref().is_some_and(|tls| tls.trust != Trust::New);
     let probes = facts.drift.iter().flatten().filter_map(|(_, lines)| lines.first().cloned());
     match change.kind {
@@ -98,7 +108,8 @@ fn reasons(facts: &Facts, change: &Change, needs_reason: bool) -> Vec<String> {
             versions.map(|(old, new)| format!("etcd {old} → {new}")).into_iter().collect()
         }
         ChangeKind::TakeOver => {
-            let kept: Vec<_> = takeover::kept_settings(facts).map(|(key, _)| flag(key)).collect();
+            let kept: Vec<_> =
+                takeover::kept_settings(facts, inputs).map(|(key, _)| flag(key)).collect();
             (!kept.is_empty()).then(|| format!("keeps {}", kept.join(", "))).into_iter().collect()
         }
         ChangeKind::Restart if change.ca_stage != CaStage::OnlyNew => Vec::new(),

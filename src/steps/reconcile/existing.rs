@@ -13,7 +13,7 @@ use crate::{
     event::{observation::KnownMember, table::predicted},
     plan::{ChangeKind, Plan},
     steps::{
-        Facts,
+        Facts, SurveyedNode,
         survey::facts::{Data, RunningEtcd},
     },
 };
@@ -61,11 +61,11 @@ impl ExistingCluster {
     #[must_use]
     pub fn detect(
         cluster: &Cluster,
-        surveys: &BTreeMap<MemberName, Facts>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
         known: Option<ClusterId>,
     ) -> Option<Self> {
         let mut held: BTreeMap<ClusterId, Vec<MemberId>> = BTreeMap::new();
-        for (member, cluster) in surveys.values().filter_map(Facts::owner) {
+        for (member, cluster) in surveys.values().filter_map(|node| node.facts.owner()) {
             held.entry(cluster).or_default().push(member);
         }
         // When Debian's package starts etcd, it creates the same cluster of one on every machine.
@@ -87,7 +87,10 @@ impl ExistingCluster {
             .map(|etcd| etcd.members.clone())
             .or_else(|| members_awaiting_join(surveys, id));
         let role = |m: &Member| {
-            let own = surveys.get(&m.name).and_then(Facts::owner).filter(|(_, of)| *of == id);
+            let own = surveys
+                .get(&m.name)
+                .and_then(|node| node.facts.owner())
+                .filter(|(_, of)| *of == id);
             (m.name.clone(), role(m, own.map(|(member, _)| member), members.as_deref(), surveys))
         };
         let roles = cluster.members.iter().map(role).collect();
@@ -156,15 +159,15 @@ impl ExistingCluster {
 
 /// Every etcd that answered: those on the nodes first.
 pub(super) fn responding_members(
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> impl Iterator<Item = &RunningEtcd> {
-    let own = surveys.values().filter_map(|facts| facts.running.as_ref());
-    own.chain(surveys.values().flat_map(|facts| &facts.remote_members))
+    let own = surveys.values().filter_map(|node| node.facts.running.as_ref());
+    own.chain(surveys.values().flat_map(|node| &node.facts.remote_members))
 }
 
 /// A member of that cluster that answered a consistent read.
 pub(super) fn serving_member(
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: ClusterId,
 ) -> Option<&RunningEtcd> {
     responding_members(surveys).find(|etcd| etcd.cluster == id && etcd.quorum)
@@ -178,10 +181,15 @@ pub(super) fn local_member_list(facts: &Facts) -> Option<&Vec<KnownMember>> {
 
 /// The member list of that cluster, if its quorum depends on a member that was added and has never run.
 fn members_awaiting_join(
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: ClusterId,
 ) -> Option<Vec<KnownMember>> {
-    let nodes = || surveys.values().filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id));
+    let nodes = || {
+        surveys
+            .values()
+            .map(|node| &node.facts)
+            .filter(|f| f.owner().is_some_and(|(_, cluster)| cluster == id))
+    };
     let runs = |member: &&KnownMember| {
         nodes().any(|facts| {
             facts.owner() == Some((member.id, id)) && local_member_list(facts).is_some()
@@ -202,7 +210,7 @@ fn role(
     member: &Member,
     own: Option<MemberId>,
     members: Option<&[KnownMember]>,
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Role {
     let Some(members) = members else { return own.map_or(Role::NonMember, Role::Member) };
     let url = member.address.peer_url();
@@ -215,8 +223,9 @@ fn role(
         return Role::Member(id);
     }
     // An entry belongs to the node that has its ID, whatever its address is.
-    let taken =
-        |id: MemberId| surveys.values().filter_map(Facts::owner).any(|(member, _)| member == id);
+    let taken = |id: MemberId| {
+        surveys.values().filter_map(|node| node.facts.owner()).any(|(member, _)| member == id)
+    };
     let here = members.iter().find(|entry| entry.peer_urls.contains(&url) && !taken(entry.id));
     match (here, own) {
         (Some(entry), _) if entry.name.is_empty() => Role::Joining(entry.id),

@@ -6,7 +6,7 @@ use super::{Inputs, STATE_DIR};
 use crate::{
     cluster::{Cluster, Digest, MemberName},
     event::Step,
-    steps::{Facts, NodeFiles, Script, Task},
+    steps::{NodeFiles, Script, SurveyedNode, Task},
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,11 +40,14 @@ impl FileVersion {
 
     /// This file, with the newest serial on the nodes.
     #[must_use]
-    pub fn with_newest_serial(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
+    pub fn with_newest_serial(
+        digest: &Digest,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
+    ) -> Self {
         Self { serial: newest(surveys).map_or(0, |newest| newest.serial), digest: digest.clone() }
     }
 
-    pub(super) fn next(digest: &Digest, surveys: &BTreeMap<MemberName, Facts>) -> Self {
+    pub(super) fn next(digest: &Digest, surveys: &BTreeMap<MemberName, SurveyedNode>) -> Self {
         let is_other = newest(surveys).is_none_or(|newest| newest.digest != *digest);
         let seen = Self::with_newest_serial(digest, surveys);
         Self { serial: seen.serial.saturating_add(u64::from(is_other)), ..seen }
@@ -62,19 +65,22 @@ impl FileVersion {
     }
 }
 
-fn newest(surveys: &BTreeMap<MemberName, Facts>) -> Option<&FileVersion> {
-    surveys.values().filter_map(|facts| facts.applied.as_ref()).max_by_key(|version| version.serial)
+fn newest(surveys: &BTreeMap<MemberName, SurveyedNode>) -> Option<&FileVersion> {
+    surveys
+        .values()
+        .filter_map(|node| node.facts.applied.as_ref())
+        .max_by_key(|version| version.serial)
 }
 
 /// Whether another copy has changed the cluster since this one's last run.
-pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Facts>) -> bool {
+pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
     let Some((known, newest)) = inputs.known.zip(newest(surveys)) else { return false };
     let has_seen_it = known.file.as_ref().is_some_and(|file| file.serial >= newest.serial);
     !has_seen_it && newest.digest != *inputs.digest && !inputs.request.accept_older_file
 }
 
 /// A file that is behind, but was edited since, may be the newest: a pipeline need not commit its lock.
-pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Facts>) -> bool {
+pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
     let last = inputs.known.and_then(|known| known.file.as_ref());
     is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)
 }

@@ -15,25 +15,27 @@ use crate::{
     event::{Finding, observation::KnownMember, words::capitalize},
     findings::found,
     plan::{ChangeKind, MemberEntry, NodeIndex, Plan, Reason, formatter::PlanFormatter, voters},
-    steps::{Facts, task::script::quote},
+    steps::{Facts, SurveyedNode, task::script::quote},
 };
 
-type AllFacts = BTreeMap<MemberName, Facts>;
+type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
 /// How the cluster differs from its file. `changes`: the run may change something.
 #[must_use]
 pub fn findings(
     inputs: Inputs<'_>,
     assessment: &Assessment,
-    surveys: &AllFacts,
+    surveys: &Surveys,
     plan: &Plan,
     changes: bool,
 ) -> Vec<Finding> {
     let cluster = inputs.cluster;
     let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
-    let mut findings: Vec<_> = nodes().filter_map(|(m, f)| foreign_etcd(cluster, m, f)).collect();
+    let mut findings: Vec<_> =
+        nodes().filter_map(|(m, node)| foreign_etcd(cluster, m, node)).collect();
     let Some(existing) = assessment.existing.as_deref() else { return findings };
-    findings.extend(nodes().filter_map(|(m, f)| other_data_dir(cluster, m, f, existing)));
+    findings
+        .extend(nodes().filter_map(|(m, node)| other_data_dir(cluster, m, &node.facts, existing)));
     findings.extend(new_ca(cluster, surveys, existing));
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found("changed-elsewhere", None, &[]));
@@ -47,8 +49,8 @@ pub fn findings(
         }
         return findings;
     };
-    for (m, f) in nodes().filter(|(_, f)| f.unmounted.is_none()) {
-        let finding = member_finding(cluster, m, f, existing.role(&m.name));
+    for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
+        let finding = member_finding(cluster, m, &node.facts, existing.role(&m.name));
         // `up` resolves it. A node that is in the file and not in the cluster is a matter of the file.
         let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
         findings.extend(
@@ -58,7 +60,7 @@ pub fn findings(
     let staying =
         existing.extra_members().filter(|other| !assessment.request.remove.contains(&other.id));
     findings.extend(staying.map(|other| unlisted_member(cluster, other, members)));
-    let observer = Observer { inputs, facts: surveys, existing: Some(existing) };
+    let observer = Observer { inputs, surveys, existing: Some(existing) };
     let unknown =
         inputs.request.remove.iter().filter_map(|word| observer.resolve_removal(word).err());
     findings.extend(unknown.map(|(wrong, right)| cannot_change(&wrong, right).look()));
@@ -78,7 +80,7 @@ pub struct LocalNames<'a> {
 pub fn reason(
     inputs: Inputs<'_>,
     assessment: &Assessment,
-    surveys: &AllFacts,
+    surveys: &Surveys,
     reason: Reason,
     local: LocalNames<'_>,
 ) -> Finding {
@@ -103,15 +105,15 @@ pub fn reason(
             Some(incompatible_version(surveys, has, assessment.observed.target_version?))
         }
         Reason::NeedsVersion { node: index, cluster: version } => {
-            let (node, facts) = node(index)?;
-            let gets = facts.etcd.version.or(facts.installed).or(facts.offered)?;
+            let (node, SurveyedNode { facts, inputs: node_inputs }) = node(index)?;
+            let gets = node_inputs.etcd.version.or(facts.installed).or(facts.offered)?;
             let wrong = format!("the cluster runs etcd {version}, but {node} would get {gets}");
             (gets != version).then(|| {
                 cannot_change(&wrong, &PlanFormatter::new(cluster).describe_reason(reason).1)
             })
         }
         Reason::NotMounted(index) => {
-            let (node, facts) = node(index)?;
+            let (node, SurveyedNode { facts, .. }) = node(index)?;
             Some(found(
                 "not-mounted",
                 Some(node),
@@ -119,7 +121,7 @@ pub fn reason(
             ))
         }
         Reason::Damaged(index) => {
-            let (node, facts) = node(index)?;
+            let (node, SurveyedNode { facts, .. }) = node(index)?;
             damage(node, facts).or_else(|| Some(found("damaged-data", Some(node), &[])))
         }
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
@@ -146,12 +148,8 @@ fn cannot_change(wrong: &str, right: &str) -> Finding {
     found("cannot-change", None, &[("wrong", &wrong), ("right", &capitalize(right))])
 }
 
-fn incompatible_version(
-    surveys: &AllFacts,
-    installed: EtcdVersion,
-    wanted: EtcdVersion,
-) -> Finding {
-    let (has, remedy) = if surveys.values().any(|facts| facts.upstream == Some(installed)) {
+fn incompatible_version(surveys: &Surveys, installed: EtcdVersion, wanted: EtcdVersion) -> Finding {
+    let (has, remedy) = if surveys.values().any(|node| node.facts.upstream == Some(installed)) {
         (installed.to_string(), format!("set version = \"{installed}\" under [etcd]"))
     } else {
         let package = format!("{installed} from the distribution's package");
@@ -234,9 +232,10 @@ fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Finding {
 }
 
 /// A running etcd of somebody else's; not what Debian's package starts by itself.
-fn foreign_etcd(cluster: &Cluster, member: &Member, facts: &Facts) -> Option<Finding> {
-    let running = facts.foreign_etcd(cluster)?;
-    if facts.may_move_aside {
+fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Option<Finding> {
+    let SurveyedNode { facts, inputs } = node;
+    let running = inputs.foreign_etcd(cluster, facts)?;
+    if inputs.may_move_aside {
         return None;
     }
     let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
@@ -283,12 +282,15 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Fin
 }
 
 /// A member refuses this computer's certificate, and not because of a CA that `up` can replace.
-fn new_ca(cluster: &Cluster, surveys: &AllFacts, existing: &ExistingCluster) -> Option<Finding> {
-    if surveys.values().filter_map(|facts| facts.tls.as_ref()).any(|tls| !tls.other_cas.is_empty())
+fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Finding> {
+    if surveys
+        .values()
+        .filter_map(|node| node.facts.tls.as_ref())
+        .any(|tls| !tls.other_cas.is_empty())
     {
         return None;
     }
-    let running = surveys.values().filter_map(|facts| facts.running.as_ref());
+    let running = surveys.values().filter_map(|node| node.facts.running.as_ref());
     let reason = running
         .filter(|etcd| etcd.cluster == existing.id)
         .find_map(|etcd| etcd.tls_error.as_ref())?;
@@ -312,11 +314,11 @@ fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> V
 fn lost_quorum(
     inputs: Inputs<'_>,
     assessment: &Assessment,
-    surveys: &AllFacts,
+    surveys: &Surveys,
     survivor: Option<NodeIndex>,
 ) -> Finding {
     let (cluster, nodes) = (inputs.cluster, &assessment.observed.nodes);
-    let observer = Observer { inputs, facts: surveys, existing: assessment.existing.as_deref() };
+    let observer = Observer { inputs, surveys, existing: assessment.existing.as_deref() };
     let members = assessment.situation().last_known_members();
     let has_data = |member: &&MemberEntry| {
         let mut data = nodes.iter().flatten().filter_map(|node| node.data);
@@ -364,12 +366,18 @@ fn lost_quorum(
 }
 
 /// Settings say `existing` only once their member has joined.
-fn no_data_left(cluster: &Cluster, surveys: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
+fn no_data_left(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Finding> {
     let joined = |f: &Facts| {
         f.settings_lines.iter().any(|line| line == "ETCD_INITIAL_CLUSTER_STATE=existing")
     };
-    let nodes: Vec<_> =
-        surveys.iter().filter(|(_, f)| joined(f)).map(|(name, _)| name.as_str()).collect();
+    let nodes: Vec<_> = surveys
+        .iter()
+        .filter(|(_, node)| joined(&node.facts))
+        .map(|(name, _)| name.as_str())
+        .collect();
     let nodes = nodes.join(", ");
     (!nodes.is_empty())
         .then(|| found("no-data-left", None, &[("nodes", &nodes), ("name", &cluster.name)]))

@@ -17,7 +17,7 @@ use crate::{
         placeholder_id,
     },
     steps::{
-        Facts,
+        Facts, NodeInputs, SurveyedNode,
         configure::env_file,
         members::placeholder_url,
         start::START_TASK,
@@ -31,7 +31,7 @@ const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
 #[derive(Clone, Copy)]
 pub(super) struct Observer<'a> {
     pub(super) inputs: Inputs<'a>,
-    pub(super) facts: &'a BTreeMap<MemberName, Facts>,
+    pub(super) surveys: &'a BTreeMap<MemberName, SurveyedNode>,
     pub(super) existing: Option<&'a ExistingCluster>,
 }
 
@@ -39,7 +39,7 @@ impl<'a> Observer<'a> {
     pub(super) fn observe(self) -> Observed {
         let members = &self.inputs.cluster.members;
         let calculated = Identity::predict(self.inputs.cluster).cluster;
-        let is_unmounted = |member: &Member| self.facts.get(&member.name).is_some_and(lacks_disk);
+        let is_unmounted = |member: &Member| self.facts(member).is_some_and(lacks_disk);
         Observed {
             cluster: self.cluster(),
             bootstrap_id: calculated,
@@ -48,8 +48,8 @@ impl<'a> Observer<'a> {
                 .lock()
                 .map(|lock| Lock { index: lock.index, members: self.lock_members(lock) }),
             has_member_list: self.member_list().is_some(),
-            older_file: file_version::is_older(self.inputs, self.facts),
-            target_version: self.facts.values().find_map(|facts| facts.etcd.version),
+            older_file: file_version::is_older(self.inputs, self.surveys),
+            target_version: self.surveys.values().find_map(|node| node.inputs.etcd.version),
             corrupt: self.running().any(|etcd| etcd.is_corrupt),
             access: self.running().filter(|etcd| etcd.quorum).map(|etcd| etcd.access).max(),
             space: self.space(),
@@ -122,16 +122,25 @@ impl<'a> Observer<'a> {
     }
 
     fn running(self) -> impl Iterator<Item = &'a RunningEtcd> {
-        responding_members(self.facts).filter(move |etcd| Some(etcd.cluster) == self.cluster())
+        responding_members(self.surveys).filter(move |etcd| Some(etcd.cluster) == self.cluster())
     }
 
     /// The nodes with an etcd or data of this cluster.
-    fn nodes(self) -> impl Iterator<Item = (&'a Member, &'a Facts)> {
+    fn surveyed_nodes(self) -> impl Iterator<Item = (&'a Member, &'a SurveyedNode)> {
         let nodes = self.inputs.cluster.members.iter();
-        let nodes = nodes.filter_map(move |member| Some((member, self.facts.get(&member.name)?)));
-        nodes.filter(move |(_, facts)| {
-            facts.owner().is_some_and(|(_, id)| Some(id) == self.cluster())
+        let nodes = nodes.filter_map(move |member| Some((member, self.surveys.get(&member.name)?)));
+        nodes.filter(move |(_, node)| {
+            node.facts.owner().is_some_and(|(_, id)| Some(id) == self.cluster())
         })
+    }
+
+    /// The facts of [`Self::surveyed_nodes`].
+    fn nodes(self) -> impl Iterator<Item = (&'a Member, &'a Facts)> {
+        self.surveyed_nodes().map(|(member, node)| (member, &node.facts))
+    }
+
+    fn facts(self, member: &Member) -> Option<&'a Facts> {
+        self.surveys.get(&member.name).map(|node| &node.facts)
     }
 
     fn member_with(self, id: MemberId) -> Option<(usize, &'a Member)> {
@@ -154,8 +163,10 @@ impl<'a> Observer<'a> {
 
     /// A database that is nearly as large as the quota in the file would soon be full again.
     fn space(self) -> Space {
-        let fits =
-            |etcd: &RunningEtcd| self.nodes().all(|(_, facts)| fits_quota(facts, etcd.db_bytes));
+        let fits = |etcd: &RunningEtcd| {
+            self.surveyed_nodes()
+                .all(|(_, node)| fits_quota(&node.facts, &node.inputs, etcd.db_bytes))
+        };
         if !self.running().any(|etcd| etcd.is_full) {
             Space::Enough
         } else if self.running().all(fits) {
@@ -169,7 +180,7 @@ impl<'a> Observer<'a> {
     fn lock_members(self, lock: &KnownCluster) -> Vec<MemberEntry> {
         let successor = |entry: &MemberEntry| {
             let node = self.inputs.cluster.members.get(entry.node?)?;
-            let (id, cluster) = self.facts.get(&node.name)?.owner()?;
+            let (id, cluster) = self.facts(node)?.owner()?;
             let is_new = cluster == lock.cluster && lock.members.iter().all(|known| known.id != id);
             (is_new && entry.started && self.member_with(entry.id).is_none()).then_some(id)
         };
@@ -205,8 +216,7 @@ impl<'a> Observer<'a> {
 
     fn is_late(self, known: &KnownMember) -> bool {
         self.member_with(known.id).is_some_and(|(_, member)| {
-            self.facts
-                .get(&member.name)
+            self.facts(member)
                 .is_some_and(|f| address::needs_restart_at_new_address(member, f, known))
         })
     }
@@ -290,7 +300,7 @@ impl<'a> Observer<'a> {
     }
 
     fn node(self, member: &Member) -> Option<Node> {
-        let facts = self.facts.get(&member.name).filter(|facts| !lacks_disk(facts))?;
+        let facts = self.facts(member).filter(|facts| !lacks_disk(facts))?;
         let data = self.data(member, facts);
         let old = address::old_address(member, facts).filter(|_| data.is_some());
         let taker = |old| self.inputs.cluster.members.iter().position(|m| m.address == old);
@@ -397,8 +407,8 @@ pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
 }
 
 /// Whether the quota in the file leaves a tenth free. A negative quota is none.
-pub(super) fn fits_quota(facts: &Facts, db_bytes: u64) -> bool {
-    let in_file = facts.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> bool {
+    let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
     let variable = "ETCD_QUOTA_BACKEND_BYTES";
     let own = env_file::value(facts, variable).filter(|_| !facts.set_by_file.contains(variable));
     let quota = match in_file.or(own).and_then(|value| value.parse::<i64>().ok()) {

@@ -7,7 +7,7 @@ use crate::{
     cluster::etcd::variable,
     event::Finding,
     findings::found,
-    steps::{Facts, NodeContext, configure::env_file},
+    steps::{Facts, NodeContext, NodeInputs, SurveyedNode, configure::env_file},
 };
 
 /// A problem that several members share is reported once.
@@ -18,10 +18,11 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding
     if findings.is_empty() {
         findings.extend(takeover::confirmation(&members));
     }
-    let facts = || members.iter().map(|node| node.facts);
-    let is_in_use =
-        |key: &str, value: &str| facts().any(|f| env_file::value(f, key) == Some(value));
-    findings.extend(rejected_settings(facts(), is_in_use));
+    let nodes = || members.iter().map(|node| (node.facts, node.inputs));
+    let is_in_use = |key: &str, value: &str| {
+        nodes().any(|(facts, _)| env_file::value(facts, key) == Some(value))
+    };
+    findings.extend(rejected_settings(nodes(), is_in_use));
     findings.extend(members.iter().find_map(quota));
     findings.extend(lost_names(&members));
     findings
@@ -29,41 +30,42 @@ pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding
 
 /// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
 #[must_use]
-pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a Facts>) -> Vec<Finding> {
-    rejected_settings(surveys, |_, _| true)
+pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> Vec<Finding> {
+    rejected_settings(surveys.map(|node| (&node.facts, &node.inputs)), |_, _| true)
 }
 
 /// `is_in_use` says whether the members already have a variable with that value. Before an upgrade, the
 /// rehearsal judges the settings instead.
 fn rejected_settings<'a>(
-    mut surveys: impl Iterator<Item = &'a Facts>,
+    mut nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
     is_in_use: impl Fn(&str, &str) -> bool,
 ) -> Vec<Finding> {
-    let judge =
-        surveys.find(|f| f.installed.is_some() && f.etcd.version.or(f.installed) == f.installed);
-    let Some(judge) = judge else { return Vec::new() };
+    let judge = nodes.find(|(facts, inputs)| {
+        facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
+    });
+    let Some((facts, inputs)) = judge else { return Vec::new() };
     let finding = |(flag, message): (&String, &String)| {
-        let (value, version) = (judge.etcd.settings.get(flag)?, judge.installed?);
+        let (value, version) = (inputs.etcd.settings.get(flag)?, facts.installed?);
         let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
         let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
         let values: [(&str, &dyn Display); 3] =
             [("flag", flag), ("value", value), ("version", &version)];
         Some(Finding { evidence: vec![message.clone()], ..found(id, None, &values) })
     };
-    judge.inspection.rejected.iter().filter_map(finding).collect()
+    facts.inspection.rejected.iter().filter_map(finding).collect()
 }
 
 /// A rehearsal sees no real data, so it accepts any quota.
 fn quota(node: &NodeContext<'_>) -> Option<Finding> {
-    let facts = node.facts;
+    let NodeContext { facts, inputs, .. } = *node;
     let key = "ETCD_QUOTA_BACKEND_BYTES";
-    let wanted = facts.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
     let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
     let bytes = facts.running.as_ref().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
     let values: [(&str, &dyn Display); 2] =
         [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
     let changes = is_ours && wanted != env_file::value(facts, key);
-    (changes && !fits_quota(facts, bytes)).then(|| found("quota-too-small", None, &values))
+    (changes && !fits_quota(facts, inputs, bytes)).then(|| found("quota-too-small", None, &values))
 }
 
 /// Peers and clients connect by the names in the member list. Other names may be in use, too.
@@ -73,7 +75,7 @@ fn lost_names(members: &[NodeContext<'_>]) -> Option<Finding> {
     let (mut needed, mut others) = (BTreeSet::new(), BTreeSet::new());
     for node in members {
         let listed =
-            node.facts.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+            node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
         let own = listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
         let urls = own.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
         let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();

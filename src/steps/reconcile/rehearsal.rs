@@ -27,14 +27,13 @@ const EXCLUDED_FLAGS: [&str; 12] = [
 
 /// `None`: a stopped member starts with the etcd and the settings that it had.
 pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
-    let facts = node.facts;
-    if !stage.kind.switches() && !env_file::lacks_settings(facts) {
+    let NodeContext { facts, inputs, .. } = *node;
+    if !stage.kind.switches() && !env_file::lacks_settings(facts, inputs) {
         return None;
     }
     // An older etcd, which is upgraded later, need not know the file's settings yet.
-    let is_final =
-        facts.etcd.version.is_none_or(|wanted| facts.release(node.cluster) == Some(wanted));
-    let as_flags = facts.etcd.settings.iter().filter(|(flag, value)| {
+    let is_final = inputs.etcd.version.is_none_or(|wanted| node.release() == Some(wanted));
+    let as_flags = inputs.etcd.settings.iter().filter(|(flag, value)| {
         let is_ignored = facts.inspection.rejected.contains_key(*flag)
             && env_file::value(facts, &variable(flag)) == Some(value);
         // A new member gets what the others have, even if they ignore it.
@@ -58,7 +57,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
         read = env_file::READ_COMMAND,
         path = env_file::PATH,
         ours = env_file::MANAGED_PATTERN,
-        program = tarball::executable(node.cluster, facts),
+        program = tarball::executable(node),
         flags = inspect::flags(as_flags),
     );
     // The user's own settings are part of what was rehearsed.

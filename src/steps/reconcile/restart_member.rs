@@ -55,7 +55,7 @@ pub(super) fn staged_files(stage: &Stage, node: &NodeContext<'_>) -> Vec<(String
             files.push(public(path, content));
         }
     }
-    let release = node.facts.release(node.cluster);
+    let release = node.release();
     if let Some(version) = stage.version {
         let link = format!("{}/current", tarball::ROOT);
         files.push(staged(&link, &|new| format!("ln -s {version} {new}\n")));

@@ -8,7 +8,7 @@ use crate::{
     event::Step,
     plan::{Action, CaStage, Change, ChangeKind, Round},
     steps::{
-        Facts, Task,
+        SurveyedNode, Task,
         members::{self, Host},
     },
 };
@@ -54,12 +54,12 @@ impl Stage {
 pub fn stages(
     cluster: &Cluster,
     assessment: &Assessment,
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Stage>> {
     let (existing, change) = (assessment.existing.as_ref()?, &round.change);
     let members = surveys.iter().filter(|(name, _)| matches!(existing.role(name), Role::Member(_)));
-    let tls = members.filter_map(|(_, facts)| facts.tls.as_ref());
+    let tls = members.filter_map(|(_, node)| node.facts.tls.as_ref());
     let tls = tls.filter(|_| change.ca_stage != CaStage::OnlyNew);
     let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
     let is_last = change.kind.rounds().last() == Some(&round.actions);
@@ -86,7 +86,7 @@ pub fn stages(
 fn request(
     cluster: &Cluster,
     assessment: &Assessment,
-    surveys: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     change: &Change,
 ) -> Option<(MemberName, Task)> {
     let existing = assessment.existing.as_ref()?;
@@ -101,7 +101,8 @@ fn request(
             || change.about.is_some_and(|id| id_of(name) == Some(id))
     };
     let hosts = cluster.members.iter().filter_map(|member| {
-        let (facts, id) = (surveys.get(&member.name)?, id_of(&member.name)?);
+        let (SurveyedNode { facts, inputs }, id) =
+            (surveys.get(&member.name)?, id_of(&member.name)?);
         let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id);
         // A member listens at its listed address until it has its new settings.
         let listed = listed(id)?;
@@ -109,7 +110,7 @@ fn request(
         let address = address.unwrap_or(member.address);
         // A moving member is the last choice: its new certificate may not cover its old address.
         let last = needs_restart_at_new_address(member, facts, listed);
-        serves.then_some((Host { cluster, member, facts, address }, id, last))
+        serves.then_some((Host { cluster, member, facts, inputs, address }, id, last))
     });
     // A single member can change its own address, but not leave.
     let moves = matches!(change.kind, ChangeKind::MoveAddress | ChangeKind::FreeAddress);

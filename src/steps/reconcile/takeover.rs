@@ -4,7 +4,7 @@ use crate::{
     cluster::{Address, PEER_PORT},
     event::Finding,
     findings::found,
-    steps::{Facts, NodeContext, configure::env_file, task::script::here_doc},
+    steps::{Facts, NodeContext, NodeInputs, configure::env_file, task::script::here_doc},
 };
 
 /// With these, a member's log or its HTTP API is not where quorate looks.
@@ -16,21 +16,24 @@ pub(super) fn uses_file(facts: &Facts, path: &str) -> bool {
 }
 
 /// The settings of the running etcd that the cluster file does not replace.
-pub(super) fn kept_settings(facts: &Facts) -> impl Iterator<Item = (&String, &String)> {
+pub(super) fn kept_settings<'a>(
+    facts: &'a Facts,
+    inputs: &NodeInputs,
+) -> impl Iterator<Item = (&'a String, &'a String)> {
     let is_name = |key: &str| key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     let settings = facts.process.iter().flat_map(|process| &process.settings);
     settings.filter(move |(key, _)| {
         is_name(key)
             && !env_file::is_managed(key)
-            && facts.etcd.variables().all(|(own, _)| own != **key)
+            && inputs.etcd.variables().all(|(own, _)| own != **key)
     })
 }
 
 /// Writes the settings to `new`. Those that are kept become the user's own.
 pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
     let escape = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"");
-    let lines =
-        kept_settings(node.facts).map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
+    let lines = kept_settings(node.facts, node.inputs)
+        .map(|(key, value)| format!("{key}=\"{}\"\n", escape(value)));
     let kept = format!("# Kept from before the takeover:\n{}", lines.collect::<String>());
     format!("{}cat >>{new} {}\n", env_file::write_managed(node, new), here_doc(&kept))
 }
@@ -68,7 +71,7 @@ pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Finding> {
 /// Asks once for all members that would be taken over, and lists what each would lose.
 pub(super) fn confirmation(members: &[NodeContext<'_>]) -> Option<Finding> {
     let foreign: Vec<_> = members.iter().filter(|node| node.facts.is_foreign()).collect();
-    let name = &foreign.iter().find(|node| !node.facts.may_move_aside)?.cluster.name;
+    let name = &foreign.iter().find(|node| !node.inputs.may_move_aside)?.cluster.name;
     let names: Vec<_> = foreign.iter().map(|node| node.member.name.as_str()).collect();
     let flags = format!("--move-aside {}", names.join(" --move-aside "));
     let finding =

@@ -6,7 +6,7 @@ use crate::{
     event::Step,
     plan::{Action, CaStage, Certificate, Change, ChangeKind},
     steps::{
-        Facts, NodeContext, NodeFiles, Script, Task, certificates,
+        Facts, NodeContext, NodeFiles, NodeInputs, Script, Task, certificates,
         certificates::{CA, CERT, CLIENT_CA, KEY},
         configure,
         configure::{env_file, etcdctl_profile},
@@ -33,13 +33,13 @@ pub fn tasks(step: Step, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {
     if stage.steps().all(|own| own != step) {
         return Vec::new();
     }
-    let mut facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
-    facts.follow_renames(stage.version);
+    let mut inputs = NodeInputs { stage: Some(stage.clone()), ..node.inputs.clone() };
+    inputs.follow_renames(node.facts, stage.version);
     let files = NodeFiles { ca: node.files.ca.clone() + &stage.old_cas, ..node.files.clone() };
     let stays = stage.actions.contains(&Action::AddSecondAddress);
     let old = address::old_address(node.member, node.facts).filter(|_| stays);
     let member = Member { address: old.unwrap_or(node.member.address), ..node.member.clone() };
-    let node = NodeContext { cluster: node.cluster, member: &member, files: &files, facts: &facts };
+    let node = NodeContext { member: &member, files: &files, inputs: &inputs, ..*node };
     let actions = stage.actions.iter().filter(|action| step_of(**action) == step);
     let tasks = actions.flat_map(|action| action_tasks(*action, stage, &node));
     let version = stage.file.as_ref().filter(|_| stage.steps().last() == Some(step));
@@ -54,8 +54,8 @@ pub fn probes(node: &NodeContext<'_>) -> Vec<Task> {
         ChangeKind::Repair.actions().collect(),
     );
     let repairs = Step::BOOTSTRAP.into_iter().flat_map(|step| tasks(step, &stage, node));
-    let facts = Facts { stage: Some(stage.clone()), ..node.facts.clone() };
-    repairs.chain([start::start_etcd(&NodeContext { facts: &facts, ..*node })]).collect()
+    let inputs = NodeInputs { stage: Some(stage.clone()), ..node.inputs.clone() };
+    repairs.chain([start::start_etcd(&NodeContext { inputs: &inputs, ..*node })]).collect()
 }
 
 fn action_tasks(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Task> {

@@ -11,6 +11,7 @@ use crate::{
     event::Severity,
     plan::{Access, Certificate, ChangeKind, Reason, Trust},
     steps::{
+        Facts,
         members::placeholder_url,
         survey::{
             facts::{Data, RunningEtcd, Tls},
@@ -55,14 +56,14 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
             format!("ETCD_INITIAL_CLUSTER={}={}", m.name, m.address.peer_url()),
             "ETCD_INITIAL_CLUSTER_STATE=existing".to_owned(),
         ];
-        (m.name.clone(), facts)
+        (m.name.clone(), facts.into())
     };
-    let facts = cluster.members.iter().map(node).collect();
+    let surveys = cluster.members.iter().map(node).collect();
     let mut world = World {
         cluster,
         id: who.cluster,
         list: Some(list),
-        facts,
+        surveys,
         request: Request::default(),
         known: None,
     };
@@ -84,7 +85,7 @@ struct World {
     id: ClusterId,
     /// The member list that all running members return; `None` if all are stopped.
     list: Option<Vec<KnownMember>>,
-    facts: BTreeMap<MemberName, Facts>,
+    surveys: BTreeMap<MemberName, SurveyedNode>,
     request: Request,
     known: Option<KnownCluster>,
 }
@@ -92,7 +93,11 @@ struct World {
 impl World {
     fn node(&mut self, number: usize) -> &mut Facts {
         let name = self.cluster.members[number - 1].name.clone();
-        self.facts.get_mut(&name).unwrap()
+        &mut self.surveys.get_mut(&name).unwrap().facts
+    }
+
+    fn nodes(&mut self) -> impl Iterator<Item = &mut Facts> {
+        self.surveys.values_mut().map(|node| &mut node.facts)
     }
 
     fn list(&mut self) -> &mut Vec<KnownMember> {
@@ -108,8 +113,8 @@ impl World {
     }
 
     fn set_target_version(&mut self, version: &str) {
-        for facts in self.facts.values_mut() {
-            Arc::make_mut(&mut facts.etcd).version = version.parse().ok();
+        for node in self.surveys.values_mut() {
+            Arc::make_mut(&mut node.inputs.etcd).version = version.parse().ok();
         }
     }
 
@@ -121,7 +126,7 @@ impl World {
     }
 
     fn power_off(&mut self, number: usize) {
-        self.facts.remove(&self.cluster.members[number - 1].name);
+        self.surveys.remove(&self.cluster.members[number - 1].name);
     }
 
     fn unmount(&mut self, number: usize) {
@@ -144,7 +149,8 @@ impl World {
 
     /// Nodes with the data of a listed member are running, and return the member list.
     fn run(&mut self) {
-        for facts in self.facts.values_mut().filter(|facts| facts.running.is_none()) {
+        let nodes = self.surveys.values_mut().map(|node| &mut node.facts);
+        for facts in nodes.filter(|facts| facts.running.is_none()) {
             let (Some(Data::Member(id, cluster)), Some(list)) = (facts.data, &self.list) else {
                 continue;
             };
@@ -155,7 +161,7 @@ impl World {
                 facts.running = Some(running(id, cluster, list.clone()));
             }
         }
-        for facts in self.facts.values_mut().filter(|facts| facts.running.is_some()) {
+        for facts in self.nodes().filter(|facts| facts.running.is_some()) {
             facts.process.get_or_insert_with(etcd_process);
             facts.unit.insert("ActiveState".to_owned(), "active".to_owned());
         }
@@ -167,9 +173,9 @@ impl World {
     }
 
     fn assess(&mut self) -> Assessment {
-        let mut facts = self.facts.clone();
-        let assessment = Assessment::new(self.inputs(&Digest::of(b"file")), &mut facts);
-        self.facts = facts;
+        let mut surveys = self.surveys.clone();
+        let assessment = Assessment::new(self.inputs(&Digest::of(b"file")), &mut surveys);
+        self.surveys = surveys;
         assessment
     }
 
@@ -186,7 +192,7 @@ impl World {
         self.run();
         let assessment = self.assess();
         let (inputs, plan) = (self.inputs(&assessment.file.digest), assessment.plan());
-        let mut found = findings(inputs, &assessment, &self.facts, &plan, changes);
+        let mut found = findings(inputs, &assessment, &self.surveys, &plan, changes);
         // The engine leaves these out, too.
         let refusal = plan.refusal().filter(|refusal| match refusal {
             Reason::ForeignData { .. } => found.is_empty(),
@@ -194,7 +200,7 @@ impl World {
             _ => true,
         });
         let local = LocalNames { users: &[], lock: None };
-        found.extend(refusal.map(|why| reason(inputs, &assessment, &self.facts, why, local)));
+        found.extend(refusal.map(|why| reason(inputs, &assessment, &self.surveys, why, local)));
         let told = |finding: &crate::event::Finding| {
             let mark = if finding.severity == Severity::Stop { "!" } else { "" };
             let node = finding.node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
@@ -384,7 +390,7 @@ fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
     let mut world = world(swapped);
     let mut changes = Vec::new();
     loop {
-        world.facts.values_mut().for_each(|facts| facts.running = None);
+        world.nodes().for_each(|facts| facts.running = None);
         world.run();
         let Some(change) = world.assess().plan().changes.into_iter().next() else { break };
         let id = change.about.unwrap();
@@ -454,7 +460,7 @@ fn only_an_etcd_that_nobody_has_used_may_be_replaced() {
     let lone = |revision: u64| {
         world(|w| {
             w.list = None;
-            for facts in w.facts.values_mut() {
+            for facts in w.nodes() {
                 let (id, cluster) = (MemberId(0x8e9e), ClusterId(0xcdf8));
                 let list = vec![entry(0x8e9e, "host", "localhost")];
                 facts.data = None;
@@ -488,7 +494,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
             assert_eq!(gone.name, "icc-etcd-5");
             world.node(5).data = None;
         });
-        for facts in world.facts.values_mut() {
+        for facts in world.nodes() {
             facts.installed = "3.5.36".parse().ok();
         }
         world.node(5).installed = version.parse().ok();
@@ -502,7 +508,7 @@ fn a_member_joins_in_the_version_that_the_cluster_runs() {
 #[test]
 fn after_a_full_stop_a_quorum_with_the_newest_data_starts_first() {
     let mut world = world(|world| world.list = None);
-    for (facts, revision) in world.facts.values_mut().zip([7, 7, 3, 9, 8]) {
+    for (facts, revision) in world.nodes().zip([7, 7, 3, 9, 8]) {
         facts.inspection.revision = Some(revision);
     }
     assert_eq!(world.changes()[0], (ChangeKind::StartQuorum, vec![4, 5, 1]));
@@ -512,12 +518,12 @@ fn after_a_full_stop_a_quorum_with_the_newest_data_starts_first() {
 fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
     let id = ClusterId(7);
     let mut world = world(|_| ());
-    for facts in world.facts.values_mut() {
+    for facts in world.nodes() {
         if let Some(Data::Member(member, _)) = facts.data {
             facts.data = Some(Data::Member(member, id));
         }
     }
-    let unknown = |facts: &BTreeMap<_, _>, adopt, known: Option<ClusterId>| {
+    let unknown = |surveys: &BTreeMap<_, _>, adopt, known: Option<ClusterId>| {
         let request = Request { adopt, ..Request::default() };
         let known = known.map(|cluster| KnownCluster {
             cluster,
@@ -527,16 +533,16 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
         });
         let digest = Digest::of(b"file");
         let inputs = Inputs { request: &request, known: known.as_ref(), ..world.inputs(&digest) };
-        Assessment::new(inputs, &mut facts.clone()).observed.unconfirmed
+        Assessment::new(inputs, &mut surveys.clone()).observed.unconfirmed
     };
-    assert!(unknown(&world.facts, None, None));
-    assert!(unknown(&world.facts, Some(ClusterId(8)), None), "another one was confirmed");
-    assert!(!unknown(&world.facts, Some(id), None));
-    assert!(!unknown(&world.facts, None, Some(id)), "`cluster.lock` has it");
-    let mut facts = world.facts.clone();
-    let last = facts.values_mut().last().unwrap();
+    assert!(unknown(&world.surveys, None, None));
+    assert!(unknown(&world.surveys, Some(ClusterId(8)), None), "another one was confirmed");
+    assert!(!unknown(&world.surveys, Some(id), None));
+    assert!(!unknown(&world.surveys, None, Some(id)), "`cluster.lock` has it");
+    let mut surveys = world.surveys.clone();
+    let last = &mut surveys.values_mut().last().unwrap().facts;
     last.settings_lines = vec![format!("ETCD_INITIAL_CLUSTER_TOKEN={}", world.cluster.token)];
-    assert!(!unknown(&facts, None, None), "it was set up from this file, and changed since");
+    assert!(!unknown(&surveys, None, None), "it was set up from this file, and changed since");
 }
 
 /// `cluster.lock` names the cluster where few nodes are in it. An old one does no harm.
@@ -548,17 +554,17 @@ fn a_cluster_that_is_known_is_recognized_by_few_of_its_members() {
         }
     });
     let id = ClusterId(7);
-    let mut facts = world.facts.clone();
-    for facts in facts.values_mut() {
+    let mut surveys = world.surveys.clone();
+    for SurveyedNode { facts, .. } in surveys.values_mut() {
         if let Some(Data::Member(member, _)) = facts.data {
             facts.data = Some(Data::Member(member, id));
         }
     }
-    let of = |known| ExistingCluster::detect(&world.cluster, &facts, known);
+    let of = |known| ExistingCluster::detect(&world.cluster, &surveys, known);
     assert!(of(None).is_none(), "two of five may be somebody else's");
     assert_eq!(of(Some(id)).map(|existing| existing.id), Some(id));
     let calculated = Identity::predict(&world.cluster).cluster;
-    let existing = ExistingCluster::detect(&world.cluster, &world.facts, Some(id));
+    let existing = ExistingCluster::detect(&world.cluster, &world.surveys, Some(id));
     assert_eq!(existing.map(|existing| existing.id), Some(calculated));
 }
 

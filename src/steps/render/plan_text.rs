@@ -15,7 +15,7 @@ use crate::{
     },
     plan::{ChangeKind, Plan, Round},
     steps::{
-        Facts, NodeContext, NodeFiles, Script, Task,
+        Facts, NodeContext, NodeFiles, Script, SurveyedNode, Task,
         install::apt_cache,
         preflight, reconcile,
         reconcile::{Assessment, ExistingCluster},
@@ -82,20 +82,20 @@ impl<'a> PlanText<'a> {
     pub fn new(
         cluster: &'a Cluster,
         node_files: &BTreeMap<MemberName, NodeFiles>,
-        facts: &BTreeMap<MemberName, Facts>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
         basis: Basis,
     ) -> Self {
         let nodes: Vec<_> = cluster
             .members
             .iter()
             .filter_map(|member| {
-                let (files, facts) = (node_files.get(&member.name)?, facts.get(&member.name)?);
-                Some((member, NodeContext { cluster, member, files, facts }))
+                let (files, surveyed) = (node_files.get(&member.name)?, surveys.get(&member.name)?);
+                Some((member, NodeContext::new(cluster, member, files, surveyed)))
             })
             .collect();
         let step_tasks = |step: Step| {
             let node_tasks = nodes.iter().flat_map(|&(member, node)| {
-                let facts = &facts_before(node.facts, step);
+                let facts = &facts_before(&node, step);
                 let tasks = tasks(step, &NodeContext { facts, ..node });
                 tasks.into_iter().map(move |task| (member, task))
             });
@@ -111,7 +111,7 @@ impl<'a> PlanText<'a> {
         let machines =
             nodes.iter().map(|(member, node)| (*member, describe_machine(node.facts))).collect();
         let files: Vec<_> = nodes.iter().flat_map(|(_, node)| files::changes(node)).collect();
-        let existing = nodes.iter().find_map(|(_, node)| node.facts.existing.clone());
+        let existing = nodes.iter().find_map(|(_, node)| node.inputs.existing.clone());
         let version = nodes.iter().find_map(|(_, node)| {
             node.files.etcd.version.or(node.facts.installed).or(node.facts.offered)
         });
@@ -135,7 +135,7 @@ impl<'a> PlanText<'a> {
     pub fn with_changes(
         self,
         node_files: &BTreeMap<MemberName, NodeFiles>,
-        all_facts: &BTreeMap<MemberName, Facts>,
+        surveys: &BTreeMap<MemberName, SurveyedNode>,
         assessment: &Assessment,
         plan: Plan,
     ) -> Self {
@@ -144,9 +144,9 @@ impl<'a> PlanText<'a> {
             return self;
         }
         let node_tasks = |(name, stage): (MemberName, reconcile::Stage)| {
-            let (member, files, facts) =
-                (cluster.member(&name)?, node_files.get(&name)?, all_facts.get(&name)?);
-            let node = NodeContext { cluster, member, files, facts };
+            let (member, files, surveyed) =
+                (cluster.member(&name)?, node_files.get(&name)?, surveys.get(&name)?);
+            let node = NodeContext::new(cluster, member, files, surveyed);
             let steps = Step::BOOTSTRAP.into_iter().chain([Step::Members]);
             let tasks: Vec<_> =
                 steps.flat_map(|step| reconcile::tasks(step, &stage, &node)).collect();
@@ -159,12 +159,12 @@ impl<'a> PlanText<'a> {
                 actions,
                 nodes: change.nodes.clone(),
             });
-            let stages = rounds
-                .filter_map(|round| reconcile::stages(cluster, assessment, all_facts, &round));
+            let stages =
+                rounds.filter_map(|round| reconcile::stages(cluster, assessment, surveys, &round));
             stages.flatten().filter_map(node_tasks).flatten().collect()
         });
         let changes = Changes {
-            lines: reconcile::describe(cluster, all_facts, &plan),
+            lines: reconcile::describe(cluster, surveys, &plan),
             tasks: tasks.collect(),
             costs: reconcile::costs(cluster, assessment, &plan),
             plan,
@@ -422,9 +422,19 @@ fn describe_machine(facts: &Facts) -> String {
 }
 
 /// Predicts a node's facts after all steps before `step`.
-fn facts_before(facts: &Facts, step: Step) -> Facts {
-    let before = Step::BOOTSTRAP.into_iter().take_while(|s| *s < step);
-    before.fold(facts.clone(), Facts::after)
+fn facts_before(node: &NodeContext<'_>, step: Step) -> Facts {
+    let mut facts = node.facts.clone();
+    let mut before = Step::BOOTSTRAP.into_iter().take_while(|s| *s < step);
+    if before.any(|s| s == Step::Install) {
+        if facts.data.is_none() && node.inputs.etcd.version.is_some() {
+            facts.upstream = node.inputs.etcd.version;
+            facts.installed = facts.upstream;
+        }
+        facts.installed = facts.installed.or(facts.offered);
+        facts.has_apt_lists = true;
+        facts.dpkg_broken = false;
+    }
+    facts
 }
 
 fn step_summary(step: Step) -> &'static str {
@@ -462,7 +472,7 @@ mod tests {
         let facts = |m: &Member| {
             let mut facts = Facts::assumed(Release::Bookworm);
             customize(m, &mut facts);
-            (m.name.clone(), facts)
+            (m.name.clone(), facts.into())
         };
         let material = |m: &Member| {
             (

@@ -15,7 +15,7 @@ use crate::{
     cluster::{Cluster, Identity, Member, MemberName},
     event::Step,
     steps::{
-        Facts, NodeContext, NodeFiles, Task,
+        NodeContext, NodeFiles, SurveyedNode, Task,
         task::script::{Upload, fill, here_doc, quote},
         tasks,
     },
@@ -34,14 +34,15 @@ const RUN_STEPS: &str = include_str!("shell_script/run.sh");
 pub fn as_sh(
     cluster: &Cluster,
     node_files: &BTreeMap<MemberName, NodeFiles>,
-    facts: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
     basis: Basis,
 ) -> String {
     // The script itself checks the state of apt and dpkg when it runs.
-    let unchecked =
-        |facts: &Facts| Facts { has_apt_lists: false, dpkg_broken: true, ..facts.clone() };
-    let facts = facts.iter().map(|(name, facts)| (name.clone(), unchecked(facts))).collect();
-    let nodes: Vec<_> = NodeContext::all(cluster, node_files, &facts).collect();
+    let mut surveys = surveys.clone();
+    for node in surveys.values_mut() {
+        (node.facts.has_apt_lists, node.facts.dpkg_broken) = (false, true);
+    }
+    let nodes: Vec<_> = NodeContext::all(cluster, node_files, &surveys).collect();
     let names: Vec<_> = nodes.iter().map(|node| node.member.name.as_str()).collect();
     let for_all = |name: &str, text: &dyn Fn(&NodeContext<'_>) -> String| {
         function(name, nodes.iter().map(|node| (node.member.name.as_str(), text(node))))

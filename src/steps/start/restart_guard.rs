@@ -39,7 +39,7 @@ pub(crate) fn await_old_process(facts: &Facts) -> String {
 pub(crate) fn endpoints(node: &NodeContext<'_>) -> String {
     let configured = node.cluster.members.iter().map(|member| member.address.client_url());
     // Members that are about to move are still at their old addresses.
-    let known = node.facts.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+    let known = node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
     let known = known.flat_map(|member| member.client_urls.iter().cloned());
     let mut urls: Vec<_> = configured.collect();
     // Before a takeover, certificates may be valid only for the members' host names.
@@ -56,7 +56,7 @@ pub(crate) fn quorum_check(node: &NodeContext<'_>) -> String {
     fill(
         include_str!("restart_guard/functions.sh"),
         &[
-            ("FUNCTIONS", &quorum_check::functions(node.cluster, node.facts)),
+            ("FUNCTIONS", &quorum_check::functions(node.cluster, node.facts, node.inputs)),
             ("URLS", &endpoints(node)),
             ("TIMEOUT", &HEALTH_TIMEOUT_SECS),
         ],

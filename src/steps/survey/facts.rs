@@ -4,28 +4,23 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
     path::PathBuf,
-    sync::Arc,
 };
 
 use openssl::base64::decode_block;
 
 use super::{inspect::Inspection, process, process::Process, wal};
 use crate::{
-    cluster::{
-        Address, Cluster, ClusterId, Etcd, EtcdVersion, Identity, MemberId, Release, kubeadm,
-    },
-    event::{Step, TaskId, observation::KnownMember},
+    cluster::{Address, ClusterId, EtcdVersion, MemberId, Release},
+    event::{TaskId, observation::KnownMember},
     plan::{Access, Certificate, Trust},
     steps::{
-        Request,
         configure::env_file,
-        install::peer_copy::PeerCopy,
         preflight::obstacles::{LocalUnit, Obstacles},
-        reconcile::{ExistingCluster, FileVersion, Stage},
+        reconcile::FileVersion,
     },
 };
 
-/// A node's observed state, plus the inputs of the run that its tasks depend on.
+/// A node's observed state.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Facts {
@@ -111,19 +106,8 @@ pub struct Facts {
     pub peer_members: Option<Vec<KnownMember>>,
     /// The status of members whose nodes are not surveyed, queried from this node.
     pub remote_members: Vec<RunningEtcd>,
-    /// The existing cluster, once all nodes were surveyed.
-    pub existing: Option<Arc<ExistingCluster>>,
-    /// The user agreed to move aside what is in the way.
-    pub may_move_aside: bool,
-    pub request: Arc<Request>,
-    /// Packages and files that the user agreed to copy from other nodes.
-    pub peer_copies: Vec<PeerCopy>,
-    /// The `[etcd]` section of the cluster file.
-    pub etcd: Arc<Etcd>,
     /// `None`: the node has no data, or this computer has no certificates to compare.
     pub tls: Option<Tls>,
-    /// The node's part in the current change to an existing cluster.
-    pub stage: Option<Stage>,
     /// The error from checking that the node can download its upstream release.
     pub download_error: Option<String>,
 }
@@ -338,28 +322,6 @@ impl Facts {
         }
     }
 
-    /// Sets the desired etcd version and settings.
-    #[must_use]
-    pub fn with_etcd_config(mut self, etcd: &Arc<Etcd>) -> Self {
-        self.etcd = Arc::clone(etcd);
-        self.offered = etcd.version.or(self.offered);
-        self.follow_renames(self.installed.or(etcd.version));
-        self
-    }
-
-    /// Renames the settings that quorate chose to their spelling in `version`. A member that
-    /// already runs that version with the old names gets a warning instead of a restart.
-    pub(crate) fn follow_renames(&mut self, version: Option<EtcdVersion>) {
-        let Some(renamed) =
-            version.and_then(|version| kubeadm::with_renamed_settings(&self.etcd, version))
-        else {
-            return;
-        };
-        if self.installed != version || env_file::lacks_settings(self) {
-            self.etcd = Arc::new(renamed);
-        }
-    }
-
     /// The peer address that the running etcd advertises. The machine or its settings may have
     /// changed since it started.
     #[must_use]
@@ -408,35 +370,6 @@ impl Facts {
         })
     }
 
-    /// The upstream release that the node has or will get, or `None` for the distribution's
-    /// package. An existing member keeps its installation.
-    #[must_use]
-    pub fn release(&self, cluster: &Cluster) -> Option<EtcdVersion> {
-        if let Some(stage) = &self.stage {
-            return stage.version.or(self.upstream);
-        }
-        let member = self.data.is_some() && self.foreign_data(cluster).is_none();
-        if member && self.installed.is_some() {
-            return self.upstream;
-        }
-        self.etcd.version.or(self.upstream)
-    }
-
-    /// Predicts the facts after `step` has run.
-    #[must_use]
-    pub fn after(mut self, step: Step) -> Self {
-        if step == Step::Install {
-            if self.data.is_none() && self.etcd.version.is_some() {
-                self.upstream = self.etcd.version;
-                self.installed = self.upstream;
-            }
-            self.installed = self.installed.or(self.offered);
-            self.has_apt_lists = true;
-            self.dpkg_broken = false;
-        }
-        self
-    }
-
     /// Whether the survey found a file at `path`. An env file without settings does not count.
     #[must_use]
     pub fn has_file(&self, path: &str) -> bool {
@@ -471,38 +404,6 @@ impl Facts {
     #[must_use]
     pub fn is_unresponsive(&self) -> bool {
         self.process.is_some() && self.running.is_none() && !self.is_stranded()
-    }
-
-    /// The ID of the cluster that the node should belong to.
-    #[must_use]
-    pub fn cluster(&self, cluster: &Cluster) -> ClusterId {
-        self.existing
-            .as_ref()
-            .map_or_else(|| Identity::predict(cluster).cluster, |existing| existing.id)
-    }
-
-    /// The running etcd, if it belongs to another cluster and somebody has used it.
-    #[must_use]
-    pub fn foreign_etcd(&self, cluster: &Cluster) -> Option<&RunningEtcd> {
-        self.running
-            .as_ref()
-            .filter(|etcd| etcd.cluster != self.cluster(cluster) && !etcd.is_fresh())
-    }
-
-    /// The data in the data directory, if it is another cluster's, or a removed member's.
-    #[must_use]
-    pub fn foreign_data(&self, cluster: &Cluster) -> Option<Data> {
-        let wanted = self.cluster(cluster);
-        self.data.filter(|data| match data {
-            Data::Member(member, cluster) => *cluster != wanted || self.is_removed(*member),
-            Data::Unknown => true,
-        })
-    }
-
-    /// Whether the existing cluster has removed that member.
-    fn is_removed(&self, id: MemberId) -> bool {
-        let members = self.existing.as_ref().and_then(|existing| existing.members.as_ref());
-        members.is_some_and(|members| !members.iter().any(|member| member.id == id))
     }
 
     /// Whether the data directory was deleted under the running etcd.

@@ -7,7 +7,7 @@ use openssl::base64::decode_block;
 use crate::{
     cluster::{Cluster, EtcdVersion},
     steps::{
-        Facts, Script,
+        Facts, NodeInputs, Script,
         certificates::{CA, CERT},
         configure::data_dir,
         install::tarball,
@@ -48,8 +48,8 @@ pub fn read_timeout(facts: &Facts) -> Duration {
 }
 
 #[must_use]
-pub fn has_flags_to_check(facts: &Facts) -> bool {
-    facts.installed.is_some() && !facts.etcd.settings.is_empty()
+pub fn has_flags_to_check(facts: &Facts, inputs: &NodeInputs) -> bool {
+    facts.installed.is_some() && !inputs.etcd.settings.is_empty()
 }
 
 /// `timeout` is for each pass over the database.
@@ -57,6 +57,7 @@ pub fn has_flags_to_check(facts: &Facts) -> bool {
 pub fn script(
     cluster: &Cluster,
     facts: &Facts,
+    inputs: &NodeInputs,
     timeout: Duration,
     reads_certificates: bool,
 ) -> Script {
@@ -76,12 +77,12 @@ pub fn script(
         None => calls.push(format!("last_failure {dir}\nstopped_data {dir} {seconds}")),
     }
     let minor = |version: Option<EtcdVersion>| version.map(|version| version.minor);
-    if (minor(facts.upstream), minor(facts.etcd.version)) == (Some(5), Some(6)) {
+    if (minor(facts.upstream), minor(inputs.etcd.version)) == (Some(5), Some(6)) {
         calls.push(format!("v2_keys {dir} {seconds}"));
     }
-    if has_flags_to_check(facts) {
+    if has_flags_to_check(facts, inputs) {
         let program = tarball::path(facts.upstream, "etcd");
-        calls.push(format!("flags {program} {}", flags(facts.etcd.settings.iter())));
+        calls.push(format!("flags {program} {}", flags(inputs.etcd.settings.iter())));
     }
     let text = format!("{FATAL}{}\n{}\n", include_str!("inspect.sh"), calls.join("\n"));
     Script::new(text).with_timeout(4 * timeout)

@@ -12,7 +12,7 @@ use crate::{
     plan::Access,
     sanitize,
     steps::{
-        Facts, Script,
+        Facts, NodeInputs, Script,
         certificates::{CA, client_pair},
         install::tarball,
         members::quorum_check,
@@ -65,8 +65,8 @@ pub fn query_local(facts: &Facts, process: &Process) -> Script {
 /// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH
 /// tunnel to an unresponsive host would block the connection.
 #[must_use]
-pub fn query_remote(facts: &Facts, addresses: &[Address]) -> Script {
-    let [cert, key] = client_pair(&facts.etcd);
+pub fn query_remote(facts: &Facts, inputs: &NodeInputs, addresses: &[Address]) -> Script {
+    let [cert, key] = client_pair(&inputs.etcd);
     let ask = |address: &Address| {
         format!(
             "{} && ask {address} \"$etcdctl\" --endpoints '{}' --cacert {CA} --cert {cert} --key {key} &\n",

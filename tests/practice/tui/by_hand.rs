@@ -11,7 +11,7 @@ use quorate::{
     cluster::file,
     engine::Vault,
     event::Step,
-    steps::{Facts, NodeContext, tasks, training::checklist::checklist_item},
+    steps::{Facts, NodeContext, NodeInputs, tasks, training::checklist::checklist_item},
 };
 use tempfile::TempDir;
 
@@ -96,7 +96,10 @@ pub(super) fn hint_commands(lab: &Lab, step: Step, names: &[&str]) -> String {
     let files = vault.files_for(&member.name).expect("its own");
     // As on a fresh disk: apt has no lists yet.
     let facts = &Facts { has_apt_lists: false, ..Facts::assumed(lab.release()) };
-    let all = tasks(step, &NodeContext { cluster: &cluster, member, files, facts });
+    let all = tasks(
+        step,
+        &NodeContext { cluster: &cluster, member, files, facts, inputs: &NodeInputs::default() },
+    );
     let line = |name: &&str| {
         let task = all.iter().find(|task| task.id.name == *name).expect("a task of that name");
         checklist_item(&task.plan()).and_then(|tick| tick.command).expect("a line")

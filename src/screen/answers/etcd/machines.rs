@@ -166,7 +166,8 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         let message = "Some machines have no apt package lists yet. Install fetches them first.";
         notes.push((Verdict::Look, message.to_owned()));
     }
-    for finding in cross_node::check_across_nodes(&cluster, &surveys) {
+    let nodes = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
+    for finding in cross_node::check_across_nodes(&cluster, &nodes) {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,

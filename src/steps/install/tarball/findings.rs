@@ -7,7 +7,7 @@ use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
     event::Finding,
     findings::{found, journal},
-    steps::{Facts, NodeFiles},
+    steps::{NodeFiles, SurveyedNode},
 };
 
 /// Checks that every node can get the release it needs.
@@ -15,12 +15,13 @@ use crate::{
 pub fn findings(
     cluster: &Cluster,
     files_by_node: &BTreeMap<MemberName, NodeFiles>,
-    facts_by_node: &BTreeMap<MemberName, Facts>,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> Vec<Finding> {
     let nodes =
-        facts_by_node.iter().filter_map(|(name, f)| Some((name, files_by_node.get(name)?, f)));
-    let per_node = nodes.filter_map(|(name, files, f)| check_archive(cluster, name, files, f));
-    per_node.chain(kept_release(cluster, facts_by_node)).collect()
+        surveys.iter().filter_map(|(name, node)| Some((name, files_by_node.get(name)?, node)));
+    let per_node =
+        nodes.filter_map(|(name, files, node)| check_archive(cluster, name, files, node));
+    per_node.chain(kept_release(cluster, surveys)).collect()
 }
 
 /// Reports a node whose archive is missing or cannot be downloaded.
@@ -28,9 +29,9 @@ fn check_archive(
     cluster: &Cluster,
     name: &MemberName,
     files: &NodeFiles,
-    facts: &Facts,
+    SurveyedNode { facts, inputs }: &SurveyedNode,
 ) -> Option<Finding> {
-    let version = missing_release(cluster, facts)?;
+    let version = missing_release(cluster, facts, inputs)?;
     let Some((arch, _)) = ARCHITECTURES.iter().find(|(_, uname)| *uname == facts.arch) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
     };
@@ -50,9 +51,16 @@ fn check_archive(
 }
 
 /// Notes that members keep their upstream release when the cluster file has no version.
-fn kept_release(cluster: &Cluster, facts_by_node: &BTreeMap<MemberName, Facts>) -> Option<Finding> {
-    let members =
-        facts_by_node.values().filter(|f| f.data.is_some() && f.foreign_data(cluster).is_none());
-    let version = members.filter(|f| f.etcd.version.is_none()).filter_map(|f| f.upstream).min()?;
+fn kept_release(
+    cluster: &Cluster,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+) -> Option<Finding> {
+    let members = surveys.values().filter(|SurveyedNode { facts, inputs }| {
+        facts.data.is_some() && inputs.foreign_data(cluster, facts).is_none()
+    });
+    let version = members
+        .filter(|node| node.inputs.etcd.version.is_none())
+        .filter_map(|node| node.facts.upstream)
+        .min()?;
     Some(found("release-kept", None, &[("has", &version)]))
 }

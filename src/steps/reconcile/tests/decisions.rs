@@ -164,10 +164,10 @@ fn a_stopped_cluster_starts_before_it_grows() {
         world.known = world.assess().known.filter(|_| has_lock);
         world.stop(1..=members);
         let token = format!("ETCD_INITIAL_CLUSTER_TOKEN={}", world.cluster.token);
-        world.facts.values_mut().for_each(|facts| facts.settings_lines.push(token.clone()));
+        world.nodes().for_each(|facts| facts.settings_lines.push(token.clone()));
         world.cluster = lab();
         for member in &world.cluster.members[members..] {
-            world.facts.insert(member.name.clone(), Facts::assumed(Release::Bookworm));
+            world.surveys.insert(member.name.clone(), Facts::assumed(Release::Bookworm).into());
         }
         let (plan, case) = (world.assess().plan(), format!("{members}, lock: {has_lock}"));
         if members < 3 && !has_lock {

@@ -68,7 +68,7 @@ fn replacement_diff(facts: &Facts, path: &str, wanted: &Digest, new: Vec<String>
 
 /// The diff of the settings as systemd parses them. The user's own settings appear as context.
 fn settings_diff(node: &NodeContext<'_>) -> Vec<String> {
-    let planned = env_file::planned_settings(node.cluster, node.member, node.facts);
+    let planned = env_file::planned_settings(node.cluster, node.member, node.facts, node.inputs);
     let is_managed = |line: &String| {
         line.split_once('=').is_some_and(|(key, _)| {
             planned.iter().any(|(known, _)| *known == key) || node.facts.set_by_file.contains(key)
@@ -77,8 +77,8 @@ fn settings_diff(node: &NodeContext<'_>) -> Vec<String> {
     if !node.facts.settings_lines.iter().any(is_managed) {
         return planned.iter().map(|(key, value)| format!("+ {key}=\"{value}\"")).collect();
     }
-    if !env_file::differs(node.cluster, node.member, node.facts)
-        && !env_file::lacks_settings(node.facts)
+    if !env_file::differs(node.cluster, node.member, node.facts, node.inputs)
+        && !env_file::lacks_settings(node.facts, node.inputs)
     {
         return Vec::new();
     }
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
     use crate::{
         cluster::{Cluster, Release, file::tests::lab},
-        steps::{Facts, NodeFiles},
+        steps::{Facts, NodeFiles, NodeInputs},
     };
 
     fn lines(cluster: &Cluster) -> Vec<String> {
@@ -135,7 +135,13 @@ mod tests {
             std::sync::Arc::default(),
         );
         let (member, files, facts) = (&cluster.members[0], &files, &facts);
-        changes(&NodeContext { cluster: &cluster, member, files, facts })
+        changes(&NodeContext {
+            cluster: &cluster,
+            member,
+            files,
+            facts,
+            inputs: &NodeInputs::default(),
+        })
     }
 
     #[test]

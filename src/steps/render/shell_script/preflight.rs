@@ -2,9 +2,9 @@
 //! that has changed since the export, so it stops.
 
 use crate::{
-    cluster::{Cluster, Member},
+    cluster::Member,
     steps::{
-        Facts, NodeContext,
+        NodeContext,
         configure::{data_dir, env_file, etcdctl_profile},
         preflight::expected_digests,
         start,
@@ -20,7 +20,7 @@ pub(super) fn checks(node: &NodeContext<'_>) -> Vec<(&'static str, String)> {
         ("preflight.system", apt.to_owned()),
         ("preflight.address", check_address(node.member)),
         ("preflight.files", check_files(node)),
-        ("preflight.data", check_data(node.cluster, node.facts)),
+        ("preflight.data", check_data(node)),
         ("preflight.restart", check_no_restart(node)),
     ]
 }
@@ -37,7 +37,7 @@ fn check_address(member: &Member) -> String {
 fn check_files(node: &NodeContext<'_>) -> String {
     let probes: String = expected_digests(node)
         .iter()
-        .filter(|(path, _)| !(node.facts.may_move_aside && node.facts.has_file(path)))
+        .filter(|(path, _)| !(node.inputs.may_move_aside && node.facts.has_file(path)))
         .map(|(path, digest)| {
             let is_managed = if *path == etcdctl_profile::PROFILE { etcdctl_profile::profile_is_managed() } else { "false".to_owned() };
             format!(
@@ -48,12 +48,12 @@ fn check_files(node: &NodeContext<'_>) -> String {
             )
         })
         .collect();
-    if node.facts.may_move_aside && node.facts.has_settings() {
+    if node.inputs.may_move_aside && node.facts.has_settings() {
         return probes + ":\n";
     }
     let (path, read) = (env_file::PATH, env_file::READ_COMMAND);
     let compared = env_file::compare_command(node, "is:        ", &[]);
-    let is_unconfigured = env_file::probe_unconfigured(node.facts);
+    let is_unconfigured = env_file::probe_unconfigured(node.facts, node.inputs);
     format!("{probes}( {is_unconfigured}) >/dev/null && exit 0\n{read} {path} | {compared}")
 }
 
@@ -70,9 +70,9 @@ fn check_no_restart(node: &NodeContext<'_>) -> String {
     )
 }
 
-fn check_data(cluster: &Cluster, facts: &Facts) -> String {
-    if facts.may_move_aside && facts.foreign_data(cluster).is_some() {
+fn check_data(node: &NodeContext<'_>) -> String {
+    if node.inputs.may_move_aside && node.foreign_data().is_some() {
         return ": its data is known, and will be moved aside\n".to_owned();
     }
-    data_dir::probe_no_foreign_data(cluster, facts.cluster(cluster), None)
+    data_dir::probe_no_foreign_data(node.cluster, node.cluster_id(), None)
 }

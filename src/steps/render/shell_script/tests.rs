@@ -7,7 +7,7 @@ use std::{
 use super::*;
 use crate::{
     cluster::{ClusterId, Digest, Release, file::tests::lab},
-    steps::{LocalFile, Script},
+    steps::{Facts, LocalFile, NodeInputs, Script},
 };
 
 /// Panics unless `/bin/sh` can parse the script.
@@ -45,7 +45,7 @@ fn node_files(key: &Path) -> NodeFiles {
 fn script(cluster: &Cluster, release: Release, key: &Path) -> String {
     let name = |m: &Member| m.name.clone();
     let files = cluster.members.iter().map(|m| (name(m), node_files(key))).collect();
-    let facts = cluster.members.iter().map(|m| (name(m), Facts::assumed(release))).collect();
+    let facts = cluster.members.iter().map(|m| (name(m), Facts::assumed(release).into())).collect();
     as_sh(cluster, &files, &facts, Basis::Assumed(release))
 }
 
@@ -59,18 +59,17 @@ fn every_task_script_is_valid_sh() {
         busy.data = Some(crate::steps::survey::facts::Data::Unknown);
         busy.settings_lines = vec!["ETCD_NAME=other".to_owned()];
         busy.obstacles.unit = Some(crate::steps::preflight::obstacles::LocalUnit::Foreign);
-        busy.request = std::sync::Arc::new(crate::steps::Request {
+        let mut busy = SurveyedNode::from(busy);
+        busy.inputs.request = std::sync::Arc::new(crate::steps::Request {
             remove_packages: true,
             ..Default::default()
         });
-        busy.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
-        for facts in &[assumed, busy] {
+        busy.facts.files.insert("/etc/etcd/ca.pem".to_owned(), "other".to_owned());
+        for surveyed in &[assumed.into(), busy] {
             for member in &cluster.members {
                 for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
                     let files = &node_files(Path::new("/k"));
-                    for task in
-                        tasks(step, &NodeContext { cluster: &cluster, member, files, facts })
-                    {
+                    for task in tasks(step, &NodeContext::new(&cluster, member, files, surveyed)) {
                         for text in [Some(&task.probe), Some(&task.change), task.undo.as_ref()] {
                             let text = text.map_or("", |script| script.text.as_str());
                             assert!(text.is_empty() || text.ends_with('\n'), "{text}");
@@ -94,7 +93,13 @@ fn node_scripts_match_the_snapshot() {
     let mut scripts = Vec::<(String, Vec<&str>)>::new();
     for release in Release::ALL {
         let (files, facts) = (&node_files(Path::new("/k")), &Facts::assumed(release));
-        let node = NodeContext { cluster: &cluster, member: &cluster.members[0], files, facts };
+        let node = NodeContext {
+            cluster: &cluster,
+            member: &cluster.members[0],
+            files,
+            facts,
+            inputs: &NodeInputs::default(),
+        };
         for step in Step::BOOTSTRAP.into_iter().chain([Step::Reset]) {
             for task in tasks(step, &node) {
                 let undo = task.undo.map(|undo| format!("# {} undo\n{}", task.id, undo.text));

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::{
-    cluster::file::tests::lab,
-    steps::{NodeContext, NodeFiles},
+    cluster::{Cluster, file::tests::lab},
+    steps::{NodeContext, NodeFiles, NodeInputs},
 };
 
 const FRESH: &str = include_str!("../../samples/survey-fresh.txt");
@@ -48,13 +48,14 @@ fn reads_a_running_member() {
     assert_eq!(facts.listeners, [(427, "etcd".to_owned())]);
     assert_eq!(facts.files.len(), 4);
     assert_eq!(facts.settings_lines.len(), 17);
-    assert!(!env_file::differs(&cluster, member, &facts));
+    let inputs = NodeInputs::default();
+    assert!(!env_file::differs(&cluster, member, &facts, &inputs));
     assert!(facts.managed_files.contains(crate::steps::configure::etcdctl_profile::PROFILE));
-    assert_eq!(facts.foreign_data(&cluster), None);
+    assert_eq!(inputs.foreign_data(&cluster, &facts), None);
     // A different token gives a different cluster ID, so the data is foreign.
-    assert!(matches!(facts.foreign_data(&lab()), Some(Data::Member(..))));
+    assert!(matches!(inputs.foreign_data(&lab(), &facts), Some(Data::Member(..))));
     // A changed token matters only if the node has no data.
-    assert!(env_file::differs(&lab(), member, &Facts { data: None, ..facts.clone() }));
+    assert!(env_file::differs(&lab(), member, &Facts { data: None, ..facts.clone() }, &inputs));
 }
 
 /// After `kill -9` of apt and dpkg, the binaries exist but the packages are not installed.
@@ -65,7 +66,13 @@ fn an_interrupted_install_does_not_count_as_installed() {
     assert_eq!((facts.installed, facts.offered), (None, Some(EtcdVersion::new(3, 4, 23))));
     let files = &NodeFiles::placeholder("/lab/key.pem".into(), std::sync::Arc::default());
     let cluster = &lab();
-    let node = NodeContext { cluster, member: &cluster.members[0], files, facts };
+    let node = NodeContext {
+        cluster,
+        member: &cluster.members[0],
+        files,
+        facts,
+        inputs: &NodeInputs::default(),
+    };
     let tasks = crate::steps::install::tasks(&node);
     let names: Vec<_> = tasks.iter().map(|task| task.id.name.as_str()).collect();
     assert_eq!(names, ["after-boot", "hold-back", "mend", "packages", "release"]);

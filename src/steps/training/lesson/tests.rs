@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     cluster::{Release, file::tests::lab},
     steps::{
-        Facts, NodeContext, NodeFiles,
+        Facts, NodeContext, NodeFiles, NodeInputs,
         render::{plan_text::Basis, shell_script},
         survey, tasks,
     },
@@ -79,18 +79,24 @@ fn quoted_commands_appear_in_the_real_scripts() {
         NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), std::sync::Arc::default());
     let facts = Facts::assumed(Release::Bookworm);
     let all_files = [(member.name.clone(), files.clone())].into();
-    let all_facts = [(member.name.clone(), facts.clone())].into();
+    let surveys = [(member.name.clone(), facts.clone().into())].into();
     for (step, lesson) in all() {
         let passages = match step {
             Step::Preflight => survey(&cluster, member).text,
             Step::Verify => shell_script::as_sh(
                 &cluster,
                 &all_files,
-                &all_facts,
+                &surveys,
                 Basis::Assumed(Release::Bookworm),
             ),
             _ => {
-                let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts };
+                let node = NodeContext {
+                    cluster: &cluster,
+                    member,
+                    files: &files,
+                    facts: &facts,
+                    inputs: &NodeInputs::default(),
+                };
                 let tasks = tasks(step, &node);
                 tasks.iter().map(|t| format!("{}{}", t.probe.text, t.change.text)).collect()
             }
