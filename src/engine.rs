@@ -42,10 +42,7 @@ pub use self::{
     vault::{Vault, VaultError},
 };
 use self::{coordinator::Coordinator, message::Message};
-use crate::{
-    event::{Intent, Stamped, StepOutcome},
-    ssh::Cancel,
-};
+use crate::{event::Stamped, ssh::Cancel};
 
 /// Bounded, so that a node that floods the coordinator with output gets backpressure.
 const INBOX_CAPACITY: usize = 4_096;
@@ -93,13 +90,4 @@ pub fn start(config: RunConfig, connector: Arc<dyn Connector>) -> io::Result<Run
         Coordinator::new(config, events).run_to_end(&connector, &cancel, &inbox, &messages);
     })?;
     Ok(Run { commands, events: event_receiver, thread })
-}
-
-/// Whether the last step's outcome counts as success for `intent`.
-#[must_use]
-pub fn is_success(intent: Intent, outcome: StepOutcome) -> bool {
-    match intent {
-        Intent::Check | Intent::Members => outcome == StepOutcome::Unchanged,
-        Intent::Up | Intent::Reset => matches!(outcome, StepOutcome::Unchanged | StepOutcome::Done),
-    }
 }

@@ -7,7 +7,6 @@ use crate::{
     engine::{
         config::RunConfig,
         diagnose::failures,
-        is_success,
         observe::tls,
         scheduler::progress::{RunProgress, WriteCheck},
     },
@@ -349,4 +348,12 @@ pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Ve
         Intent::Check | Intent::Members => Ended::Well,
     };
     (found, ended)
+}
+
+/// Whether the last step's outcome counts as success for `intent`.
+fn is_success(intent: Intent, outcome: StepOutcome) -> bool {
+    match intent {
+        Intent::Check | Intent::Members => outcome == StepOutcome::Unchanged,
+        Intent::Up | Intent::Reset => matches!(outcome, StepOutcome::Unchanged | StepOutcome::Done),
+    }
 }

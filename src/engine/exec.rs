@@ -1,6 +1,6 @@
 //! Helpers for running read-only scripts on a node, and timing them.
 
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use crate::{
     ssh::{Call, Host, HostError, ScriptOutput},
@@ -41,4 +41,9 @@ pub(super) fn output_lines(output: &ScriptOutput) -> Vec<String> {
 
 pub(super) fn elapsed_micros(since: Instant) -> u64 {
     u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX)
+}
+
+pub(super) fn unix_ms() -> i64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(since.as_millis()).unwrap_or_default()
 }

@@ -4,19 +4,14 @@ pub(super) mod examine;
 #[warn(clippy::disallowed_methods)] // pure
 pub(super) mod tls;
 
-use std::{
-    collections::BTreeMap,
-    sync::Arc,
-    thread,
-    time::{SystemTime, UNIX_EPOCH},
-};
+use std::{collections::BTreeMap, sync::Arc, thread};
 
 use self::examine::Examination;
 use super::{
     connector::{Connection, Connector},
     diagnose::failures::survey_failed,
     etcd::discover,
-    exec::{output_lines, root_call},
+    exec::{output_lines, root_call, unix_ms},
     vault::Vault,
 };
 use crate::{
@@ -197,9 +192,4 @@ pub fn first_incomplete_step(
         }
     }
     Ok(None)
-}
-
-pub(super) fn unix_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_millis()).unwrap_or_default()
 }

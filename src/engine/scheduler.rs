@@ -3,6 +3,7 @@
 //! The same scheduler serves `up`, `check`, `members` and `reset`. Barriers work by withholding
 //! jobs. After a lost connection, a node is surveyed again and repeats its step.
 
+mod action;
 pub mod manual_step;
 pub(super) mod node_lock;
 pub(super) mod peer_copy;
@@ -10,6 +11,7 @@ pub mod progress;
 pub mod round;
 pub mod undo;
 
+pub use self::action::NextAction;
 use self::progress::{NodeProgress, RunProgress, WriteCheck};
 use super::{
     config::RunConfig,
@@ -20,17 +22,6 @@ use crate::{
     event::{Intent, Step, StepOutcome},
     steps::Task,
 };
-
-#[derive(Clone, Debug)]
-pub enum NextAction {
-    Job(Job),
-    GoTo(Step),
-    /// Build the tasks of the node's current step.
-    PlanStep,
-    /// Begin a step that the user does by hand.
-    BeginManualStep(Step),
-    EndStep(StepOutcome),
-}
 
 /// Returns the next action for each idle node. Empty if all nodes are waiting or done.
 #[must_use]

@@ -17,7 +17,7 @@ use self::fake_host::*;
 use super::*;
 use crate::{
     cluster::MemberName,
-    event::{Ended, RunEvent, RunState, Step, StepOutcome, TaskOutcome},
+    event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, TaskOutcome},
     ssh::HostError,
     steps::render::plan_text::{Basis, PlanText},
 };

@@ -9,11 +9,11 @@ use std::{
 
 use serde::de::IgnoredAny;
 
-pub use super::etcd::RequestError;
 use super::{
     config::RunConfig,
     diagnose::failures,
     etcd::{
+        RequestError,
         client::{EtcdClient, MemberDetails},
         identity::TlsIdentity,
     },

@@ -5,8 +5,8 @@ use std::time::Duration;
 use crossterm::event::KeyCode;
 use quorate::{
     engine::{
+        etcd::RequestError,
         status::{MemberStatus, Status},
-        verify::RequestError,
     },
     screen::{
         Artifact, Dialog, Effect, Exit, Model, Msg, RunCommand,

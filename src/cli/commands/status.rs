@@ -20,8 +20,8 @@ use crate::{
     },
     cluster::Member,
     engine::{
+        etcd::RequestError,
         status::{Health, LogIn, MemberStatus, Status, StatusReader, log_in},
-        verify::RequestError,
     },
     event::observation::MemberSeen,
     exit::Exit,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::Coordinator;
 use crate::{
-    engine::{evaluate, evaluate::Overview, scheduler::round::Round},
+    engine::{evaluate, evaluate::Overview, scheduler::progress::Round},
     event::{Ended, Finding, Intent, Observation, RunEvent},
     plan::{Decision, Reason, Reconciler},
     steps::{

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ClientContext, REQUEST_INTERVAL, connect};
+use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberId, MemberName},
     engine::etcd::connection::post,

@@ -2,7 +2,7 @@
 
 use std::{sync::atomic::Ordering::SeqCst, time::Duration};
 
-use super::{ClientContext, REQUEST_INTERVAL, connect};
+use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Address, Member},
     engine::etcd::connection::post,

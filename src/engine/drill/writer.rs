@@ -7,7 +7,7 @@ use std::{
 
 use serde::de::IgnoredAny;
 
-use super::{ClientContext, REQUEST_INTERVAL, connect};
+use super::context::{ClientContext, REQUEST_INTERVAL, connect};
 use crate::{
     cluster::{Member, MemberName},
     engine::etcd::connection::post,

@@ -5,12 +5,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{tls, unix_ms};
+use super::tls;
 use crate::{
     cluster::{Cluster, Member, MemberName},
     engine::{
         etcd::{client, discover},
-        exec::{output_lines, root_call, run_one},
+        exec::{output_lines, root_call, run_one, unix_ms},
         vault::Vault,
     },
     event::{Intent, TaskId},

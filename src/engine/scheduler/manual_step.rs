@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use super::{
-    NextAction,
+    action::NextAction,
     progress::{ManualStep, NodeProgress, RunProgress},
 };
 use crate::{

@@ -4,7 +4,7 @@
 //! takes them just before its first change.
 
 use super::{
-    NextAction,
+    action::NextAction,
     progress::{NodeProgress, RunProgress},
 };
 use crate::{

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    NextAction,
+    action::NextAction,
     progress::{DonorSearch, NodeProgress, RunProgress},
 };
 use crate::{

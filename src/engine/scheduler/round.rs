@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-pub use super::progress::Round;
-use super::progress::RunProgress;
+use super::progress::{Round, RunProgress};
 use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
 
 impl Round {

@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{MemberStatus, Status, needs_login};
+use super::health::{MemberStatus, Status, needs_login};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
     engine::{

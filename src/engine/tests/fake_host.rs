@@ -10,7 +10,7 @@ use std::{
 use crate::{
     cluster::{Member, MemberName, file::tests::lab},
     engine::*,
-    event::{Ended, RunEvent, RunState, Step, StepOutcome, state::NodeState},
+    event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, state::NodeState},
     ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
     steps::{Facts, NodeContext, NodeInputs, tasks},
 };

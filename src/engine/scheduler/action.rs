@@ -1,0 +1,17 @@
+//! The scheduler's decision for one node.
+
+use crate::{
+    engine::job::Job,
+    event::{Step, StepOutcome},
+};
+
+#[derive(Clone, Debug)]
+pub enum NextAction {
+    Job(Job),
+    GoTo(Step),
+    /// Build the tasks of the node's current step.
+    PlanStep,
+    /// Begin a step that the user does by hand.
+    BeginManualStep(Step),
+    EndStep(StepOutcome),
+}
