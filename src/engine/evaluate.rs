@@ -1,21 +1,20 @@
 //! Evaluates the whole cluster: before the first change, and at the end of the run.
 
+mod certificates;
+
 use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 
 use crate::{
-    cluster::{Digest, Identity, Member, MemberName},
+    cluster::{Digest, Identity, MemberName},
     engine::{
         config::RunConfig,
-        diagnose::failures,
         observe::tls,
         scheduler::progress::{RunProgress, WriteCheck},
     },
     event::{
         Ended, Finding, Intent, MemberPlan, Observation, RunEvent, RunState, Severity, StepOutcome,
-        words::all,
     },
     findings,
-    pki::{Bundle, Need, inspect::BadBundle},
     plan::{ChangeKind, Plan, Reason, Rules},
     steps,
     steps::{
@@ -104,7 +103,7 @@ fn inputs<'a>(
 #[must_use]
 pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observation>, Vec<Finding>) {
     let Overview { surveys, assessment, plan, .. } = overview;
-    let bundles = bundles(config);
+    let bundles = certificates::bundles(config);
     let expiry = bundles.iter().filter_map(|(_, bundle)| bundle.as_ref().ok()?.ends()).min();
     let expiry = expiry.map(|at_unix| Observation::CertificatesEnd { at_unix });
     let mut found = reconcile::findings(
@@ -127,7 +126,7 @@ pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observatio
     let nodes = || NodeContext::all(&config.cluster, config.vault.node_files(), surveys);
     found.extend(nodes().flat_map(|node| preflight::check_node(&node)));
     found.extend(reconcile::preflight(nodes()));
-    found.extend(check_certificates(config, &bundles, surveys));
+    found.extend(certificates::check(config, &bundles, surveys));
     found.extend(steps::install::tarball::findings(
         &config.cluster,
         config.vault.node_files(),
@@ -209,84 +208,6 @@ fn current_plan<T>(
     let materials = config.vault.node_files();
     let text = PlanText::new(&config.cluster, materials, &surveys, Basis::Surveyed);
     read(&text.with_changes(materials, &surveys, &overview.assessment, overview.plan.clone()))
-}
-
-/// Checks each member's certificate against its node's clock, merging identical findings.
-fn check_certificates(
-    config: &RunConfig,
-    bundles: &[MemberBundle<'_>],
-    surveys: &BTreeMap<MemberName, SurveyedNode>,
-) -> Vec<Finding> {
-    let mut found: Vec<(Finding, Vec<&str>)> = Vec::new();
-    for bundle in bundles {
-        let name = &bundle.0.name;
-        let skew_secs = surveys.get(name).map_or(0, |node| node.facts.ahead_ms / 1000);
-        for finding in check_certificate(config, bundle, config.started_unix + skew_secs) {
-            let name = name.as_str();
-            match found.iter_mut().find(|(known, _)| known.says == finding.says) {
-                Some((_, names)) => names.push(name),
-                None => found.push((finding, vec![name])),
-            }
-        }
-    }
-    let clients = check_client_certificate(config).into_iter();
-    found.extend(clients.map(|finding| (finding, vec!["the operator"])));
-    found
-        .into_iter()
-        .map(|(finding, names)| {
-            let owners = match names.len() {
-                n if n > 1 && n == config.cluster.members.len() => all(n, "member"),
-                _ => names.join(", "),
-            };
-            let says = format!("The certificate for {owners}: {}.", finding.says);
-            let node = finding.node.filter(|_| names.len() == 1);
-            Finding { node, says, ..finding }
-        })
-        .collect()
-}
-
-/// Checks the nodes' client certificate, if clients have a separate CA.
-fn check_client_certificate(config: &RunConfig) -> Vec<Finding> {
-    let first = config.cluster.members.first().map(|member| &member.name);
-    let Some((name, (client, key))) = first.and_then(|n| Some((n, config.vault.client(n)?))) else {
-        return Vec::new();
-    };
-    let found = match Bundle::read(client.ca.as_bytes(), client.cert.as_bytes(), key) {
-        Ok(bundle) => {
-            let rows = bundle.inspect_client(config.started_unix).into_iter();
-            rows.filter_map(|row| failures::certificate(name, row)).collect()
-        }
-        Err(error) => vec![failures::unreadable_certificate(name, error.to_string())],
-    };
-    let cause = "The nodes connect to etcd with it.";
-    found.into_iter().map(|f| Finding { node: None, cause: cause.to_owned(), ..f }).collect()
-}
-
-/// A member and the result of parsing its certificate files.
-type MemberBundle<'a> = (&'a Member, Result<Bundle, BadBundle>);
-
-fn bundles(config: &RunConfig) -> Vec<MemberBundle<'_>> {
-    let parsed = config.cluster.members.iter().filter_map(|member| {
-        let (files, key) = config.vault.tls(&member.name)?;
-        Some((member, Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key)))
-    });
-    parsed.collect()
-}
-
-fn check_certificate(
-    config: &RunConfig,
-    (member, bundle): &MemberBundle<'_>,
-    now_unix: i64,
-) -> Vec<Finding> {
-    let name = &member.name;
-    let bundle = match bundle {
-        Ok(bundle) => bundle,
-        Err(error) => return vec![failures::unreadable_certificate(name, error.to_string())],
-    };
-    let soon_days = config.expiry_warning_days;
-    let need = Need { soon_days, ..Need::member(name.clone(), member.address.ip()) };
-    let rows = bundle.inspect(&need, now_unix).into_iter();
-    rows.filter_map(|row| failures::certificate(name, row)).collect()
 }
 
 /// Returns the findings of verification and the outcome of the run.

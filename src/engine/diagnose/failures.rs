@@ -5,7 +5,6 @@ use crate::{
     engine::connector::ConnectFailure,
     event::Finding,
     findings::found,
-    pki::{Check, Requirement, Verdict},
     ssh::connect::ConnectError,
     steps::node_lock::{Holder, NodeLock},
 };
@@ -70,36 +69,6 @@ pub(crate) fn lock_failed(node: &MemberName, output: &str) -> Finding {
 /// Verification cannot connect with the member's certificate files.
 pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Finding {
     found("certificate-unusable/verify", Some(node), &[("reason", &reason)])
-}
-
-/// Converts a failed certificate check to a finding, keeping the wording of `certs inspect`.
-pub(crate) fn certificate(node: &MemberName, requirement: Requirement) -> Option<Finding> {
-    let id = match requirement.check {
-        Check::Chain => "certificate-chain",
-        Check::Key => "certificate-key",
-        Check::Dates => "certificate-dates",
-        Check::Address | Check::Loopback => "certificate-names",
-        Check::Server | Check::Client => "certificate-usage",
-        Check::Strength => "certificate-weak",
-    };
-    let remedy = requirement.remedy.unwrap_or_default();
-    let finding = Finding { remedy, ..certificate_finding(id, node, requirement.says) };
-    match requirement.verdict {
-        Verdict::Ok => None,
-        Verdict::Look => Some(finding.look()),
-        Verdict::Wrong => Some(finding),
-    }
-}
-
-/// The member's certificate files cannot be parsed. `reason` is a lowercase clause.
-pub(crate) fn unreadable_certificate(node: &MemberName, reason: String) -> Finding {
-    certificate_finding("certificate-unusable", node, reason)
-}
-
-/// `problem` is not a full headline yet: the caller adds the affected members.
-fn certificate_finding(id: &str, node: &MemberName, problem: String) -> Finding {
-    let cause = "Members use it to prove who they are, in both directions.".to_owned();
-    Finding { says: problem, cause, ..found(id, Some(node), &[]) }
 }
 
 /// The member does not respond to clients. `unit` is systemd's `ActiveState` for etcd, and `log` is
