@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-pub use super::progress::Round;
-use super::progress::RunProgress;
+use super::progress::{Round, RunProgress};
 use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
 
 impl Round {
@@ -66,6 +65,6 @@ impl RunProgress {
     pub(crate) fn observe(&mut self) {
         self.observing = true;
         self.unreachable_at_survey = self.unreachable();
-        self.nodes.values_mut().for_each(|progress| progress.facts = None);
+        self.nodes.values_mut().for_each(|progress| progress.surveyed = None);
     }
 }
