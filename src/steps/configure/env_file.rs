@@ -167,7 +167,7 @@ pub fn record_removed_keys(node: &NodeContext<'_>) -> String {
 }
 
 /// Lists the names of removed settings. `/run` is enough, because a reboot restarts etcd anyway.
-const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
+pub(crate) const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
 
 /// Returns a probe that fails if `$MainPID` still runs with a removed setting.
 #[must_use]

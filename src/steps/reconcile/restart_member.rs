@@ -88,6 +88,9 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
     let paths: Vec<_> = staged_files(stage, node).into_iter().map(|(path, _)| path).collect();
     let old_unit = facts.process.as_ref().and_then(|process| process.unit.as_deref());
     let yes = |is: bool| if is { "yes" } else { "" };
+    // Pre-vote is on by default from 3.5. A takeover would adopt the override as a setting.
+    let lacks_pre_vote = stage.kind != ChangeKind::TakeOver
+        && stage.version.or(facts.installed).is_some_and(|version| version.minor < 5);
     let ownership = if stage.kind == ChangeKind::TakeOver {
         include_str!("takeover.sh")
     } else {
@@ -97,6 +100,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         "{files}data={data} endpoints={endpoints}\n\
          own_id={id} own_url='{url}' old_unit={old_unit}\n\
          paths='{paths}' upgrades={upgrades} can_roll_back={can_roll_back}\n\
+         lacks_pre_vote={lacks_pre_vote} setting_sources='{env_file} {removed_keys} {command_line}'\n\
          {fatal}{quorum_check}{ownership}\
          stop() {{\n\
          MainPID=$(systemctl show \"$1\" -p MainPID --value)\n\
@@ -114,6 +118,11 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         paths = paths.join(" "),
         upgrades = yes(stage.kind == ChangeKind::Upgrade),
         can_roll_back = yes(!facts.is_stranded()),
+        lacks_pre_vote = yes(lacks_pre_vote),
+        env_file = env_file::PATH,
+        removed_keys = env_file::REMOVED_KEYS_FILE,
+        command_line =
+            facts.process.iter().map(|p| format!("/proc/{}/cmdline", p.pid)).collect::<String>(),
         fatal = inspect::FATAL,
         quorum_check = restart_guard::quorum_check(node),
         ends = restart_guard::await_old_process(facts),

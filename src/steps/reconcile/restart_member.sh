@@ -1,5 +1,5 @@
 # Guard, switch, prove, roll back. Once begun, this ends by itself even if quorate is killed.
-# shellcheck disable=SC2154,SC2086 # the variables are set before this file, and $paths is a list
+# shellcheck disable=SC2154,SC2086 # the variables are set before this file, and some are lists
 trap '' HUP PIPE
 
 # start UNIT URL: waits until the member answers a consistent read. Otherwise, sets $reason.
@@ -45,6 +45,15 @@ known_alarms=$(alarms "$endpoints")
 listed=$(voters | awk -v id="$own_id" '$1 == id "" { print $2 }')
 peer=$(voters | awk -v id="$own_id" '$1 == id "" { print $3 }')
 all=$(voters | wc -l)
+
+# etcd shortens its first election timeout, so it may call an election before it hears from the leader.
+# Without pre-vote, that deposes the leader and pauses writes for over a second. The override lasts only
+# as long as this script, and yields to a setting of the user's.
+if [ -n "$lacks_pre_vote" ] && [ "$all" -ge 3 ] && ! grep -aqsi 'election.tick.advance' $setting_sources; then
+  trap 'systemctl unset-environment ETCD_INITIAL_ELECTION_TICK_ADVANCE' EXIT
+  systemctl set-environment ETCD_INITIAL_ELECTION_TICK_ADVANCE=false
+fi
+
 # How many of the others a quorum can do without.
 spare=$((all - all / 2 - 2))
 [ "$spare" -ge 0 ] || spare=0

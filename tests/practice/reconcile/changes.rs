@@ -55,9 +55,16 @@ fn resolves_for(
         up.elapsed.as_secs_f32(),
         writes.gap.as_millis()
     );
-    assert!(writes.gap <= GAP, "{what}: no write for {:?}", writes.gap);
+    assert!(writes.gap <= GAP, "{what}: no write for {:?}\n{:#?}", writes.gap, elections(lab));
     file.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     file.check(lab).assert_healthy();
+}
+
+/// Each node's most recent elections, which explain most gaps.
+fn elections(lab: &Lab) -> impl std::fmt::Debug {
+    lab.run_on_all(
+        "journalctl -u etcd -o short-precise | grep -E 'new election|MsgTimeoutNow' | tail -n 4\n",
+    )
 }
 
 fn leader(lab: &Lab) -> String {
@@ -166,6 +173,13 @@ pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
         lab.run_on_all(process).iter().all(|(node, pid)| before[node] != *pid),
         "all were restarted"
     );
+    // Without pre-vote, a shortened first election timeout can depose the leader.
+    let may_depose_leader = "etcd --version | grep -q 'Version: 3[.][34]' || exit 0\n\
+         journalctl _PID=$(systemctl show etcd -p MainPID --value) -b | grep fast-forward\n\
+         systemctl show-environment | grep ETCD_ || :\n";
+    for (node, lines) in lab.run_on_all(may_depose_leader) {
+        assert_eq!(lines, "", "{node}");
+    }
 }
 
 pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
