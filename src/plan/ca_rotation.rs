@@ -13,11 +13,11 @@ use crate::cluster::quorum;
 /// The stage of a CA rotation, which determines a node's certificate files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum CaStage {
-    /// Accept the new CA, too, and keep the certificate as long as it is valid.
+    /// Trust both CAs, and keep the old certificate while it is valid.
     AcceptBoth,
-    /// Accept both, and use the new certificate.
+    /// Trust both CAs, and use the new certificate.
     Replace,
-    /// Only the CA on this computer counts.
+    /// Trust only the new CA.
     #[default]
     OnlyNew,
 }
@@ -59,7 +59,7 @@ pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStag
     }
 }
 
-/// New members have a certificate from the new CA.
+/// Whether the members accept certificates from the new CA, which joining members have.
 pub(super) fn accepts_newcomers(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
     stage(situation, members) != CaStage::AcceptBoth
 }
@@ -81,7 +81,7 @@ pub(super) fn is_refused(
     renewed && !accepts_newcomers(situation, members)
 }
 
-/// A member gets a new CA file only together with its restart.
+/// Plans the next step of a CA rotation. A member's CA file changes only during its restart.
 pub(super) fn rotate_ca(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let stage = stage(situation, members);
     for (index, node) in leader_last(situation, members)

@@ -18,7 +18,7 @@ pub struct Change {
     /// The release to install. `None`: the nodes keep their etcd, or get the package.
     pub version: Option<EtcdVersion>,
     pub ca_stage: CaStage,
-    /// Writes pause meanwhile, because the cluster has only one or two voters.
+    /// Whether writes pause during the change, as they do with only one or two voters.
     pub pauses_writes: bool,
 }
 
@@ -49,7 +49,7 @@ pub enum ChangeKind {
     Upgrade,
     /// Move a member that someone else set up to quorate's unit and files.
     TakeOver,
-    /// Correct what needs no restart, and remove what a switch has made obsolete.
+    /// Fix differences that need no restart, and delete files that a switch has made obsolete.
     Repair,
     /// Clear the NOSPACE alarm.
     Disarm,

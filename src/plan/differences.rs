@@ -54,7 +54,7 @@ impl NextChange {
         }
     }
 
-    /// Offers a change whose node may need another etcd first.
+    /// Proposes a change, adding the etcd release that its node needs.
     fn offer_with_release(&mut self, situation: Situation<'_>, change: Change) {
         match with_release(situation, change) {
             Ok(change) => self.offer(situation, change),
@@ -87,7 +87,8 @@ pub(super) fn next(
 /// Starts members that are down, including those that peers reject for an expired certificate.
 fn stopped_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members {
-        // If no node can report its new address, a stranded member restarts there, and does that itself.
+        // If no other member can update its peer URL, a stranded member restarts at its new address
+        // and sends the request itself.
         let must_move = |index| {
             situation
                 .node(index)
@@ -168,7 +169,7 @@ fn changed_addresses(situation: Situation<'_>, members: &[MemberEntry], next: &m
             Change::for_nodes(ChangeKind::MoveAddress, vec![index]).with_member(id),
         );
     }
-    // Only members that have each other's URLs are left. A dead member is removed instead.
+    // The remaining members have swapped URLs. Dead members are removed instead of moved.
     for other in moved.iter().filter_map(|(index, _)| taken(*index)) {
         if situation.data_of(other).is_some() {
             next.offer(situation, Change::for_member(ChangeKind::FreeAddress, other));
@@ -236,7 +237,7 @@ fn missing_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut
     }
 }
 
-/// Live members that the file lacks. They leave last, once the new ones carry the quorum.
+/// Removes live members that are not in the file. They leave last, after new members have joined.
 fn extra_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for member in members {
         if !is_in_file(situation, member, members) {
@@ -264,7 +265,8 @@ fn changed_certificates(situation: Situation<'_>, members: &[MemberEntry], next:
     }
 }
 
-/// An upgrade brings the new settings along: some may exist only in the new version.
+/// Restarts members whose settings differ. A pending upgrade applies the settings instead, since
+/// some may exist only in the new version.
 fn changed_settings(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     for (index, node) in leader_last(situation, members) {
         if !node.settings.up_to_date
@@ -303,7 +305,7 @@ fn nospace_alarm(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
     }
 }
 
-/// Repairs only members that already run as the file says, because their settings are proven.
+/// Repairs only members whose running settings match the file, since those are known to work.
 fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
     let nodes = leader_last(situation, members).filter(|(_, node)| {
         node.needs_repair
@@ -319,7 +321,7 @@ fn changed_files(situation: Situation<'_>, members: &[MemberEntry], next: &mut N
     }
 }
 
-/// The running members on nodes. Restarted last, a leader hands over once, not again and again.
+/// The running members in restart order. The leader comes last, so that leadership moves only once.
 pub(super) fn leader_last<'a>(
     situation: Situation<'a>,
     members: &'a [MemberEntry],
@@ -334,7 +336,7 @@ pub(super) fn leader_last<'a>(
     on_nodes(false).chain(on_nodes(true))
 }
 
-/// The node at the entry's address has no part in it if another member serves there.
+/// Builds a member's removal. The node at its address is left alone if another member runs there.
 fn removal(situation: Situation<'_>, member: &MemberEntry) -> Change {
     let data = member.node.and_then(|index| situation.node(index)?.data);
     let is_taken =

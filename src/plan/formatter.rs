@@ -8,7 +8,7 @@ use super::{
 };
 use crate::cluster::{Cluster, MemberName, kubeadm};
 
-/// Names nodes as the cluster file does.
+/// Formats plans, using the node names from the cluster file.
 pub struct PlanFormatter<'a> {
     cluster: &'a Cluster,
 }
@@ -28,7 +28,7 @@ impl<'a> PlanFormatter<'a> {
         self.node(index).map_or("a node", MemberName::as_str)
     }
 
-    /// A line of the plan.
+    /// Describes a change in one line.
     #[must_use]
     pub fn describe_change(&self, change: &Change) -> String {
         let nodes: Vec<_> = change.nodes.iter().map(|index| self.name(*index)).collect();

@@ -61,7 +61,7 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
     }
 }
 
-/// Changes that restore the quorum are allowed.
+/// Allows only changes that restore the quorum.
 fn check_without_quorum(change: &Change) -> Result<(), Reason> {
     match change.kind {
         ChangeKind::Remove
@@ -75,8 +75,8 @@ fn check_without_quorum(change: &Change) -> Result<(), Reason> {
     }
 }
 
-/// How many voters can carry the quorum without one of them. Members that are not at their listed
-/// addresses reach each other only through one that is.
+/// Counts the healthy voters, excluding one member. Members that are not at their listed addresses
+/// reach each other only through one that is.
 fn healthy_voters(
     situation: Situation<'_>,
     members: &[MemberEntry],
@@ -97,7 +97,7 @@ fn is_in_place(situation: Situation<'_>, member: &MemberEntry) -> bool {
         .is_some_and(|answer| answer.consistent && answer.location == MemberLocation::Listed)
 }
 
-/// Members that have moved, but are not listed there yet, find the cluster only at this one's old address.
+/// Keeps a member at its old address while moved members depend on it to reach the cluster.
 fn keep_old_address(
     situation: Situation<'_>,
     change: &Change,
@@ -124,7 +124,8 @@ fn keep_old_address(
     })
 }
 
-/// Until its new address is listed, the others reach the member only if it finds one of them.
+/// Keeps one peer at its listed address, since a moved member can reach the cluster only through
+/// such a peer.
 fn keep_one_in_place(
     situation: Situation<'_>,
     freed: Option<MemberId>,
@@ -180,7 +181,8 @@ fn check_can_spare(
     require_healthy(healthy_voters(situation, members, own), quorum(voters))
 }
 
-/// A member that is down would come back too many versions behind.
+/// Requires all members to be healthy: one that misses an upgrade could fall too many versions
+/// behind.
 fn check_all_healthy(situation: Situation<'_>, members: &[MemberEntry]) -> Result<(), Reason> {
     let down = members.iter().find(|member| !situation.is_healthy(member.id));
     match down.filter(|_| situation.rules.has(Rule::UpgradeAllMembers)) {

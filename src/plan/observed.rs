@@ -16,7 +16,7 @@ pub struct Observed {
     pub unconfirmed: bool,
     /// `cluster.lock`: the members at the last consistent read.
     pub lock: Option<Lock>,
-    /// A current member list is at hand, which a joining member needs for its settings.
+    /// Whether a current member list is available. A joining member needs it for its settings.
     pub has_member_list: bool,
     /// Since this copy of the file was last applied, another copy has changed the cluster.
     pub older_file: bool,
@@ -24,7 +24,7 @@ pub struct Observed {
     pub target_version: Option<EtcdVersion>,
     /// A member reports the CORRUPT alarm.
     pub corrupt: bool,
-    /// `None`: no member answered a consistent read.
+    /// `None` if no member answered a consistent read.
     pub access: Option<Access>,
     pub space: Space,
     /// In the order of the cluster file. `None`: not reached, or its data disk is not mounted.
@@ -91,7 +91,7 @@ pub struct Node {
     pub installed_version: Option<EtcdVersion>,
     /// The version that would be installed; `None` if apt has no package lists yet.
     pub candidate_version: Option<EtcdVersion>,
-    /// Something differs that needs no restart, such as a file's mode.
+    /// Whether the node has a difference that needs no restart, such as a file mode.
     pub needs_repair: bool,
 }
 
@@ -147,7 +147,7 @@ pub struct Data {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
     pub initial: InitialState,
-    /// etcd runs as the cluster file says, so it needs no restart.
+    /// Whether the running etcd matches the cluster file, and so needs no restart.
     pub up_to_date: bool,
 }
 
@@ -167,7 +167,7 @@ pub enum InitialState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Certificate {
     Current,
-    /// Valid, but not the one on this computer.
+    /// Valid, but different from the local certificate.
     Differs,
     /// Valid, but signed by another CA than the one on this computer.
     OldCa,
@@ -204,7 +204,7 @@ pub struct MemberReport {
     pub members: Option<Vec<MemberEntry>>,
 }
 
-/// Where a member answers.
+/// The address at which a member responds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MemberLocation {
     /// At its listed address.

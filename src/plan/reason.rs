@@ -15,10 +15,11 @@ pub enum Reason {
     Corrupt,
     /// etcd's authentication denies changes to the member list.
     AccessDenied,
-    /// `recover` would lose writes that `up` keeps.
+    /// `recover` was requested, but a quorum still has its data, so it would discard writes
+    /// needlessly.
     QuorumHasData,
     UnknownRevision(NodeIndex),
-    /// Others can join only once all members have the new CA.
+    /// New members can join only once all members trust the new CA.
     OldCa,
     /// The database is larger than its quota.
     NoSpace,
@@ -26,7 +27,8 @@ pub enum Reason {
         node: NodeIndex,
         cluster: ClusterId,
     },
-    /// The cluster is probably the right one, but nothing on this computer says so.
+    /// Neither `cluster.lock` nor the cluster file identifies this cluster, so the user must
+    /// confirm it.
     ConfirmCluster(ClusterId),
     DuplicateMember {
         node: NodeIndex,
@@ -52,9 +54,9 @@ pub enum Reason {
         member: MemberId,
         node: Option<NodeIndex>,
     },
-    /// Another run could lock the remaining nodes, and restart a member at the same time.
+    /// Too few nodes are locked to keep another run from restarting a member at the same time.
     TooFewReached,
-    /// The cluster serves, but on none of the nodes that were read.
+    /// The cluster has a quorum, but none of its members runs on a surveyed node.
     NoMemberInFile,
     TooFewHealthy {
         healthy: usize,

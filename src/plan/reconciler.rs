@@ -42,12 +42,13 @@ pub struct Round {
     pub nodes: Vec<NodeIndex>,
 }
 
-/// What the user agreed to for one node. The order may differ from the plan's, as the leader can change.
+/// The user's approval of one change. Permits are unordered, because the leader can change after
+/// planning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Permit {
     kind: ChangeKind,
     node: Option<NodeIndex>,
-    /// A member that has no node.
+    /// Identifies the member if it has no node.
     member: Option<MemberId>,
     pauses_writes: bool,
 }
@@ -92,7 +93,7 @@ impl Reconciler {
         }
     }
 
-    /// Call this at the start, and after each round that succeeded.
+    /// Decides the next round. Call at the start, and after each successful round.
     pub fn decide(&mut self, situation: Situation<'_>) -> Decision {
         self.next_round(situation)
             .map_or_else(Decision::Stop, |round| round.map_or(Decision::Done, Decision::Run))
@@ -109,7 +110,7 @@ impl Reconciler {
         &self.finished
     }
 
-    /// Whether the plan said that it would end for this reason.
+    /// Whether the reviewed plan predicted this blocker.
     #[must_use]
     pub fn is_expected(&self, reason: Reason) -> bool {
         self.expected_blocker == Some(reason)

@@ -1,4 +1,6 @@
-//! The rules that keep a cluster's data safe, each with what happens without it.
+//! The planner's safety rules, each with the failure that it prevents. The product enables all of
+//! them. The simulation disables one at a time and must then find a failing history, which shows
+//! that the rule is both needed and tested.
 //!
 //! The product always follows all of them. The simulation switches off one at a time, and must then
 //! find a history that ends badly: otherwise the rule is useless, or the simulation is.
@@ -21,8 +23,8 @@ rules! {
     /// A cluster ID in `cluster.lock`, or settings that say `existing`, rule out a new cluster.
     /// Otherwise, unmounted disks look like fresh machines, and an empty cluster starts.
     KnownClusterIsNotNew,
-    /// A joined member's settings name only itself. Otherwise, a member that lost its disk votes
-    /// without its memory.
+    /// A joined member's initial cluster lists only itself. Otherwise, a member that lost its disk
+    /// votes with an empty log.
     JoinedNamesOnlyItself,
     /// Nodes are matched to members by the ID in their data. Otherwise, two members that swapped
     /// addresses are taken for each other.
@@ -35,18 +37,19 @@ rules! {
     AskKnownMembers,
     /// A quorum is counted by the cluster's last known members, not by the file.
     CountKnownMembers,
-    /// Members that quorate does not reach are asked through the others. Otherwise, a live one is taken
-    /// for dead, and replaced.
+    /// Unreachable members are queried from other nodes. Otherwise, a live member looks dead and is
+    /// replaced.
     AskThroughOthers,
-    /// Only a member that answered a consistent read says who the members are. Otherwise, one that is
-    /// cut off from the others names old ones.
+    /// Only a consistent read yields the member list. Otherwise, a partitioned member reports a
+    /// stale one.
     ConsistentLists,
-    /// The voters are asked again right before each change. Otherwise, one of them may hang since.
+    /// The voters are queried again right before each change, since one may have failed after
+    /// planning.
     AskAgain,
-    /// A learner is promoted only if the others carry the larger quorum without it.
+    /// A learner is promoted only if the existing voters alone form the larger quorum.
     PromoteWithQuorum,
-    /// Without a quorum, members that have never run are started. Otherwise, a setup or an addition
-    /// that broke off looks like a cluster that lost its data.
+    /// Without a quorum, members that have never run are started. Otherwise, an interrupted setup
+    /// or join looks like data loss.
     FinishWaitingJoin,
     /// A quorum that has its data starts, even if other nodes are not reached.
     StartWithoutTheRest,
@@ -55,7 +58,7 @@ rules! {
     /// Expired certificates are renewed in any state. Otherwise, the members wait for a quorum to get
     /// them, and the quorum waits for them.
     RenewFirst,
-    /// Data that etcd refuses is lost. Otherwise, that member is started again and again.
+    /// Data that etcd rejects counts as lost. Otherwise, its member is restarted forever.
     DamagedIsLost,
     /// A member restarts only if the others have a quorum.
     RestartWithQuorum,
@@ -74,7 +77,7 @@ rules! {
     /// Data of a higher revision than the cluster's stays where it is. Otherwise, after a member was
     /// forced to start alone, the lost writes are moved aside too.
     KeepNewerData,
-    /// A cluster without space may change. Otherwise, it can never get a larger quota.
+    /// Changes are allowed during a NOSPACE alarm. Otherwise, the quota could never be raised.
     ChangeWithoutSpace,
     /// A cluster file that is older than the last one used is refused. Otherwise, two people undo each
     /// other's changes.
@@ -84,12 +87,11 @@ rules! {
     BringBackAddress,
     /// All members accept a new CA before any uses it. Otherwise, they refuse each other.
     AcceptNewCaFirst,
-    /// Dead entries leave before anything is added. Otherwise, etcd refuses, or the quorum grows while
-    /// members are missing.
+    /// Dead members are removed before any is added. Otherwise, etcd rejects the addition, or the
+    /// quorum grows while members are missing.
     DeadLeaveFirst,
 }
 
-/// A set of rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rules(u32);
 

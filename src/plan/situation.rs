@@ -107,7 +107,7 @@ impl<'a> Situation<'a> {
         self.members().map_or_else(|| self.last_known_members().into(), Cow::Borrowed)
     }
 
-    /// Requests to the cluster run on a node whose own member serves.
+    /// Whether a node with a serving member is available to send membership requests.
     pub(super) fn can_send_requests(self, members: &[MemberEntry]) -> bool {
         members.iter().any(|m| !m.learner && self.is_healthy(m.id) && self.data_of(m).is_some())
     }
@@ -195,8 +195,8 @@ impl<'a> Situation<'a> {
         self.members_or_last_known().iter().filter_map(version).min()
     }
 
-    /// A node without data may have had some. Settings say `new` only until the first start, and
-    /// once members have been started, each has settings.
+    /// Whether a node without data may have lost it. Settings say `new` only until the first start,
+    /// and once members have been started, each has settings.
     pub(super) fn is_data_missing(self) -> bool {
         let never_started = |node: &Node| match node.settings.initial {
             InitialState::New => true,

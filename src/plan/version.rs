@@ -74,7 +74,8 @@ pub(super) fn needs_upgrade(situation: Situation<'_>, node: &Node) -> bool {
         .is_some_and(|wanted| node.install_source != InstallSource::Release || !has(wanted))
 }
 
-/// Members can go back to the cluster's minor version as long as one of them still has it.
+/// Checks that the target version is supported. A downgrade is allowed only while one member still
+/// runs the cluster's minor version.
 pub(super) fn check_upgrade(situation: Situation<'_>) -> Result<(), Reason> {
     let (Some(cluster), Some(wanted)) = (situation.version(), situation.observed.target_version)
     else {

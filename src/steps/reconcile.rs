@@ -43,9 +43,9 @@ pub const STATE_DIR: &str = "/var/lib/quorate-node";
 pub struct KnownCluster {
     pub cluster: ClusterId,
     pub members: Vec<KnownMember>,
-    /// The last entry of the log when the members were listed.
+    /// The Raft index when the members were listed.
     pub index: Option<u64>,
-    /// This copy of the cluster file at its last run, with the newest serial on the nodes then.
+    /// The version of the local cluster file at its last run.
     pub file: Option<FileVersion>,
 }
 

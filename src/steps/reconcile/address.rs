@@ -1,4 +1,4 @@
-//! Members whose address in the file is not the one that their etcd has.
+//! Helpers for members whose address has changed in the cluster file.
 
 use crate::{
     cluster::{Address, Cluster, Member, PEER_PORT},
@@ -19,7 +19,7 @@ pub fn old_address(member: &Member, facts: &Facts) -> Option<Address> {
         .filter(|old| *old != member.address)
 }
 
-/// Whether others already call a member at its new address, while its etcd still runs at the old one.
+/// Whether the member list has a member's new address, while its etcd still listens on the old one.
 #[must_use]
 pub fn needs_restart_at_new_address(member: &Member, facts: &Facts, listed: &KnownMember) -> bool {
     let is_listed = listed.peer_urls.contains(&member.address.peer_url());

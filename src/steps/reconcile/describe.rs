@@ -11,7 +11,7 @@ use crate::{
     steps::{Facts, NodeInputs, SurveyedNode, configure::env_file},
 };
 
-/// One line for each change.
+/// Describes each change in one line.
 #[must_use]
 pub fn describe(
     cluster: &Cluster,
@@ -75,7 +75,7 @@ fn new_settings(
     let wanted = env_file::planned_settings(cluster, member, facts, &inputs);
     let wanted = wanted.iter().map(|(key, value)| (key.as_ref(), Some(value.as_str())));
     let dropped = env_file::removed_keys(facts, &inputs).map(|key| (key.as_str(), None));
-    // A move changes four URLs in the same way, and a takeover all paths.
+    // Omit settings that the change implies: the four URLs of a move, and the paths of a takeover.
     let is_implied = |key: &str| match change.kind {
         ChangeKind::TakeOver => env_file::is_managed(key),
         ChangeKind::MoveAddress => key.ends_with("_URLS") && key != "ETCD_LISTEN_PEER_URLS",

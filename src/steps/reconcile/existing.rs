@@ -18,7 +18,6 @@ use crate::{
     },
 };
 
-/// An existing cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExistingCluster {
     pub id: ClusterId,
@@ -97,7 +96,6 @@ impl ExistingCluster {
         Some(Self { id, members, roles })
     }
 
-    /// The role of that node.
     #[must_use]
     pub fn role(&self, node: &MemberName) -> Role {
         self.roles.get(node).copied().unwrap_or(Role::NonMember)
@@ -157,7 +155,7 @@ impl ExistingCluster {
     }
 }
 
-/// Every etcd that answered: those on the nodes first.
+/// All members that responded, those on surveyed nodes first.
 pub(super) fn responding_members(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
 ) -> impl Iterator<Item = &RunningEtcd> {
@@ -165,7 +163,7 @@ pub(super) fn responding_members(
     own.chain(surveys.values().flat_map(|node| &node.facts.remote_members))
 }
 
-/// A member of that cluster that answered a consistent read.
+/// Finds a member of the given cluster that answered a consistent read.
 pub(super) fn serving_member(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     id: ClusterId,

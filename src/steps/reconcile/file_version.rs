@@ -17,7 +17,8 @@ pub struct FileVersion {
 }
 
 impl FileVersion {
-    /// Covers what reaches the nodes. Comments, paths and logins may differ between copies.
+    /// Hashes the configuration that is deployed to the nodes. Comments, local paths and logins may
+    /// differ between copies.
     #[must_use]
     pub fn digest(cluster: &Cluster, materials: &BTreeMap<MemberName, NodeFiles>) -> Digest {
         let mut lines = Vec::new();
@@ -31,14 +32,14 @@ impl FileVersion {
         Digest::of(lines.join("\n").as_bytes())
     }
 
-    /// Reads the line in a node's file.
+    /// Parses the version recorded on a node.
     #[must_use]
     pub fn parse(line: &str) -> Option<Self> {
         let (serial, digest) = line.split_once(' ')?;
         Some(Self { serial: serial.parse().ok()?, digest: Digest::read(digest)? })
     }
 
-    /// This file, with the newest serial on the nodes.
+    /// Pairs the local file's digest with the highest serial on the nodes.
     #[must_use]
     pub fn with_newest_serial(
         digest: &Digest,

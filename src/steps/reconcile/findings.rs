@@ -20,7 +20,7 @@ use crate::{
 
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
 
-/// How the cluster differs from its file. `changes`: the run may change something.
+/// Reports how the cluster differs from its file. `changes` is set unless the run is read-only.
 #[must_use]
 pub fn findings(
     inputs: Inputs<'_>,
@@ -51,7 +51,7 @@ pub fn findings(
     };
     for (m, node) in nodes().filter(|(_, node)| node.facts.unmounted.is_none()) {
         let finding = member_finding(cluster, m, &node.facts, existing.role(&m.name));
-        // `up` resolves it. A node that is in the file and not in the cluster is a matter of the file.
+        // Only a warning if `up` will resolve the difference, or if a node has just not joined yet.
         let calm = |id: &str| changes || matches!(id, "not-a-member" | "removed-member");
         findings.extend(
             finding.map(|finding| if calm(&finding.id) { finding.look() } else { finding }),
@@ -67,7 +67,7 @@ pub fn findings(
     findings
 }
 
-/// Names on this computer that remedies mention.
+/// Local user names and paths that appear in remedies.
 #[derive(Clone, Copy, Debug)]
 pub struct LocalNames<'a> {
     /// The common names in the certificates with which the nodes connect to etcd.
@@ -75,7 +75,7 @@ pub struct LocalNames<'a> {
     pub lock: Option<&'a Path>,
 }
 
-/// The finding for a reason of the planner.
+/// Converts the planner's reason for stopping into a finding.
 #[must_use]
 pub fn reason(
     inputs: Inputs<'_>,
@@ -231,7 +231,7 @@ fn unknown_cluster(cluster: &Cluster, existing: &ExistingCluster) -> Finding {
     )
 }
 
-/// A running etcd of somebody else's; not what Debian's package starts by itself.
+/// Reports a running etcd of another cluster, except the unused one that Debian's package starts.
 fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Option<Finding> {
     let SurveyedNode { facts, inputs } = node;
     let running = inputs.foreign_etcd(cluster, facts)?;
@@ -281,7 +281,7 @@ fn duplicate_member(cluster: &Cluster, existing: &ExistingCluster) -> Option<Fin
     })
 }
 
-/// A member refuses this computer's certificate, and not because of a CA that `up` can replace.
+/// Reports a member that rejects the local certificate, unless a CA rotation would fix that.
 fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> Option<Finding> {
     if surveys
         .values()
@@ -297,7 +297,7 @@ fn new_ca(cluster: &Cluster, surveys: &Surveys, existing: &ExistingCluster) -> O
     Some(found("new-ca", None, &[("reason", reason), ("name", &cluster.name)]))
 }
 
-/// The members of a stopped cluster that will join again, once the others have started.
+/// Reports the members of a stopped cluster that lost their data and will rejoin.
 fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> Vec<Finding> {
     let has_data = |member: &&Member| matches!(existing.role(&member.name), Role::Member(_));
     let others: Vec<_> = cluster.members.iter().filter(has_data).map(|m| m.name.as_str()).collect();
@@ -310,7 +310,7 @@ fn missing_data(cluster: &Cluster, existing: &ExistingCluster, plan: &Plan) -> V
     nodes.filter(|member| !has_data(member)).map(missing).collect()
 }
 
-/// Too few of the last known members have their data on the nodes that were read.
+/// Reports that too few of the last known members still have their data.
 fn lost_quorum(
     inputs: Inputs<'_>,
     assessment: &Assessment,
@@ -365,7 +365,7 @@ fn lost_quorum(
     )
 }
 
-/// Settings say `existing` only once their member has joined.
+/// Reports that all data is gone, although settings with `existing` show that members had joined.
 fn no_data_left(
     cluster: &Cluster,
     surveys: &BTreeMap<MemberName, SurveyedNode>,

@@ -1,4 +1,4 @@
-//! Turns facts and `cluster.lock` into the planner's observation. What was not seen stays unknown.
+//! Turns facts and `cluster.lock` into the planner's observation. Missing facts stay unknown.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ impl<'a> Observer<'a> {
                 asked.replace.as_ref().is_some_and(|name| name.as_str() == known.name)
             });
         let remove = asked.remove.iter().filter_map(|word| self.resolve_removal(word).ok());
-        // Without any list, they still count as members that the cluster had.
+        // Machines declared gone count as former members, even without a member list.
         let gone = asked.gone.iter().zip(members.len()..).flat_map(|(word, index)| {
             let named = self.entries().filter(|known| matches_selector(known, word));
             let ids: Vec<_> = named.map(|known| known.id).collect();
@@ -83,7 +83,7 @@ impl<'a> Observer<'a> {
         }
     }
 
-    /// The member that `--remove` names, or what is wrong and what would be right.
+    /// Resolves an argument of `--remove`. The error is a problem and its remedy.
     pub(super) fn resolve_removal(self, word: &str) -> Result<MemberId, (String, &'static str)> {
         let listed = self.member_list().or(self.lock().map(|lock| &lock.members));
         let found: Vec<_> =
@@ -116,7 +116,7 @@ impl<'a> Observer<'a> {
         self.existing.map(|existing| existing.id).or(self.inputs.known.map(|known| known.cluster))
     }
 
-    /// A cluster that was restored from a snapshot has another ID than its old lock.
+    /// The lock, if it has this cluster's ID. A restore from a snapshot changes the ID.
     fn lock(self) -> Option<&'a KnownCluster> {
         self.inputs.known.filter(|known| Some(known.cluster) == self.cluster())
     }
@@ -161,7 +161,7 @@ impl<'a> Observer<'a> {
             && !self.nodes().any(|(_, facts)| has_token(facts))
     }
 
-    /// A database that is nearly as large as the quota in the file would soon be full again.
+    /// Classifies the NOSPACE alarm. A database just below the new quota still counts as full.
     fn space(self) -> Space {
         let fits = |etcd: &RunningEtcd| {
             self.surveyed_nodes()
@@ -225,7 +225,7 @@ impl<'a> Observer<'a> {
         let with_data = self.nodes().filter(|(_, facts)| !facts.runs_on_deleted_data());
         let mut answers: Vec<_> =
             with_data.filter_map(|(_, facts)| self.local_report(facts)).collect();
-        // The others were asked with the nodes' certificates.
+        // Remote members were queried with the nodes' certificates.
         let has_new_ca = self.nodes().all(|(_, facts)| trust(facts) == Trust::New);
         let mut others: Vec<_> =
             self.nodes().flat_map(|(_, facts)| &facts.remote_members).collect();
@@ -323,7 +323,7 @@ impl<'a> Observer<'a> {
             data,
             settings: Settings {
                 initial: initial_state(facts),
-                // While the CA changes, its files differ on purpose.
+                // During a CA rotation, the CA files are expected to differ.
                 up_to_date: facts.drift.as_ref().is_some_and(is_proved)
                     && facts
                         .tls
@@ -344,7 +344,7 @@ impl<'a> Observer<'a> {
         })
     }
 
-    /// `None` also for another cluster's data that nobody has used, or that may be moved aside.
+    /// The node's data. Another cluster's data is ignored if it is unused, or may be moved aside.
     fn data(self, member: &Member, facts: &Facts) -> Option<plan::Data> {
         if facts.runs_on_deleted_data() {
             return None;
@@ -373,7 +373,7 @@ impl<'a> Observer<'a> {
     }
 }
 
-/// Members that a node asks, because their own nodes are not surveyed.
+/// The addresses of members to query from a node, because their own nodes are not surveyed.
 #[must_use]
 pub fn addresses_to_query(
     cluster: &Cluster,
@@ -406,7 +406,7 @@ pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
     findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id.as_str()))
 }
 
-/// Whether the quota in the file leaves a tenth free. A negative quota is none.
+/// Whether the quota in the file leaves a tenth free. A negative quota means unlimited.
 pub(super) fn fits_quota(facts: &Facts, inputs: &NodeInputs, db_bytes: u64) -> bool {
     let in_file = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
     let variable = "ETCD_QUOTA_BACKEND_BYTES";

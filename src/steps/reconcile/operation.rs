@@ -2,10 +2,10 @@
 
 use crate::{cluster::MemberName, steps::Request};
 
-/// An operation. One that is added to [`OPERATIONS`] appears on the screen by itself.
+/// An operation on a running cluster. Adding it to [`OPERATIONS`] also adds it to the menu.
 #[derive(Debug)]
 pub struct Operation {
-    /// As it is offered, before the node's name if it concerns one node.
+    /// The menu label. Per-node operations append the node's name.
     pub title: &'static str,
     /// Whether the user has to pick a node.
     pub per_node: bool,
@@ -23,7 +23,7 @@ impl PartialEq for Operation {
 
 impl Eq for Operation {}
 
-/// All of them, in the order in which they are offered.
+/// All operations, in menu order.
 pub const OPERATIONS: [&Operation; 3] = [&APPLY, &RESTART, &REPLACE];
 
 /// Applies the cluster file.
@@ -34,7 +34,7 @@ pub const APPLY: Operation = Operation {
     request: |_, _| Request::default(),
 };
 
-/// Members that have been running since before it began.
+/// Restarts every member that was started before the request.
 pub const RESTART: Operation = Operation {
     title: "Restart all members",
     per_node: false,
@@ -42,7 +42,7 @@ pub const RESTART: Operation = Operation {
     request: |_, now| Request { restart_unix: Some(now), ..Request::default() },
 };
 
-/// A new machine may have another host key, and the old one is gone for good.
+/// Moves a member to a new machine, which may have a different host key.
 pub const REPLACE: Operation = Operation {
     title: "Replace",
     per_node: true,
@@ -50,7 +50,7 @@ pub const REPLACE: Operation = Operation {
     request: |node, _| Request { replace: node.cloned(), ..Request::default() },
 };
 
-/// After most disks are lost. Where a quorum still has its data, it is refused.
+/// Continues from the newest surviving data. Refused while a quorum still has its data.
 pub const RECOVER: Operation = Operation {
     title: "Continue with the newest data",
     per_node: false,

@@ -10,7 +10,7 @@ use crate::{
     steps::{Facts, NodeContext, NodeInputs, SurveyedNode, configure::env_file},
 };
 
-/// A problem that several members share is reported once.
+/// Checks all members, and reports shared problems once.
 #[must_use]
 pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding> {
     let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
@@ -55,7 +55,7 @@ fn rejected_settings<'a>(
     facts.inspection.rejected.iter().filter_map(finding).collect()
 }
 
-/// A rehearsal sees no real data, so it accepts any quota.
+/// Checks the quota against the database size, which a rehearsal on empty data cannot do.
 fn quota(node: &NodeContext<'_>) -> Option<Finding> {
     let NodeContext { facts, inputs, .. } = *node;
     let key = "ETCD_QUOTA_BACKEND_BYTES";
@@ -68,7 +68,8 @@ fn quota(node: &NodeContext<'_>) -> Option<Finding> {
     (changes && !fits_quota(facts, inputs, bytes)).then(|| found("quota-too-small", None, &values))
 }
 
-/// Peers and clients connect by the names in the member list. Other names may be in use, too.
+/// Reports names that the new certificates would drop. Peers and clients need those in the member
+/// list, and may use others.
 fn lost_names(members: &[NodeContext<'_>]) -> Option<Finding> {
     let old = members.iter().filter_map(|node| old_address(node.member, node.facts));
     let old: Vec<_> = old.map(|address| address.to_string()).collect();

@@ -25,7 +25,8 @@ const EXCLUDED_FLAGS: [&str; 12] = [
     "discovery-srv",
 ];
 
-/// `None`: a stopped member starts with the etcd and the settings that it had.
+/// Builds the rehearsal task. Returns `None` if a stopped member starts with its previous etcd and
+/// settings.
 pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
     let NodeContext { facts, inputs, .. } = *node;
     if !stage.kind.switches() && !env_file::lacks_settings(facts, inputs) {
@@ -36,7 +37,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Option<Task> {
     let as_flags = inputs.etcd.settings.iter().filter(|(flag, value)| {
         let is_ignored = facts.inspection.rejected.contains_key(*flag)
             && env_file::value(facts, &variable(flag)) == Some(value);
-        // A new member gets what the others have, even if they ignore it.
+        // A new member gets the same settings as its peers, even ignored ones.
         is_final && !is_ignored && !stage.kind.joins() && !EXCLUDED_FLAGS.contains(&flag.as_str())
     });
     let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(EXCLUDED_FLAGS);

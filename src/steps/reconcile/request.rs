@@ -6,15 +6,15 @@ use crate::cluster::{ClusterId, MemberName};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
-    /// Nodes on which whatever is in the way is moved aside.
+    /// Nodes whose conflicting data and files may be moved aside.
     pub move_aside: BTreeSet<MemberName>,
     /// A member with a new machine. If its address is new, too, the old entry leaves the cluster.
     pub replace: Option<MemberName>,
-    /// Members that leave the cluster although its file never had them: names, IDs or peer URLs.
+    /// Members to remove that are not in the cluster file: names, IDs or peer URLs.
     pub remove: Vec<String>,
-    /// The running cluster that is meant, although quorate does not know it.
+    /// The ID of an unknown running cluster that the user has confirmed.
     pub adopt: Option<ClusterId>,
-    /// Members that were started before then restart, in seconds since 1970.
+    /// Restart the members that were started before this Unix time.
     pub restart_unix: Option<i64>,
     /// If too few members have their data, the cluster continues with the newest that is left.
     pub recover: bool,

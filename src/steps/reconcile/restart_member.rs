@@ -154,7 +154,8 @@ fn end_of_switch(step: Step, name: &str, title: &str, commands: &str) -> Task {
     Task::new(step, name, title, Script::new(probe), Script::new(file_functions() + commands))
 }
 
-/// The machine went down during a switch, and etcd has failed since. A takeover is finished instead.
+/// Rolls back an interrupted switch after which etcd has failed. An interrupted takeover is
+/// finished instead.
 pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
     let commands = format!("grep -qx {KEY} $state/old/paths || put old || exit 1\nfinish\n");
     let title = "Roll back the interrupted restart";
@@ -162,13 +163,13 @@ pub(super) fn roll_back(facts: &Facts) -> Option<Task> {
     (facts.interrupted && facts.has_failed()).then(task)
 }
 
-/// The machine went down during a switch, and the member serves again.
+/// Finishes an interrupted switch whose member is serving again.
 pub(super) fn finish(facts: &Facts) -> Option<Task> {
     let title = "Finish the interrupted restart";
     facts.interrupted.then(|| end_of_switch(Step::Start, "finish", title, "finish\n"))
 }
 
-/// Removes quorate's notes from a node, for `reset`.
+/// Removes quorate's state directory from a node, for `reset`.
 #[must_use]
 pub fn reset() -> Task {
     let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");

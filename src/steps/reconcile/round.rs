@@ -25,7 +25,7 @@ pub struct Stage {
     pub version: Option<EtcdVersion>,
     /// A request that this node sends to the cluster.
     pub request: Option<Task>,
-    /// Noted on the node at the end of a change.
+    /// The file version to record on the node when the change ends.
     pub file: Option<FileVersion>,
 }
 
@@ -49,7 +49,7 @@ impl Stage {
     }
 }
 
-/// The nodes that work in a round. `None`: no member answers that could take the request.
+/// Assigns a round's work to its nodes. Returns `None` if no member can send its request.
 #[must_use]
 pub fn stages(
     cluster: &Cluster,

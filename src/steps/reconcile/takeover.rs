@@ -1,4 +1,4 @@
-//! What a takeover keeps of a member that someone else set up, and what it cannot keep.
+//! Takes over members that were set up without quorate, preserving their settings.
 
 use crate::{
     cluster::{Address, PEER_PORT},
@@ -7,10 +7,10 @@ use crate::{
     steps::{Facts, NodeContext, NodeInputs, configure::env_file, task::script::here_doc},
 };
 
-/// With these, a member's log or its HTTP API is not where quorate looks.
+/// Settings that move the WAL or the HTTP API away from where quorate expects them.
 const UNSUPPORTED: [&str; 2] = ["ETCD_WAL_DIR", "ETCD_LISTEN_CLIENT_HTTP_URLS"];
 
-/// Whether the running etcd reads that file.
+/// Whether a setting of the running etcd refers to `path`.
 pub(super) fn uses_file(facts: &Facts, path: &str) -> bool {
     facts.process.iter().flat_map(|process| process.settings.values()).any(|value| value == path)
 }
@@ -29,7 +29,7 @@ pub(super) fn kept_settings<'a>(
     })
 }
 
-/// Writes the settings to `new`. Those that are kept become the user's own.
+/// Writes the settings to `new`. Preserved settings are treated as user-managed.
 pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
     let escape = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"");
     let lines = kept_settings(node.facts, node.inputs)

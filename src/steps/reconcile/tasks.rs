@@ -126,7 +126,7 @@ fn certificate_action(task: &Task, stage: &Stage, facts: &Facts) -> Option<Actio
         _ if stage.kind == ChangeKind::TakeOver && takeover::uses_file(facts, path) => None,
         // Without a CA file, the node could not even ask the other members.
         CA | CLIENT_CA if facts.has_file(path) => Some(Action::WriteCaFiles),
-        // The others do not accept a certificate of the new CA yet.
+        // Peers do not accept certificates from the new CA yet.
         CERT | KEY if stage.ca_stage == CaStage::AcceptBoth && is_usable => None,
         _ => Some(Action::WriteCertificates),
     }

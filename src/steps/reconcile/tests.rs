@@ -23,7 +23,7 @@ use crate::{
 
 const PEER_URLS: &str = "ETCD_INITIAL_ADVERTISE_PEER_URLS";
 
-/// Five members that run as the file says; `change` is what happened since.
+/// Builds five members that match the file, then applies `change`.
 fn world(change: impl FnOnce(&mut World)) -> World {
     world_of(5, change)
 }
@@ -71,7 +71,7 @@ fn world_of(members: usize, change: impl FnOnce(&mut World)) -> World {
     world
 }
 
-/// Five members that serve, and their lock. The first one leads.
+/// Builds five serving members and their lock. The first is the leader.
 fn serving(change: impl FnOnce(&mut World)) -> World {
     world(|w| {
         w.run();
@@ -193,7 +193,7 @@ impl World {
         let assessment = self.assess();
         let (inputs, plan) = (self.inputs(&assessment.file.digest), assessment.plan());
         let mut found = findings(inputs, &assessment, &self.surveys, &plan, changes);
-        // The engine leaves these out, too.
+        // The engine omits these refusals too.
         let refusal = plan.refusal().filter(|refusal| match refusal {
             Reason::ForeignData { .. } => found.is_empty(),
             Reason::ConfirmCluster(_) => changes,
@@ -350,7 +350,6 @@ fn a_cluster_that_was_changed_by_hand_is_still_the_same_cluster() {
     }
 }
 
-/// The plan and the review show it.
 #[test]
 fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
     let outcome = |change: fn(&mut World)| {
@@ -383,7 +382,7 @@ fn the_member_list_to_come_has_who_joins_and_not_who_leaves() {
     assert_eq!(moved, same);
 }
 
-/// Each change is planned from what the one before left behind.
+/// Each change is planned from the result of the previous one.
 #[test]
 fn members_that_swapped_their_addresses_are_all_listed_where_they_are() {
     let right = world(|_| ()).list;
@@ -444,9 +443,9 @@ fn promise_11_an_existing_cluster_is_never_mistaken_for_a_new_one() {
     };
     assert_eq!(stopped(&[2], false).findings(true), ["missing-data icc-etcd-2"]);
     assert_eq!(stopped(&[1, 2, 3], false).findings(true), ["!lost-quorum"]);
-    // A setup that broke off before anybody could write continues.
+    // A setup that was interrupted before the first write continues.
     assert_eq!(stopped(&[1, 2, 3], true).findings(true), Vec::<String>::new());
-    // No disk is mounted, but the settings remember.
+    // No disk is mounted, but the settings show that the members had joined.
     let mut none = stopped(&[1, 2, 3, 4, 5], false);
     assert_eq!(none.node(1).data, None);
     none.node(1).settings_lines = vec!["ETCD_INITIAL_CLUSTER_STATE=existing".to_owned()];
@@ -545,7 +544,7 @@ fn a_cluster_from_another_file_is_taken_over_only_by_its_id() {
     assert!(!unknown(&surveys, None, None), "it was set up from this file, and changed since");
 }
 
-/// `cluster.lock` names the cluster where few nodes are in it. An old one does no harm.
+/// `cluster.lock` identifies a cluster that only few nodes belong to. A stale lock is harmless.
 #[test]
 fn a_cluster_that_is_known_is_recognized_by_few_of_its_members() {
     let world = world(|world| {
@@ -593,7 +592,7 @@ fn those_that_moved_find_each_other_through_one_old_address() {
     assert_eq!(changes.len(), 4, "only the three that moved get a new address");
 }
 
-/// Another machine has the old address of each, so none may get it back.
+/// Every old address now belongs to another machine, so none can be restored.
 #[test]
 fn those_that_swapped_start_where_the_one_in_place_is_found() {
     let mut world = world_of(3, |w| {

@@ -1,4 +1,4 @@
-//! From facts to a plan or a refusal.
+//! Tests the plans and refusals that result from given facts.
 
 use super::*;
 use crate::plan::{CaStage, Decision, Reconciler};
