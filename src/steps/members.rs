@@ -79,7 +79,7 @@ pub fn remove(host: &Host<'_>, own: MemberId, id: MemberId, name: &str) -> Task 
         r#"{COUNT_HEALTHY_VOTERS}left=$(voters | grep -cv '^{id} ')
 up=$(answering {id})
 [ "$up" -gt $((left / 2)) ] ||
-  {{ echo "only $up of the other $left members answer, which is no quorum"; exit 1; }}
+  {{ echo "only $up of the other $left members answer, which is not a quorum"; exit 1; }}
 if ctl $own endpoint status -w fields | grep -qx '"Leader" : {decimal}'; then
   ctl "$(voters | awk '$1 == "{id}" {{ print $2 }}')" move-leader {own}
 fi
@@ -146,7 +146,7 @@ pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> 
 if [ "$all" -gt 2 ] && ! {listens}; then
   up=$(answering {id})
   [ "$up" -gt $((all / 2)) ] ||
-    {{ echo "only $up of the other members answer, which is no quorum"; exit 1; }}
+    {{ echo "only $up of the other members answer, which is not a quorum"; exit 1; }}
 fi
 {update}"#,
         // Members that cannot reach each other yet may trigger elections. Retrying is idempotent.
@@ -237,7 +237,7 @@ esac
         assert_eq!(run_remove(3), (0, "done\n".to_owned(), "member remove 3".to_owned()));
         let (status, output, requests) = run_remove(2);
         assert_eq!((status, requests.as_str()), (1, ""));
-        assert_eq!(output, "only 1 of the other 2 members answer, which is no quorum\n");
+        assert_eq!(output, "only 1 of the other 2 members answer, which is not a quorum\n");
         assert_eq!(run_remove(9).0, 1, "etcd's own refusal is told");
     }
 

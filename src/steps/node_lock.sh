@@ -6,7 +6,7 @@ if ! flock -n 9; then
   wait=0
   if [ "$run" = @RUN@ ]; then
     [ "$shell" = $$ ] && exit 0
-    # This run's own, from a connection that was lost: what was still to be run there is not.
+    # This run holds the lock through a lost connection. Kill that shell, so that its queued scripts never run.
     kill -9 "$shell" 2>/dev/null
   fi
   if [ -n "$shell" ] && { [ "$run" = @RUN@ ] || [ ! -d "/proc/$shell" ]; }; then
@@ -29,7 +29,7 @@ until [ "$login" -le 1 ]; do
 done
 [ "$login" -gt 1 ] || login=$$
 
-# Somebody whose network is gone sends nothing, and the server may not notice for hours.
+# Release the lock if the client goes silent: sshd may not notice a dead connection for hours.
 (
   quiet=0 before=
   while sleep 5 9>&-; do

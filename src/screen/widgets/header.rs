@@ -9,7 +9,7 @@ use ratatui::{
 use super::{layout::Parts, replay, row_writer::RowWriter, sidebar, text, theme::Theme};
 use crate::{
     cluster::quorum,
-    event::Intent,
+    event::{Intent, words::count},
     screen::{
         Model, Overlay, PageId, RunMode, StepStatus,
         answers::{etcd, nodes},
@@ -65,12 +65,16 @@ fn cluster_label(model: &Model) -> String {
     let Some(started) = &model.run.started else {
         if wizard::is_open(model) {
             let (name, total) = (etcd::name(model), nodes::rows(&model.nodes.form));
-            return format!(" quorate  {name} · {total} members · quorum {}", quorum(total));
+            return format!(
+                " quorate  {name} · {} · quorum {}",
+                count(total, "member"),
+                quorum(total)
+            );
         }
         return format!(" quorate  {}", env!("CARGO_PKG_VERSION"));
     };
     let (total, quorum) = (model.run.nodes.len(), model.run.quorum());
-    format!(" quorate  {} · {total} members · quorum {quorum}", started.cluster)
+    format!(" quorate  {} · {} · quorum {quorum}", started.cluster, count(total, "member"))
 }
 
 /// The right side of the title row: run mode, state and elapsed time.

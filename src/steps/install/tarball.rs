@@ -193,7 +193,7 @@ install || { apt-get update -q && install; }
 
 pub(crate) fn create_user() -> Task {
     let probe = "getent group etcd >/dev/null && getent passwd etcd >/dev/null || \
-                 { echo 'there is no user etcd'; exit 1; }\n";
+                 { echo 'the user etcd does not exist'; exit 1; }\n";
     let change = "\
 set -e
 getent group etcd >/dev/null || groupadd --system etcd

@@ -80,7 +80,8 @@ pub(super) fn is_behind(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, Surve
     !has_seen_it && newest.digest != *inputs.digest && !inputs.request.accept_older_file
 }
 
-/// A file that is behind, but was edited since, may be the newest: a pipeline need not commit its lock.
+/// Whether the file is behind and unedited. An edited one may still be the newest, since a pipeline
+/// need not commit its lock.
 pub(super) fn is_older(inputs: Inputs<'_>, surveys: &BTreeMap<MemberName, SurveyedNode>) -> bool {
     let last = inputs.known.and_then(|known| known.file.as_ref());
     is_behind(inputs, surveys) && last.is_some_and(|last| last.digest == *inputs.digest)

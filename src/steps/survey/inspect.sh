@@ -1,4 +1,4 @@
-# A closer look at a node that has data. Read-only; one fact a line.
+# Inspects a node that has data, and prints one fact per line. Read-only.
 pem() {
   sed -n '/-----BEGIN CERTIFICATE/,/-----END CERTIFICATE/p' "$2" 2>/dev/null | head -c 400000 |
     base64 -w 3000 | sed "s/^/pem $1 /"

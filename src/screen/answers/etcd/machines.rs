@@ -4,7 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     cluster::{Address, Identity, MemberName, kubeadm},
-    event::{Severity, observation::room, words::number},
+    event::{
+        Severity,
+        observation::room,
+        words::{count, number},
+    },
     pki::Verdict,
     screen::{
         Context,
@@ -164,8 +168,8 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
         let message = "Some machines have no apt package lists yet. Install fetches them first.";
         notes.push((Verdict::Look, message.to_owned()));
     }
-    let nodes = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
-    for finding in cross_node::check_across_nodes(&cluster, &nodes) {
+    let surveyed = surveys.into_iter().map(|(name, facts)| (name, facts.into())).collect();
+    for finding in cross_node::check_across_nodes(&cluster, &surveyed) {
         let remedy = match finding.severity {
             Severity::Stop => "Fix this before you continue.".to_owned(),
             Severity::Look => finding.remedy,
@@ -174,7 +178,7 @@ pub fn notes(cx: &Context) -> Vec<(Verdict, String)> {
     }
     let tolerance = nodes::describe_tolerance(total);
     if total % 2 == 0 || total < 3 {
-        notes.push((Verdict::Look, format!("{total} members: {tolerance}.")));
+        notes.push((Verdict::Look, format!("{}: {tolerance}.", count(total, "member"))));
     }
     notes
 }
