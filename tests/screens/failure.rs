@@ -275,3 +275,14 @@ fn a_reset_is_never_offered_as_the_undo_of_a_change() {
     model.changes = vec!["Restart icc-etcd-4".to_owned()];
     assert!(!crate::ui_text(&model).contains("Undo everything"));
 }
+
+#[test]
+fn after_a_rollback_only_the_step_that_failed_is_marked() {
+    let mut model = Model::default();
+    for line in include_str!("rolled-back.ndjson").lines() {
+        update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+    }
+    let screen = text(&model);
+    assert!(screen.contains("was rolled back") && screen.contains("✗ Start"), "{screen}");
+    assert!(!screen.contains("✗ Certificates"), "{screen}");
+}

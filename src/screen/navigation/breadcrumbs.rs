@@ -39,10 +39,14 @@ fn status(cx: &Context, step: Step, current: Option<Step>) -> StepStatus {
     }
     let is_failure = |outcome| matches!(outcome, StepOutcome::Failed | StepOutcome::Differs);
     let stopped = cx.run.ended.is_some() && !cx.succeeded();
-    if cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(is_failure)) {
+    let failed = |step| cx.run.nodes.iter().any(|n| n.outcome(step).is_some_and(is_failure));
+    if failed(step) {
         StepStatus::Failed
     } else if current.is_none_or(|current| step < current) {
         StepStatus::Done
+    } else if stopped && Step::BOOTSTRAP.into_iter().any(failed) {
+        // Members that were still waiting for their turn have not failed.
+        StepStatus::Pending
     } else if current == Some(step) {
         if stopped { StepStatus::Failed } else { StepStatus::Current }
     } else {

@@ -63,6 +63,7 @@ fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<Str
     let duration = text::duration(model.run.ms);
     let run_kind = match intent {
         Intent::Reset => "Reset",
+        Intent::Up if model.run.went && !model.changes.is_empty() => "Update",
         Intent::Up if model.run.went => "Setup",
         _ => "Check",
     };
