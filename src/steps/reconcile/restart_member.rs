@@ -88,9 +88,6 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
     let paths: Vec<_> = staged_files(stage, node).into_iter().map(|(path, _)| path).collect();
     let old_unit = facts.process.as_ref().and_then(|process| process.unit.as_deref());
     let yes = |is: bool| if is { "yes" } else { "" };
-    // Pre-vote is on by default from 3.5. A takeover would adopt the override as a setting.
-    let lacks_pre_vote = stage.kind != ChangeKind::TakeOver
-        && stage.version.or(facts.installed).is_some_and(|version| version.minor < 5);
     let ownership = if stage.kind == ChangeKind::TakeOver {
         include_str!("takeover.sh")
     } else {
@@ -100,7 +97,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         "{files}data={data} endpoints={endpoints}\n\
          own_id={id} own_url='{url}' old_unit={old_unit}\n\
          paths='{paths}' upgrades={upgrades} can_roll_back={can_roll_back}\n\
-         lacks_pre_vote={lacks_pre_vote} setting_sources='{env_file} {removed_keys} {command_line}'\n\
+         election_setting={election_setting} setting_sources='{env_file} {removed_keys} {command_line}'\n\
          {fatal}{quorum_check}{ownership}\
          stop() {{\n\
          MainPID=$(systemctl show \"$1\" -p MainPID --value)\n\
@@ -118,7 +115,7 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         paths = paths.join(" "),
         upgrades = yes(stage.kind == ChangeKind::Upgrade),
         can_roll_back = yes(!facts.is_stranded()),
-        lacks_pre_vote = yes(lacks_pre_vote),
+        election_setting = election_setting(stage, facts).unwrap_or_default(),
         env_file = env_file::PATH,
         removed_keys = env_file::REMOVED_KEYS_FILE,
         command_line =
@@ -142,6 +139,18 @@ pub(super) fn task(stage: &Stage, node: &NodeContext<'_>) -> Task {
         Script::new(probe),
         Script::new(change).with_timeout(TIMEOUT),
     )
+}
+
+/// etcd shortens its first election timeout, so a restarted member may call an election before it hears
+/// from the leader. That pauses writes for over a second. Pre-vote prevents it, and is the default from 3.5.
+fn election_setting(stage: &Stage, facts: &Facts) -> Option<&'static str> {
+    match stage.version.or(facts.installed)?.minor {
+        // A takeover that is rolled back would later adopt the variable as the user's setting.
+        _ if stage.kind == ChangeKind::TakeOver => None,
+        3 => Some("ETCD_INITIAL_ELECTION_TICK_ADVANCE=false"),
+        4 => Some("ETCD_PRE_VOTE=true"),
+        _ => None,
+    }
 }
 
 fn file_functions() -> String {

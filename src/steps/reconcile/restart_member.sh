@@ -46,12 +46,11 @@ listed=$(voters | awk -v id="$own_id" '$1 == id "" { print $2 }')
 peer=$(voters | awk -v id="$own_id" '$1 == id "" { print $3 }')
 all=$(voters | wc -l)
 
-# etcd shortens its first election timeout, so it may call an election before it hears from the leader.
-# Without pre-vote, that deposes the leader and pauses writes for over a second. The override lasts only
-# as long as this script, and yields to a setting of the user's.
-if [ -n "$lacks_pre_vote" ] && [ "$all" -ge 3 ] && ! grep -aqsi 'election.tick.advance' $setting_sources; then
-  trap 'systemctl unset-environment ETCD_INITIAL_ELECTION_TICK_ADVANCE' EXIT
-  systemctl set-environment ETCD_INITIAL_ELECTION_TICK_ADVANCE=false
+# Keep the restarted member from deposing the leader, unless the user has configured elections.
+# The variable stays in systemd's environment only as long as this script runs.
+if [ -n "$election_setting" ] && [ "$all" -ge 3 ] && ! grep -aqsiE 'pre.vote|tick.advance' $setting_sources; then
+  trap 'systemctl unset-environment "$election_setting"' EXIT
+  systemctl set-environment "$election_setting"
 fi
 
 # How many of the others a quorum can do without.

@@ -173,13 +173,35 @@ pub(crate) fn a_setting_restarts_one_member_at_a_time(lab: &Lab) {
         lab.run_on_all(process).iter().all(|(node, pid)| before[node] != *pid),
         "all were restarted"
     );
-    // Without pre-vote, a shortened first election timeout can depose the leader.
-    let may_depose_leader = "etcd --version | grep -q 'Version: 3[.][34]' || exit 0\n\
-         journalctl _PID=$(systemctl show etcd -p MainPID --value) -b | grep fast-forward\n\
-         systemctl show-environment | grep ETCD_ || :\n";
-    for (node, lines) in lab.run_on_all(may_depose_leader) {
-        assert_eq!(lines, "", "{node}");
+    assert_election_timeout_keeps_leader(lab);
+    for (node, environment) in lab.run_on_all("systemctl show-environment\n") {
+        assert!(!environment.contains("ETCD_"), "{node}: {environment}");
     }
+}
+
+/// A restarted member's election timeout can expire before it hears from the leader. That is rare, so
+/// this forces the timeout with a partition.
+fn assert_election_timeout_keeps_leader(lab: &Lab) {
+    let term = format!("{ETCDCTL} endpoint status -w fields | grep -m 1 RaftTerm\n");
+    let node = follower(lab);
+    let before = lab.run_on(node, &term);
+    let partition = format!(
+        "since=$(date +%s)\n\
+         routes() {{ for peer in {peers}; do ip route \"$1\" blackhole \"$peer\"; done; }}\n\
+         routes add\n\
+         timeout 30 sh -c \"until journalctl -u etcd -S @$since | grep -q 'new election'; do sleep 0.2; done\" &&\n\
+         routes del\n",
+        peers = NODES
+            .iter()
+            .filter(|peer| **peer != node)
+            .map(|peer| lab.address(peer) + " ")
+            .collect::<String>(),
+    );
+    lab.run_on(node, &partition);
+    wait_until("the member has rejoined", || {
+        lab.run_on(node, &format!("{ETCDCTL} get key >/dev/null 2>&1; echo $?\n")) == "0"
+    });
+    assert_eq!(lab.run_on(node, &term), before);
 }
 
 pub(crate) fn new_certificates_and_a_new_ca_cost_no_write(lab: &Lab) {
