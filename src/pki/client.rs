@@ -12,14 +12,14 @@ use super::{
 };
 use crate::cluster::{Cluster, Secret};
 
-/// Who connects.
+/// A client that gets its own certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Client {
     /// `kube-apiserver`.
     ApiServer,
-    /// A person with `etcdctl`.
+    /// A user of `etcdctl`.
     Operator,
-    /// Whatever saves snapshots.
+    /// The job that saves snapshots.
     Backup,
 }
 
@@ -63,12 +63,12 @@ impl Client {
     }
 }
 
-/// What an API server needs to connect, under kubeadm's names: the CA of the members, and a client
-/// certificate with its key. One that is in `into` already is used, else one beside the CA, else
-/// it is issued. `client_ca` is the CA that etcd accepts clients from, if that is not the members'.
+/// Returns the members' CA and a client pair for an API server, under kubeadm's file names.
+/// Reuses the pair in `into` or beside the CA, and otherwise issues one. `client_ca` is the
+/// separate CA for clients, if there is one.
 ///
 /// # Errors
-/// If there is none, and no key of a CA that could sign one.
+/// If there is no pair, and no CA key to sign one.
 pub fn for_api_server(
     cluster: &Cluster,
     client_ca: Option<&Path>,
@@ -226,7 +226,7 @@ mod tests {
         fs::write(key, made.key_pem.reveal()).unwrap();
         let set = for_api_server(&cluster, None, &into, NOW, 365).unwrap();
         assert!(set.public.iter().any(|(_, pem)| *pem == made.cert_pem));
-        // It is of no use to an etcd that accepts only another CA's.
+        // etcd would reject this pair if clients have a separate CA.
         let other = dir.path().join("client-ca.pem");
         fs::write(&other, Authority::new("clients", NOW, 30).unwrap().cert_pem().unwrap()).unwrap();
         let error = for_api_server(&cluster, Some(&other), &into, NOW, 365).err().unwrap();

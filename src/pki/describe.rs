@@ -1,4 +1,4 @@
-//! What stands in a certificate, in words a person can compare.
+//! Formats a certificate's names and fingerprints for display.
 
 use std::net::IpAddr;
 
@@ -10,12 +10,12 @@ use openssl::{
 
 use crate::sanitize;
 
-/// The longest name that is shown whole, in characters; a DNS name has 253 at most.
+/// Longer names are truncated. A DNS name has at most 253 characters.
 const LONGEST: usize = 253;
-/// The most names of one certificate that are looked at.
+/// The maximum number of names read from one certificate.
 const MOST: usize = 1000;
 
-/// The names and addresses a certificate is good for.
+/// The names and addresses that a certificate is valid for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
     /// DNS names.
@@ -24,7 +24,7 @@ pub struct Names {
     pub ips: Vec<IpAddr>,
 }
 
-/// The subject: its common name, else all of its parts.
+/// The subject's common name, or all its parts if it has none.
 #[must_use]
 pub fn subject(cert: &X509) -> String {
     in_words(cert.subject_name())
@@ -36,7 +36,7 @@ pub(crate) fn common_name(cert: &X509) -> Option<String> {
     String::from_utf8(entry.data().as_slice().to_vec()).ok()
 }
 
-/// The issuer, in the same way.
+/// The issuer's common name, or all its parts if it has none.
 #[must_use]
 pub fn issuer(cert: &X509) -> String {
     in_words(cert.issuer_name())
@@ -57,12 +57,12 @@ fn in_words(name: &X509NameRef) -> String {
     if all.is_empty() { "(no name)".to_owned() } else { all }
 }
 
-/// Names in certificates are anybody's text.
+/// Names in certificates are untrusted text.
 fn printable(bytes: &[u8]) -> String {
     sanitize::truncated_line(&String::from_utf8_lossy(bytes), LONGEST)
 }
 
-/// Whether it names itself as its issuer, as a root does.
+/// Whether the subject is also the issuer, as in a root certificate.
 #[must_use]
 pub fn self_issued(cert: &X509) -> bool {
     same(cert.subject_name(), cert.issuer_name())
@@ -83,13 +83,13 @@ pub fn fingerprint(cert: &X509) -> String {
     bytes.join(":")
 }
 
-/// Its first bytes: enough to tell two CAs of the same name apart.
+/// The start of the fingerprint: enough to tell two CAs with the same name apart.
 #[must_use]
 pub fn short_fingerprint(cert: &X509) -> String {
     fingerprint(cert).chars().take(11).collect()
 }
 
-/// The subject alternative names. etcd looks at nothing else: the common name counts for nothing
+/// The subject alternative names. etcd ignores the common name when it verifies a host
 /// (Go since 1.15).
 #[must_use]
 pub fn names(cert: &X509) -> Names {

@@ -1,5 +1,5 @@
-//! The certificates that a cluster's folder lacks: issued by the CA that is there, under the names in
-//! the cluster file.
+//! Issues the certificates missing from a cluster's folder, with the existing CA and the file names
+//! from the cluster file.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,25 +20,23 @@ use super::{
 };
 use crate::cluster::{Cluster, Member};
 
-/// What is wanted.
+/// A request to issue missing certificates.
 #[derive(Clone, Copy, Debug)]
 pub struct Wanted<'a> {
-    /// For this cluster.
     pub cluster: &'a Cluster,
-    /// The CA that etcd accepts clients from, if that is not the members'.
+    /// The separate CA for clients, if there is one.
     pub client_ca: Option<&'a Path>,
-    /// Where the files go.
+    /// The output folder.
     pub folder: &'a Path,
     /// The folder gets a CA of its own, even if the cluster has one elsewhere.
     pub new_ca: bool,
 }
 
-/// What was issued.
+/// The newly issued files.
 #[derive(Default)]
 pub struct Issued {
-    /// The files.
     pub set: Set,
-    /// Those of them that are the keys of new CAs.
+    /// The file names of new CA keys.
     pub ca_keys: Vec<String>,
 }
 
@@ -49,15 +47,15 @@ struct Signed<'a> {
     pairs: Vec<(Owner<'a>, Place)>,
 }
 
-/// Where a certificate and its key go.
+/// The paths of a certificate and its key.
 struct Place {
-    /// In the cluster file.
+    /// The paths from the cluster file.
     paths: [PathBuf; 2],
-    /// The names if those of two places would be the same in the folder.
+    /// The names to use if two pairs would collide in the folder.
     standard: String,
 }
 
-/// Whose pair it is.
+/// The owner of a pair.
 enum Owner<'a> {
     Members(&'a str, Vec<&'a Member>),
     Client(Client),
@@ -110,11 +108,11 @@ impl OldCertificates {
 }
 
 impl<'a> Wanted<'a> {
-    /// Issues what is missing, from `now_unix` for `days`. With `{member}` in `[tls]`, that is a pair
-    /// for each member and each client; else the lab's one pair for all. What is there stays.
+    /// Issues the missing files, valid from `now_unix` for `days`. With `{member}` in `[tls]`, each
+    /// member and client gets a pair; otherwise all share one. Existing files are kept.
     ///
     /// # Errors
-    /// If a CA is there, but cannot sign.
+    /// If the existing CA cannot sign.
     pub fn issue(&self, now_unix: i64, days: u32) -> Result<Issued, BadAuthority> {
         self.reissue(&OldCertificates::default(), now_unix, days)
     }
@@ -129,7 +127,7 @@ impl<'a> Wanted<'a> {
         let all = self.all();
         let places = || all.iter().flat_map(|s| s.pairs.iter().map(|(_, p)| p).chain([&s.ca]));
         let own: Vec<_> = places().flat_map(|place| self.own_names(place)).collect();
-        // Two files of one name would be one file.
+        // Files with the same name would overwrite each other.
         let distinct = own.iter().collect::<BTreeSet<_>>().len() == own.len();
         let names = |place: &Place| {
             if distinct { self.own_names(place) } else { place.standard_names() }
@@ -155,8 +153,8 @@ impl<'a> Wanted<'a> {
         Ok(issued)
     }
 
-    /// The files that are there for members and clients, certificates first, then keys. `None`: not all of
-    /// them belong into this folder.
+    /// The existing files of members and clients, certificates before keys. `None` if any of them
+    /// belongs in another folder.
     #[must_use]
     pub fn there(&self) -> Option<[Vec<PathBuf>; 2]> {
         let all = self.all();
@@ -168,8 +166,8 @@ impl<'a> Wanted<'a> {
         here.then(|| files.map(|files| files.into_iter().collect()))
     }
 
-    /// The CA in the folder, else the one in the cluster file, else a `new` one of that title: not
-    /// if pairs of a lost one are there.
+    /// Uses the folder's CA, or else the cluster file's. Creates a `new` one only if no pairs from
+    /// a lost CA remain.
     fn authority(
         &self,
         place: &Place,
@@ -234,7 +232,7 @@ impl<'a> Wanted<'a> {
         vec![own]
     }
 
-    /// Its names in the folder: as in the cluster file if they are to be there, else bare ones.
+    /// The file names: from the cluster file if it points into the folder, otherwise bare names.
     fn own_names(&self, place: &Place) -> [String; 2] {
         place.paths.each_ref().map(|path| {
             let name = || path.file_name().map_or(path.as_path(), Path::new);
