@@ -4,6 +4,7 @@
 //! into types that are valid by construction.
 
 pub mod address;
+mod character;
 pub mod digest;
 pub mod etcd;
 pub mod file;

@@ -4,7 +4,7 @@ use std::{fmt, net::IpAddr, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CLIENT_PORT, PEER_PORT};
+use super::{CLIENT_PORT, PEER_PORT, character};
 
 /// An IP address of a member.
 ///
@@ -29,10 +29,11 @@ pub enum AddressError {
     /// An address with its port.
     #[error("{text:?} has a port; write only {address}, quorate adds etcd's ports")]
     HasPort { text: String, address: IpAddr },
-    /// An unspecified or multicast address, which no peer can connect to.
+    /// An address that no peer can connect to: unspecified, multicast, or loopback among remote
+    /// members.
     #[error("{0} cannot be reached from other machines")]
     NotCallable(IpAddr),
-    #[error("{0:?} is not an IP address; use one such as 192.0.2.32 or 2001:db8::32")]
+    #[error("{0:?} is not an IP address; {fix}", fix = suggest_fix(.0))]
     Malformed(String),
 }
 
@@ -88,6 +89,45 @@ impl FromStr for Address {
             Ok(ip) => Ok(Self(ip)),
             Err(_) => Err(classify_error(text)),
         }
+    }
+}
+
+/// Finds a loopback address among remote ones. A cluster that is all on loopback is valid.
+pub(crate) fn stray_loopback(addresses: impl Iterator<Item = Address>) -> Option<Address> {
+    let (local, remote): (Vec<_>, Vec<_>) = addresses.partition(|a| a.0.is_loopback());
+    local.first().copied().filter(|_| !remote.is_empty())
+}
+
+/// Lists the parts to remove from `text`, if an address remains without them.
+fn suggest_fix(text: &str) -> String {
+    let mut extras = Vec::new();
+    let visible: String = text.chars().filter(char::is_ascii_graphic).collect();
+    extras.extend(
+        text.chars().find(|c| !c.is_ascii_graphic()).map(|c| format!("the {}", character::name(c))),
+    );
+    let mut rest = visible.as_str();
+    for mark in ["://", "@"] {
+        if let Some((prefix, host)) = rest.split_once(mark) {
+            extras.push(format!("\"{prefix}{mark}\""));
+            rest = host;
+        }
+    }
+    let end = rest.find('/').unwrap_or(rest.trim_end_matches(['.', ',', ';']).len());
+    let has_port = rest[..end].parse::<std::net::SocketAddr>().is_ok();
+    let (host, suffix) = rest.split_at(rest[..end].rfind(':').filter(|_| has_port).unwrap_or(end));
+    if !suffix.is_empty() {
+        extras.push(format!("{suffix:?}"));
+    }
+    let address = host.trim_matches(['[', ']']).parse::<IpAddr>().ok().or_else(|| {
+        let octets: Option<Vec<u8>> = host.split('.').map(|octet| octet.parse().ok()).collect();
+        extras.push("the leading zeros".to_owned());
+        <[u8; 4]>::try_from(octets?).ok().map(IpAddr::from)
+    });
+    match address {
+        Some(address) if !extras.is_empty() => {
+            format!("remove {} to get {address}", extras.join(" and "))
+        }
+        _ => "use one such as 192.0.2.32 or 2001:db8::32".to_owned(),
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod error;
 mod etcd;
+mod syntax;
 mod table;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -24,7 +25,11 @@ pub use self::{
     error::{FileError, Problem},
     write::{write, write_all},
 };
-use super::{Cluster, Etcd, Login, Member, MemberName, TlsPaths};
+use super::{
+    Cluster, Etcd, Login, Member, MemberName, TlsPaths,
+    address::{AddressError, stray_loopback},
+    member::{check_host, check_user},
+};
 
 /// The version of the format that this program reads and writes.
 pub const VERSION: i64 = 1;
@@ -81,7 +86,8 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
         etcd.source = etcd::source(&table, &places)?;
         etcd.settings = etcd::settings(&table)?;
     }
-    let warnings = warnings(&cluster);
+    let mut warnings = size_warnings(&cluster);
+    warnings.extend(cluster.members.iter().filter_map(port_warning));
     Ok((Read { cluster, warnings }, etcd))
 }
 
@@ -98,7 +104,7 @@ fn login(
     [user, port, identity, known_hosts]: [&'static str; 4],
 ) -> Result<Login, FileError> {
     Ok(Login {
-        user: table.ssh_name(user, "the user", "@+")?,
+        user: table.ssh_name(user, "the user", check_user)?,
         port: table.port(port)?,
         identity: table.path(identity, places.dir, places.home)?,
         known_hosts: table.path(known_hosts, places.dir, places.home)?,
@@ -151,8 +157,12 @@ fn members(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Vec<Member>, FileE
                 places,
                 ["ssh_user", "ssh_port", "ssh_identity", "ssh_known_hosts"],
             )?,
-            ssh_host: table.ssh_name("ssh_host", "the host", ":")?,
+            ssh_host: table.ssh_name("ssh_host", "the host", check_host)?,
         });
+    }
+    if let Some(address) = stray_loopback(addresses.keys().copied()) {
+        let problem = Problem::Address(AddressError::NotCallable(address.ip()));
+        return Err(FileError { line: addresses.get(&address).copied(), problem });
     }
     if members.is_empty() {
         return Err(error_at(root.line_of("members"), Problem::NoMembers));
@@ -168,9 +178,18 @@ fn duplicate_error(
     error_at(duplicate.line, Problem::Twice { what, text: duplicate.value.to_string(), first })
 }
 
+/// `name:22` is only a warning, because it could be an alias in ssh's configuration.
+fn port_warning(member: &Member) -> Option<String> {
+    let host = member.ssh_host.as_ref()?;
+    let port: u16 = host.split_once(':')?.1.parse().ok()?;
+    Some(format!(
+        "ssh_host {host:?} seems to have a port; unless it is an alias, use ssh_port = {port}"
+    ))
+}
+
 /// Warns about cluster sizes that work but are a poor choice (etcd's FAQ, "Why an odd number of
 /// cluster members?" and "What is maximum cluster size?").
-fn warnings(cluster: &Cluster) -> Vec<String> {
+fn size_warnings(cluster: &Cluster) -> Vec<String> {
     let size = cluster.members.len();
     let mut warnings = Vec::new();
     match size {

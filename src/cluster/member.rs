@@ -1,10 +1,10 @@
 //! A member and the SSH settings for its node.
 
-use std::path::PathBuf;
+use std::{net::SocketAddr, path::PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Address, MemberName};
+use super::{Address, MemberName, character};
 
 /// One etcd instance in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,7 +48,7 @@ impl Login {
         if user.is_empty() {
             return Ok(Self::default());
         }
-        check_ssh_name(user, "@+").map_err(|why| format!("{user:?} {why}"))?;
+        check_user(user).map_err(|why| format!("{user:?} {why}"))?;
         Ok(Self { user: Some(user.to_owned()), ..Self::default() })
     }
 
@@ -64,9 +64,31 @@ impl Login {
     }
 }
 
+/// Allows one backslash, for a Windows domain account: `DOMAIN\user`.
+pub(super) fn check_user(user: &str) -> Result<(), String> {
+    match user.split_once('\\') {
+        Some((domain, name)) if !domain.is_empty() && !name.is_empty() => {
+            check_ssh_name(domain, "").and_then(|()| check_ssh_name(name, "@+"))
+        }
+        _ => check_ssh_name(user, "@+"),
+    }
+}
+
+/// Allows colons, which IPv6 addresses and ssh's aliases can contain.
+pub(super) fn check_host(host: &str) -> Result<(), String> {
+    if let Ok(socket) = host.parse::<SocketAddr>() {
+        let (ip, port) = (socket.ip(), socket.port());
+        return Err(format!("has a port; write only {ip}, and use ssh_port = {port}"));
+    }
+    if host.contains('@') {
+        return Err("has a user; write only the host, and use ssh_user".to_owned());
+    }
+    check_ssh_name(host, ":")
+}
+
 /// Rejects a user or host name that looks like an option or contains shell syntax. `extra_chars`
 /// are also allowed.
-pub(super) fn check_ssh_name(name: &str, extra_chars: &str) -> Result<(), String> {
+fn check_ssh_name(name: &str, extra_chars: &str) -> Result<(), String> {
     let is_allowed =
         |c: char| c.is_ascii_alphanumeric() || "._-".contains(c) || extra_chars.contains(c);
     if name.starts_with('-') {
@@ -75,7 +97,10 @@ pub(super) fn check_ssh_name(name: &str, extra_chars: &str) -> Result<(), String
         );
     }
     match name.chars().find(|c| !is_allowed(*c)) {
-        Some(ch) => Err(format!("contains {ch:?}; use letters, digits and '.', '_', '-'")),
+        Some(ch) => Err(format!(
+            "contains {}; use letters, digits and '.', '_', '-'",
+            character::describe(ch)
+        )),
         None => Ok(()),
     }
 }

@@ -4,6 +4,8 @@ use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
+use super::character;
+
 /// A DNS label: 1 to 63 of `a-z`, `0-9` and `-`, with no `-` at either end (RFC 1123, 2.1).
 ///
 /// etcd puts the name into `--initial-cluster`, and the lab takes it from `hostname -s`.
@@ -41,7 +43,7 @@ pub enum NameError {
         /// The maximum length.
         most: usize,
     },
-    #[error("contains {ch:?}; use {allowed}")]
+    #[error("contains {}; use {allowed}", character::describe(*.ch))]
     BadChar {
         /// The first invalid character.
         ch: char,

@@ -13,8 +13,11 @@ use toml::{
     de::{DeTable, DeValue},
 };
 
-use super::error::{FileError, Problem, error_at};
-use crate::cluster::{Address, member::check_ssh_name, name::NameError};
+use super::{
+    error::{FileError, Problem, error_at},
+    syntax,
+};
+use crate::cluster::{Address, name::NameError};
 
 /// A value and the line it is on.
 pub(super) struct Located<T> {
@@ -32,9 +35,12 @@ pub(super) struct Table<'a> {
 
 /// Parses the TOML syntax without validating the values.
 pub(super) fn parse(text: &str) -> Result<DeTable<'_>, FileError> {
-    DeTable::parse(text).map(Spanned::into_inner).map_err(|error| FileError {
-        line: error.span().map(|span| line_at(text, &span)),
-        problem: Problem::Syntax(error.message().lines().collect::<Vec<_>>().join(", ")),
+    DeTable::parse(text).map(Spanned::into_inner).map_err(|error| {
+        let line = error.span().map(|span| line_at(text, &span));
+        let message = line.and_then(|line| syntax::explain(text, line));
+        let message =
+            message.unwrap_or_else(|| error.message().lines().collect::<Vec<_>>().join(", "));
+        FileError { line, problem: Problem::Syntax(message) }
     })
 }
 
@@ -87,7 +93,11 @@ impl<'a> Table<'a> {
     ) -> Result<T, FileError> {
         getter(self, key)?.ok_or_else(|| FileError {
             line: self.line,
-            problem: Problem::Missing { key, place: self.location, example: example(key) },
+            problem: Problem::Missing {
+                key,
+                place: self.location,
+                example: example(key, self.line.is_none()),
+            },
         })
     }
 
@@ -193,19 +203,18 @@ impl<'a> Table<'a> {
         Ok(Located { value, line })
     }
 
-    /// Reads a user or host name that ssh and shells take literally. `extra_chars` are also
-    /// allowed.
+    /// Reads a user or host name, and validates it with `check`.
     pub(super) fn ssh_name(
         &self,
         key: &'static str,
         what: &'static str,
-        extra_chars: &str,
+        check: fn(&str) -> Result<(), String>,
     ) -> Result<Option<String>, FileError> {
         let Some(Located { value: text, line }) = self.text(key)? else { return Ok(None) };
         let why = if text.is_empty() {
             Err("is empty; delete the line to use ssh's own setting".to_owned())
         } else {
-            check_ssh_name(&text, extra_chars)
+            check(&text)
         };
         match why {
             Ok(()) => Ok(Some(text)),
@@ -258,9 +267,10 @@ fn type_name(value: &DeValue<'_>) -> &'static str {
 }
 
 /// An example line to suggest for a missing key.
-fn example(key: &str) -> &'static str {
+fn example(key: &str, is_top_level: bool) -> &'static str {
     match key {
         "version" => "version = 1",
+        "name" if is_top_level => "name = \"icc-etcd\"",
         "name" => "name = \"icc-etcd-1\"",
         "token" => "token = \"etcd-cluster-0\"",
         "tls" => "[tls] with ca, cert and key",

@@ -57,7 +57,7 @@ fn says_the_line_what_is_wrong_and_what_would_be_right() {
             "nmae = \"icc-etcd\" ",
             "line 4: unknown key \"nmae\" at the top level; did you mean \"name\"?",
         ),
-        ("name = \"icc-etcd\" ", "", "name is missing at the top level; add name = \"icc-etcd-1\""),
+        ("name = \"icc-etcd\" ", "", "name is missing at the top level; add name = \"icc-etcd\""),
         (
             "name = \"icc-etcd\" ",
             "name = \"ICC\" ",
@@ -232,6 +232,58 @@ fn paths_start_at_the_file_or_at_home() {
 fn windows_line_ends_and_a_byte_order_mark_are_read() {
     let text = format!("\u{feff}{}", SAMPLE.replace('\n', "\r\n"));
     assert_eq!(read(&text, Path::new("/lab"), None).unwrap().cluster, lab());
+}
+
+#[test]
+fn errors_from_copying_and_pasting_name_their_cause() {
+    let (address, name, member) = ("141.22.30.32", "\"icc-etcd\"", "name = \"icc-etcd-1\"");
+    let with_host = |host: &str| format!("{member}\nssh_host = \"{host}\"");
+    for (from, to, expected) in [
+        (address, "127.0.1.1", "line 29: the address 127.0.1.1 cannot be reached"),
+        (address, "192.0.2.32 ", "remove the space to get 192.0.2.32"),
+        (address, "192.0.2.32\u{200b}", "remove the zero-width character (U+200B) to"),
+        (address, "192.0.2.32/24", "remove \"/24\" to get 192.0.2.32"),
+        (address, "https://192.0.2.32:2380", "remove \"https://\" and \":2380\" to"),
+        (address, "https://[fd00::1]:2380/", "and \":2380/\" to get fd00::1"),
+        (address, "root@192.0.2.32", "remove \"root@\" to"),
+        (address, "192.000.002.032", "remove the leading zeros to get 192.0.2.32"),
+        (member, with_host("192.0.2.32:22").as_str(), "use ssh_port = 22"),
+        (member, with_host("[fd00::1]:22").as_str(), "use ssh_port = 22"),
+        (member, with_host("jo@n1").as_str(), "use ssh_user"),
+        (member, "", "add name = \"icc-etcd-1\""),
+        (
+            "version =",
+            "version\u{a0}=",
+            "line 3: not valid TOML: found a non-breaking space (U+00A0)",
+        ),
+        ("token = ", "token =\u{a0}", "non-breaking space"),
+        (name, "“icc-etcd”", "use straight quotes"),
+        (name, "\"icc-etcd”", "use straight quotes"),
+        (name, "\"icc–etcd\"", "contains a typographic dash (U+2013)"),
+        ("[[members]]", "[members]", "use [[members]]"),
+        ("\"root\"", r#""LAB\jo""#, "write it twice"),
+        ("\"root\"", r"'jo\'", r"contains '\\'"),
+        ("\n", "\n> ", "remove the '>'"),
+        ("\n", "\r", "LF or CRLF"),
+        ("# A sample", "```toml\n#", "code fence"),
+        ("# A sample", "{\\rtf1", "save it as plain text"),
+    ] {
+        let message = error_message(&SAMPLE.replace(from, to));
+        assert!(message.contains(expected), "{to}: {message}");
+    }
+}
+
+#[test]
+fn unusual_hosts_users_and_loopback_clusters_are_accepted() {
+    let open = |text: String| read(&text, Path::new("/lab"), None).unwrap();
+    for (host, warnings) in [("fd00::22", 0), ("::ffff:192.0.2.1", 0), ("lab:n5", 0), ("n5:22", 1)]
+    {
+        assert_eq!(open(format!("{SAMPLE}ssh_host = \"{host}\"")).warnings.len(), warnings);
+    }
+    assert_eq!(open(SAMPLE.replace("141.22.30.", "127.0.1.")).cluster.members.len(), 5);
+    let cluster = open(SAMPLE.replace("root", r"LAB\\jo")).cluster;
+    assert_eq!(cluster.login, Login::of(r"LAB\jo").unwrap());
+    assert_eq!(open(write(&cluster)).cluster, cluster);
 }
 
 fn name() -> impl Strategy<Value = String> {
