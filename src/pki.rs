@@ -7,18 +7,19 @@ pub mod ca;
 pub mod client;
 mod cost;
 pub mod describe;
+mod embedded;
 mod expired;
 pub mod files;
-#[expect(clippy::disallowed_methods, reason = "it writes a file beside keys")]
+#[expect(clippy::disallowed_methods, reason = "writes a .gitignore beside the keys")]
 pub mod gitignore;
 pub mod inspect;
 pub mod issue;
-#[expect(clippy::disallowed_methods, reason = "it looks which files are there")]
+#[expect(clippy::disallowed_methods, reason = "checks which files exist")]
 pub mod missing;
 pub mod parse;
 pub mod pem;
 pub mod request;
-#[expect(clippy::disallowed_methods, reason = "it writes the files of a lab")]
+#[expect(clippy::disallowed_methods, reason = "writes certificates and keys")]
 pub mod set;
 pub mod sort;
 

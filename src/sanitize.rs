@@ -4,7 +4,11 @@
 //! that move the cursor, write to the clipboard or hide text. This module is pure, and independent
 //! of terminals and hosts.
 
+mod encoding;
+
 use serde_json::Value;
+
+pub(crate) use self::encoding::{decode, is_utf16};
 
 /// The limit for a string in a server response; etcd's strings are far shorter.
 const MAX_STRING_CHARS: usize = 4096;

@@ -131,3 +131,14 @@ fn an_expired_api_server_certificate_is_renewed_for_the_same_user() {
     quorate(&dir, "kubernetes --into .").assert().success();
     assert_eq!(describe::subject(&certificate(&dir, "apiserver-etcd-client.crt")), "api");
 }
+
+#[test]
+fn a_report_saved_in_windows_1252_is_verified() {
+    let dir = TempDir::new().unwrap();
+    fs::write(dir.path().join("run.ndjson"), include_str!("../assets/demo/run.ndjson")).unwrap();
+    let mut report = quorate(&dir, "report run.ndjson").output().unwrap().stdout;
+    report.retain(u8::is_ascii);
+    report.extend(b"\nJ\xf6rg\n");
+    fs::write(dir.path().join("report.md"), report).unwrap();
+    quorate(&dir, "report --verify report.md").assert().success();
+}

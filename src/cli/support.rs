@@ -6,3 +6,4 @@ pub(super) mod known_clusters;
 pub(super) mod launch;
 pub(super) mod lock_file;
 pub(super) mod machines;
+pub(super) mod user_files;

@@ -184,7 +184,7 @@ fn read_pem_string(label: &'static str, path: &Path) -> Result<String, VaultErro
 }
 
 fn read_pem(label: &'static str, path: &Path) -> Result<Vec<u8>, VaultError> {
-    let bytes = files::read(path).map_err(|error| {
+    let bytes = files::read_pem(path).map_err(|error| {
         let path = path.to_owned();
         VaultError::Unreadable { what: label, path, error }
     })?;

@@ -68,9 +68,9 @@ pub fn read(cluster_file: &Path) -> io::Result<Option<ClusterLock>> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         file => file?,
     };
-    let mut text = String::new();
-    file.take(MAX_FILE_BYTES).read_to_string(&mut text)?;
-    let lock: ClusterLock = toml::from_str(&sanitize::text(&text))
+    let mut bytes = Vec::new();
+    file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
+    let lock: ClusterLock = toml::from_str(&sanitize::text(&sanitize::decode(&bytes)))
         .map_err(|error| io::Error::other(error.message().to_owned()))?;
     if lock.version > VERSION {
         return Err(io::Error::other("a newer quorate wrote it"));

@@ -51,7 +51,7 @@ fn exceeds_limit(mut der: &[u8], depth: usize) -> bool {
 }
 
 /// Returns the first element's tag and content, and the remaining bytes (X.690, 8.1).
-fn split_element(der: &[u8]) -> Option<(u8, &[u8], &[u8])> {
+pub(super) fn split_element(der: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     let (&tag, rest) = der.split_first()?;
     let (&length, rest) = rest.split_first()?;
     let (length, rest) = match length {

@@ -7,8 +7,9 @@ use std::{
 };
 
 use rustix::fs::{Mode, OFlags, open};
+use zeroize::Zeroizing;
 
-use super::{BadBundle, Bundle, Need, Requirement};
+use super::{BadBundle, Bundle, Need, Requirement, parse};
 use crate::cluster::{Member, Secret, TlsPaths};
 
 /// The maximum size of a certificate or key file, in bytes.
@@ -36,6 +37,18 @@ pub fn read(path: &Path) -> io::Result<Vec<u8>> {
         return Err(io::Error::other("it is longer than any certificate"));
     }
     Ok(bytes)
+}
+
+/// Like [`read`], but fails with the name of the format if the file has to be converted to PEM.
+pub(crate) fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Zeroizing::new(read(path)?);
+    match parse::foreign_format(&bytes) {
+        Some(format) => Err(io::Error::other(format!(
+            "it is {format}, but etcd needs plain PEM; convert it with `quorate certs sort FOLDER \
+             --into NEW`"
+        ))),
+        None => Ok(std::mem::take(&mut *bytes)),
+    }
 }
 
 /// A member's files cannot be inspected. Messages follow "failed to read the certificates: ".
@@ -72,6 +85,21 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn a_file_that_is_not_pem_is_refused_with_its_format() {
+        let ca = crate::pki::Authority::new("Lab CA", 1_795_000_000, 30).unwrap();
+        let (cert, key) = (ca.cert_pem().unwrap(), ca.key_pem().unwrap());
+        let der = openssl::x509::X509::from_pem(&cert).unwrap().to_der().unwrap();
+        let utf16 = key.reveal().iter().flat_map(|byte| [*byte, 0]).collect();
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (bytes, message) in [(der, "it is DER, but"), (utf16, "it is UTF-16 text, but")] {
+            fs::write(&file, bytes).unwrap();
+            assert!(read_pem(file.path()).unwrap_err().to_string().starts_with(message));
+        }
+        fs::write(&file, &cert).unwrap();
+        assert_eq!(read_pem(file.path()).unwrap(), cert);
+    }
 
     #[test]
     fn pipes_devices_and_huge_files_are_rejected() {

@@ -14,11 +14,11 @@ use openssl::{
 };
 use zeroize::Zeroizing;
 
-use super::{cost, pem};
-use crate::cluster::Secret;
+use super::{cost, embedded, pem};
+use crate::{cluster::Secret, sanitize};
 
 /// Every supported DER format starts with this tag (X.690, 8.9).
-const SEQUENCE: u8 = 0x30;
+pub(super) const SEQUENCE: u8 = 0x30;
 
 /// The certificates and keys in one file.
 #[derive(Default)]
@@ -41,26 +41,73 @@ impl Contents {
     pub fn nothing(&self) -> bool {
         self.certs.is_empty() && self.keys.is_empty() && !self.locked && self.trouble.is_none()
     }
+
+    fn item_count(&self) -> usize {
+        self.certs.len() + self.keys.len() + usize::from(self.locked)
+    }
 }
 
 /// Whether a file that starts with `head` could contain certificates or keys.
 #[must_use]
 pub fn may_hold(head: &[u8]) -> bool {
-    head.first() == Some(&SEQUENCE) || is_utf16(head) || contains(head, b"-----BEGIN ")
+    head.first() == Some(&SEQUENCE)
+        || is_archive(head)
+        || contains(head, b"-----BEGIN ")
+        || !embedded::extract(head).is_empty()
 }
 
-fn is_utf16(raw: &[u8]) -> bool {
-    raw.starts_with(b"\xff\xfe") || raw.starts_with(b"\xfe\xff")
+/// Recognizes zip, gzip, 7z and RAR by their signatures.
+fn is_archive(raw: &[u8]) -> bool {
+    let signatures: [&[u8]; 4] = [b"PK\x03\x04", b"\x1f\x8b", b"7z\xbc\xaf", b"Rar!"];
+    signatures.iter().any(|signature| raw.starts_with(signature))
+}
+
+/// Names the format of a file that etcd cannot read but `certs sort` can convert.
+pub(crate) fn foreign_format(raw: &[u8]) -> Option<&'static str> {
+    let text = Zeroizing::new(pem::normalize(raw));
+    let is_begin = |line: &[u8]| line.starts_with(b"-----BEGIN ") && !contains(line, b"-----END ");
+    if text.split(|b| *b == b'\n').any(is_begin) {
+        None
+    } else if sanitize::is_utf16(raw) {
+        Some("UTF-16 text")
+    } else if Pkcs12::from_der(raw).is_ok() {
+        Some("PKCS#12")
+    } else if !parse_der(raw, &[]).nothing() {
+        Some("DER")
+    } else {
+        (!embedded::extract(raw).is_empty()).then_some("quoted, indented or encoded")
+    }
 }
 
 /// Parses a file, trying each passphrase on any encrypted content.
 #[must_use]
 pub fn parse(bytes: &Secret, passphrases: &[Secret]) -> Contents {
     let raw = bytes.reveal();
-    if is_utf16(raw) {
-        let trouble = Some("is UTF-16 text; save it as ASCII or UTF-8".to_owned());
+    if is_archive(raw) {
+        let trouble = Some("is an archive; unpack it first".to_owned());
         return Contents { trouble, ..Contents::default() };
     }
+    let direct = parse_pem_or_der(raw, passphrases);
+    let items = embedded::extract(raw);
+    if items.len() <= direct.item_count() {
+        return direct;
+    }
+    let mut recovered = Contents::default();
+    for item in items {
+        let contents = parse_pem_or_der(item.reveal(), passphrases);
+        recovered.certs.extend(contents.certs);
+        recovered.keys.extend(contents.keys);
+        recovered.locked |= contents.locked;
+        recovered.trouble = recovered.trouble.or(contents.trouble);
+    }
+    if direct.nothing() || recovered.item_count() > direct.item_count() {
+        recovered
+    } else {
+        direct
+    }
+}
+
+fn parse_pem_or_der(raw: &[u8], passphrases: &[Secret]) -> Contents {
     if contains(raw, b"-----BEGIN ") {
         parse_pem(raw, passphrases)
     } else {

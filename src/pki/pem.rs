@@ -11,7 +11,7 @@ use openssl::{
 use zeroize::Zeroizing;
 
 use super::cost;
-use crate::cluster::Secret;
+use crate::{cluster::Secret, sanitize};
 
 /// Why etcd could not read a certificate or key file. Messages follow "the CA file ", "the
 /// certificate file " or "the key file ".
@@ -77,7 +77,7 @@ pub fn normalize(bytes: &[u8]) -> Vec<u8> {
 /// If there is none, or one cannot be decoded.
 pub fn certificates(bytes: &[u8]) -> Result<Vec<X509>, BadPem> {
     let wanted = "certificate";
-    if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
+    if sanitize::is_utf16(bytes) {
         return Err(BadPem::Utf16);
     }
     match X509::stack_from_pem(&normalize(bytes)) {
@@ -85,6 +85,9 @@ pub fn certificates(bytes: &[u8]) -> Result<Vec<X509>, BadPem> {
         Err(_) => Err(BadPem::Damaged { wanted }),
         // OpenSSL returns an empty stack for a file without PEM blocks.
         Ok(_) if X509::from_der(bytes).is_ok() => Err(BadPem::Der),
+        Ok(_) if memchr::memmem::find(bytes, b"BEGIN CERTIFICATE-").is_some() => {
+            Err(BadPem::Damaged { wanted })
+        }
         Ok(_) => Err(BadPem::None { wanted, label: "CERTIFICATE" }),
     }
 }
@@ -94,6 +97,9 @@ pub fn certificates(bytes: &[u8]) -> Result<Vec<X509>, BadPem> {
 /// # Errors
 /// If there is none, it cannot be decoded, or it has a passphrase.
 pub fn private_key(bytes: &Secret) -> Result<PKey<Private>, BadPem> {
+    if sanitize::is_utf16(bytes.reveal()) {
+        return Err(BadPem::Utf16);
+    }
     let text = Zeroizing::new(normalize(bytes.reveal()));
     if cost::too_high_in_pem(&text) {
         return Err(BadPem::Encrypted);
@@ -143,6 +149,7 @@ mod tests {
             (encrypted.unwrap(), BadPem::Encrypted),
             (key.private_key_to_der().unwrap(), BadPem::Der),
             (valid.replacen("MC4", "M", 1).into(), BadPem::Damaged { wanted: "private key" }),
+            (valid.encode_utf16().flat_map(u16::to_le_bytes).collect(), BadPem::Utf16),
             (b"hello".to_vec(), BadPem::None { wanted: "private key", label: "PRIVATE KEY" }),
             (Vec::new(), BadPem::None { wanted: "private key", label: "PRIVATE KEY" }),
         ];

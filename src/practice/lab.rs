@@ -73,7 +73,7 @@ pub(super) fn provision(
 /// Compares instead of overwriting, because the user may have edited the cluster file.
 fn ensure_same_version(place: &LabDir, requested: &Etcd) -> Result<(), Error> {
     let path = place.file(CLUSTER_FILE);
-    let text = fs::read_to_string(&path).with_path(&path)?;
+    let text = crate::sanitize::decode(&fs::read(&path).with_path(&path)?);
     // `up` reports parse errors, with their line numbers.
     let Ok((_, existing)) = file::read_all(&text, place.dir(), None) else { return Ok(()) };
     let describe = |etcd: &Etcd| {

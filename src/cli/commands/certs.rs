@@ -68,7 +68,7 @@ pub(crate) enum CertsCommand {
     /// For certificates from a CA team, the keys are in the folder `requests` next to the cluster file,
     /// where `certs request` put them.
     Sort {
-        /// The folder; files can be PEM, DER, PKCS#7 or PKCS#12
+        /// A folder or a single file; files can be PEM, DER, PKCS#7 or PKCS#12
         folder: PathBuf,
         #[command(flatten)]
         target: Target,

@@ -13,7 +13,11 @@ use color_eyre::eyre::Result;
 use super::replay::open_log;
 use crate::{
     atomic_file,
-    cli::{args::GlobalArgs, error::usage_error, support::artifacts},
+    cli::{
+        args::GlobalArgs,
+        error::usage_error,
+        support::{artifacts, user_files::read_text},
+    },
     event::Stamped,
     exit::Exit,
     export::{
@@ -202,7 +206,7 @@ fn render_svg(run: &Run, args: &ExportArgs, options: &RenderOptions) -> Result<S
 
 pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(file) = &args.verify {
-        let text = fs::read_to_string(file)
+        let text = read_text(file)
             .map_err(|error| usage_error(format!("failed to read {}: {error}", file.display())))?;
         let verdict = report::verify::verify(&text).map_err(|error| {
             usage_error(format!("failed to verify {}: {error}", file.display()))

@@ -1,7 +1,7 @@
 //! `quorate replay` and `quorate demo`: play back a run log or the bundled recording.
 
 use std::{
-    fs, io,
+    io,
     path::{Path, PathBuf},
     thread,
     time::Duration,
@@ -11,7 +11,7 @@ use clap::Args;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
 use crate::{
-    cli::{args::GlobalArgs, error::usage_error},
+    cli::{args::GlobalArgs, error::usage_error, support::user_files::read_text},
     event::Ended,
     exit::Exit,
     history::{
@@ -128,7 +128,7 @@ pub(crate) fn play_demo(terminal: &mut tui::Session) -> Result<Exit> {
 /// Reads captions from the `.toml` file next to a log, if there is one.
 fn read_narration(log: &Path) -> Result<Narration> {
     let path: PathBuf = log.with_extension("toml");
-    match fs::read_to_string(&path) {
+    match read_text(&path) {
         Ok(text) => Narration::parse(&text).map_err(|error| {
             usage_error(format!("{} is not a file with captions: {error}", path.display()))
         }),

@@ -5,7 +5,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::find::{CLUSTER_FILE, LoadedCluster};
+use super::{
+    find::{CLUSTER_FILE, LoadedCluster},
+    user_files::read_text,
+};
 use crate::{atomic_file, cluster::file, event::Stamped, export::report, history::run_log_reader};
 
 pub(crate) fn plan_file_name(plan_id: &str) -> String {
@@ -142,7 +145,7 @@ pub(crate) fn read_saved_plan(loaded: &LoadedCluster, plan_id: &str) -> Option<S
     }
     let parent = loaded.file.parent().map(Path::to_owned);
     let mut folders = artifact_dir(loaded).ok().into_iter().chain(parent);
-    folders.find_map(|folder| fs::read_to_string(folder.join(plan_file_name(plan_id))).ok())
+    folders.find_map(|folder| read_text(&folder.join(plan_file_name(plan_id))).ok())
 }
 
 #[cfg(test)]

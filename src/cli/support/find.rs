@@ -9,6 +9,7 @@ use std::{
 
 use color_eyre::eyre::Result;
 
+use super::user_files::{near_match, parse_path, read_text};
 use crate::{
     cli::{args::Target, error::usage_error},
     cluster::{Cluster, Etcd, Member, MemberName, file},
@@ -58,14 +59,19 @@ pub(crate) fn find(target: &Target) -> Result<LoadedCluster> {
         Some(text) => (resolve_path(text)?, None),
         None if local_file.exists() => (local_file, None),
         None => {
+            let hint = rename_hint(&local_file);
             let not_found = || {
+                if let Some(hint) = &hint {
+                    return usage_error(format!("no ./{CLUSTER_FILE}{hint}"));
+                }
                 usage_error(format!(
                     "no ./{CLUSTER_FILE} and no practice machines; name a cluster, or create practice \
                      machines with `quorate practice up`"
                 ))
             };
             let file = practice_file().ok_or_else(not_found)?;
-            (file, Some(format!("no ./{CLUSTER_FILE}, so using the practice machines")))
+            let hint = hint.unwrap_or_default();
+            (file, Some(format!("no ./{CLUSTER_FILE}, so using the practice machines{hint}")))
         }
     };
     let file = fs::canonicalize(&file).unwrap_or(file);
@@ -99,7 +105,7 @@ fn is_practice(file: &Path, default_file: &Path) -> bool {
 }
 
 fn resolve_path(text: &str) -> Result<PathBuf> {
-    let path = PathBuf::from(text);
+    let path = parse_path(text);
     if path.is_dir() {
         return Ok(path.join(CLUSTER_FILE));
     }
@@ -107,6 +113,9 @@ fn resolve_path(text: &str) -> Result<PathBuf> {
         return Ok(path);
     }
     known::file_of(text).filter(|file| file.exists()).ok_or_else(|| {
+        if let Some(hint) = rename_hint(&path) {
+            return usage_error(format!("no cluster file {text}{hint}"));
+        }
         usage_error(format!(
             "no cluster named {text:?} on this computer; give its folder or its {CLUSTER_FILE}"
         ))
@@ -115,15 +124,18 @@ fn resolve_path(text: &str) -> Result<PathBuf> {
 
 pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
     let display_path = path.display();
-    let text = fs::read_to_string(path).map_err(|error| match error.kind() {
+    let text = read_text(path).map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => usage_error(format!(
-            "no cluster file {display_path}; the wizard writes one: run `quorate`"
+            "no cluster file {display_path}{}",
+            rename_hint(path).as_deref().unwrap_or("; the wizard writes one: run `quorate`")
         )),
         _ => usage_error(format!("failed to read {display_path}: {error}")),
     })?;
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
     let (read, etcd) = file::read_all(&text, dir, home.as_deref())
+        .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
+    check_placeholders(&read.cluster)
         .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
     Ok(LoadedCluster {
         cluster: Arc::new(read.cluster),
@@ -133,4 +145,67 @@ pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
         practice: false,
         note: None,
     })
+}
+
+/// A clause to append to the message about a missing file, if another has a similar name.
+fn rename_hint(missing: &Path) -> Option<String> {
+    near_match(missing).map(|name| format!("; if you mean {name}, rename it"))
+}
+
+/// Rejects a placeholder other than `{member}`, unless the braces are part of a real name.
+fn check_placeholders(cluster: &Cluster) -> Result<(), String> {
+    let Some(Member { name, .. }) = cluster.members.first() else { return Ok(()) };
+    for (key, path) in [("cert", cluster.tls.cert_of(name)), ("key", cluster.tls.key_of(name))] {
+        let missing = path.ancestors().take_while(|path| matches!(path.try_exists(), Ok(false)));
+        let mut parts = missing.filter_map(|path| path.file_name()?.to_str());
+        if parts.any(|part| part.contains('{') && part.contains('}')) {
+            return Err(format!(
+                "{key} in [tls] has an unknown placeholder; did you mean {{member}}?"
+            ));
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SAMPLE: &str = include_str!("../../../assets/cluster.toml");
+
+    fn save_and_read(dir: &Path, name: &str, bytes: impl AsRef<[u8]>) -> Result<usize, String> {
+        fs::write(dir.join(name), bytes).unwrap();
+        let loaded = read(&dir.join(CLUSTER_FILE)).map_err(|error| error.to_string())?;
+        Ok(loaded.cluster.members.len())
+    }
+
+    #[test]
+    fn a_cluster_file_opens_in_utf16_and_windows_1252() {
+        let dir = tempfile::tempdir().unwrap();
+        let utf16 = format!("\u{feff}{SAMPLE}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [utf16, [b"# J\xf6rg\n", SAMPLE.as_bytes()].concat()] {
+            assert_eq!(save_and_read(dir.path(), CLUSTER_FILE, bytes), Ok(5));
+        }
+    }
+
+    #[test]
+    fn a_file_with_a_similar_name_is_suggested() {
+        for name in ["cluster.toml.txt", "Cluster (1).toml", "cluster.tmol", "cluster.lock"] {
+            let dir = tempfile::tempdir().unwrap();
+            let message = save_and_read(dir.path(), name, SAMPLE).unwrap_err();
+            assert_eq!(message.contains(name), name != "cluster.lock", "{message}");
+        }
+    }
+
+    #[test]
+    fn an_unknown_placeholder_is_refused_unless_the_file_exists() {
+        let dir = tempfile::tempdir().unwrap();
+        let open =
+            |cert| save_and_read(dir.path(), CLUSTER_FILE, SAMPLE.replace("kubernetes.pem", cert));
+        assert_eq!(open("{member}.pem"), Ok(5));
+        for cert in ["{host}/cert.pem", "{{member}}.pem", "{name}.pem"] {
+            assert!(open(cert).unwrap_err().ends_with("did you mean {member}?"));
+        }
+        assert_eq!(save_and_read(dir.path(), "{name}.pem", ""), Ok(5));
+    }
 }

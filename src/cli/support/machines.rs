@@ -11,7 +11,7 @@ use color_eyre::eyre::{Result, WrapErr};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::{Deserialize, Serialize};
 
-use super::find::LoadedCluster;
+use super::{find::LoadedCluster, user_files::parse_path};
 use crate::{
     cli::{
         args::GlobalArgs,
@@ -22,7 +22,7 @@ use crate::{
     pki::Verdict,
     plain::{ask, lines::Paint},
     practice::{self, Options},
-    ssh::{prompt::Prompter, ssh_config::expand_tilde},
+    ssh::prompt::Prompter,
 };
 
 /// Progress of the process that builds the machines, as JSON lines.
@@ -209,7 +209,7 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
 /// Makes a local release folder absolute, and checks that it exists.
 pub(crate) fn resolve_source(source: Source) -> Result<Source> {
     let Source::Folder(path) = source else { return Ok(source) };
-    match expand_tilde(&path.to_string_lossy()).canonicalize() {
+    match parse_path(&path.to_string_lossy()).canonicalize() {
         Ok(folder) if folder.is_dir() => Ok(Source::Folder(folder)),
         _ => Err(usage_error(format!(
             "there is no folder {} with releases of etcd on this computer",

@@ -8,6 +8,7 @@ use std::{
 
 use crate::{
     cluster::{Digest, EtcdVersion},
+    sanitize,
     steps::{LocalFile, install::tarball},
 };
 
@@ -31,7 +32,7 @@ pub(crate) fn read(
     folder: &Path,
     version: EtcdVersion,
 ) -> Result<BTreeMap<String, LocalFile>, ArchiveError> {
-    let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap_or_default();
+    let sums = sanitize::decode(&fs::read(folder.join("SHA256SUMS")).unwrap_or_default());
     let mut archives = BTreeMap::new();
     for (arch, _) in tarball::ARCHITECTURES {
         let name = tarball::archive_name(version, arch);

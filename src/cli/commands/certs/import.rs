@@ -18,7 +18,10 @@ use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
-        support::find::{LoadedCluster, find},
+        support::{
+            find::{LoadedCluster, find},
+            user_files::parse_path,
+        },
     },
     cluster::{Cluster, Secret},
     exit::Exit,
@@ -41,8 +44,9 @@ pub(crate) fn sort(
     into: Option<&Path>,
 ) -> Result<Exit> {
     let loaded = find(target)?;
-    let scan = read(folder).map_err(usage_error)?;
-    let mut sorted = unlock_and_sort(&scan.files, folder, &TerminalPrompter, &mut Vec::new());
+    let folder = folder.to_str().map_or_else(|| folder.to_owned(), parse_path);
+    let scan = read(&folder).map_err(usage_error)?;
+    let mut sorted = unlock_and_sort(&scan.files, &scan.folder, &TerminalPrompter, &mut Vec::new());
     let request_keys = sorted.take_keys(&read_request_keys(cluster_dir(&loaded)));
     let assignment = sorted.serve(&needs(&loaded.cluster));
     let now = jiff::Timestamp::now().as_second();
@@ -52,12 +56,13 @@ pub(crate) fn sort(
     let counts = sorted.counts();
     writeln!(
         out,
-        "{}: {} root, {} intermediate and {} other certificates, {} keys",
+        "{}: {} root, {} intermediate and {} other certificates, {} {}",
         folder.display(),
         counts.roots,
         counts.between,
         counts.leaves,
-        counts.keys
+        counts.keys,
+        if counts.keys == 1 { "key" } else { "keys" }
     )?;
     for column in &columns {
         if column.rows.is_empty() {

@@ -3,8 +3,9 @@
 use std::fs;
 
 use crate::{
-    cli::commands::certs::import::describe_read_error, sanitize, screen::input::form::Completion,
-    ssh::ssh_config::expand_tilde,
+    cli::{commands::certs::import::describe_read_error, support::user_files::parse_path},
+    sanitize,
+    screen::input::form::Completion,
 };
 
 /// The width of the message line on an 80-column screen, in characters.
@@ -17,7 +18,7 @@ pub(super) fn complete(input: &str) -> Completion {
     if matches!(prefix, "~" | "..") && (folder.is_empty() || prefix == "..") {
         return Completion { suffix: "/".to_owned(), message: None };
     }
-    let dir = if folder.is_empty() { ".".into() } else { expand_tilde(folder) };
+    let dir = if folder.is_empty() { ".".into() } else { parse_path(folder) };
     let message = |message| Completion { message: Some(message), ..Completion::default() };
     let entries = match fs::read_dir(&dir) {
         Ok(entries) => entries.flatten(),

@@ -15,7 +15,12 @@ use crate::{
     atomic_file,
     cli::{
         commands::certs::import::{self, FolderScan},
-        support::{artifacts::move_aside, find::CLUSTER_FILE, machines::resolve_source},
+        support::{
+            artifacts::move_aside,
+            find::CLUSTER_FILE,
+            machines::resolve_source,
+            user_files::{parse_path, read_text},
+        },
     },
     cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
@@ -27,7 +32,6 @@ use crate::{
         input::form::Completion,
         widgets::text::capitalize,
     },
-    ssh::ssh_config::expand_tilde,
     tui::{Files, ScreenPrompter},
 };
 
@@ -59,7 +63,7 @@ impl LocalFiles {
 impl Files for LocalFiles {
     fn sort(&self, wanted: &FolderRequest) -> Option<Result<FolderContents, String>> {
         let generation = self.generation.fetch_add(1, SeqCst) + 1;
-        let scan = import::read(&expand_tilde(&wanted.folder));
+        let scan = import::read(&parse_path(&wanted.folder));
         // The read may have blocked for minutes, while the user chose another folder.
         let is_current = || self.generation.load(SeqCst) == generation;
         if !is_current() {
@@ -84,8 +88,8 @@ impl Files for LocalFiles {
     ) -> Result<PathBuf, String> {
         let describe =
             |error: &dyn std::fmt::Display| format!("Cannot write the requests: {error}.");
-        let into = import::next_request_dir(&expand_tilde(cluster_dir))
-            .map_err(|error| describe(&error))?;
+        let into =
+            import::next_request_dir(&parse_path(cluster_dir)).map_err(|error| describe(&error))?;
         let wanted = |member: &&Member| members.is_empty() || members.contains(&member.name);
         let members: Vec<_> = cluster.members.iter().filter(wanted).collect();
         let set = request_for(cluster.name.as_str(), &members, problems);
@@ -112,13 +116,13 @@ impl LocalFiles {
         wanted: &FolderRequest,
         scan: FolderScan,
     ) -> Result<(FolderContents, Set), String> {
-        let folder = expand_tilde(&wanted.folder);
+        let folder = scan.folder;
         let mut passphrases = self.passphrases.lock().unwrap_or_else(PoisonError::into_inner);
         let mut sorted =
             import::unlock_and_sort(&scan.files, &folder, &self.prompter, &mut passphrases);
         drop(passphrases);
         // A certificate issued from a signing request has its key in the requests folder.
-        let cluster_dir = expand_tilde(&wanted.cluster_dir);
+        let cluster_dir = parse_path(&wanted.cluster_dir);
         let request_keys = sorted.take_keys(&import::read_request_keys(&cluster_dir));
         let cluster_dir = path::absolute(&cluster_dir).unwrap_or(cluster_dir);
         let display_path = |file: &String| match Path::new(file).strip_prefix(&cluster_dir) {
@@ -156,7 +160,7 @@ fn save(
     let describe = |target: &Path, error: &dyn std::fmt::Display| {
         SaveError::Other(format!("Cannot save {}: {error}.", target.display()))
     };
-    let folder = expand_tilde(&answers.folder);
+    let folder = parse_path(&answers.folder);
     fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
     let folder = fs::canonicalize(&folder).map_err(|error| describe(&folder, &error))?;
     let mut cluster = answers.cluster.clone();
@@ -168,7 +172,7 @@ fn save(
         source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
     let etcd = Etcd { source, ..answers.etcd.clone() };
     let (path, text) = (folder.join(CLUSTER_FILE), file::write_all(&cluster, &etcd));
-    match fs::read_to_string(&path) {
+    match read_text(&path) {
         Ok(existing) if existing == text => {
             return save_certificates(answers, imported, &folder).map(|()| path);
         }

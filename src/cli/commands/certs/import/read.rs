@@ -29,16 +29,20 @@ const MAX_DEPTH: usize = 3;
 const MAX_FILES: usize = 10_000;
 /// How many files with the same problem are listed by name.
 const MAX_LISTED_FILES: usize = 3;
+/// A file with one of these extensions is reported if its format is unknown.
+const EXTENSIONS: [&str; 8] = ["pem", "crt", "cer", "der", "key", "p7b", "p12", "pfx"];
 
 #[derive(Default)]
 pub(crate) struct FolderScan {
+    /// The folder that the file names are relative to.
+    pub folder: PathBuf,
     /// Possible certificates and keys, named by their relative paths.
     pub files: Vec<File>,
     /// The name of each skipped file, and the reason.
     pub skipped: Vec<(String, String)>,
 }
 
-/// Scans a folder recursively.
+/// Scans a folder recursively, or a single file.
 ///
 /// # Errors
 /// If the folder itself is unreadable. The error is a full sentence.
@@ -47,8 +51,13 @@ pub(crate) fn read(folder: &Path) -> Result<FolderScan, String> {
 }
 
 fn read_limited(folder: &Path, max_files: usize) -> Result<FolderScan, String> {
-    let mut scan = FolderScan::default();
+    let mut scan = FolderScan { folder: folder.to_owned(), ..FolderScan::default() };
     let root = fs::metadata(folder).map_err(|error| describe_read_error(folder, &error))?;
+    if let Some(name) = folder.file_name().filter(|_| root.is_file()) {
+        scan.folder.pop();
+        scan.add_file(folder, Path::new(name), &root);
+        return Ok(scan);
+    }
     let (mut seen, mut file_count) = (HashSet::from([(root.dev(), root.ino())]), 0);
     // Breadth-first, so that a file with several names is listed under the shallowest.
     let mut folders = VecDeque::from([(PathBuf::new(), 0)]);
@@ -108,7 +117,12 @@ fn read_limited(folder: &Path, max_files: usize) -> Result<FolderScan, String> {
 impl FolderScan {
     fn add_file(&mut self, path: &Path, name: &Path, metadata: &fs::Metadata) {
         match content(path) {
-            Ok(Content::Other) => {}
+            Ok(Content::Other) => {
+                let extension = name.extension().unwrap_or_default();
+                if EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known)) {
+                    self.skip(name, "was skipped: it contains no certificate or key");
+                }
+            }
             Ok(Content::TooLong) => self.skip(
                 name,
                 "was skipped: it is too large for a \
@@ -312,11 +326,23 @@ mod tests {
     }
 
     #[test]
+    fn a_single_file_is_read_without_its_neighbors() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("n1.pfx"), [0x30, 0x82]).unwrap();
+        fs::write(dir.path().join("n2.crt"), "<html>Log in</html>").unwrap();
+        let scan = read(&dir.path().join("n1.pfx")).unwrap();
+        assert_eq!((names(&scan), scan.folder.as_path()), (vec!["n1.pfx"], dir.path()));
+        assert_eq!(scan.skipped, []);
+        let skipped = read(dir.path()).unwrap().skipped;
+        assert_eq!(skipped[0].1, "was skipped: it contains no certificate or key");
+    }
+
+    #[test]
     fn explains_why_a_path_is_not_a_folder() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("file");
         fs::write(&file, "").unwrap();
-        let message = read(&file).err().unwrap();
+        let message = read(&file.join("")).err().unwrap();
         assert!(message.ends_with("is not a folder; give the folder it is in."), "{message}");
         let message = read(&dir.path().join("x")).err().unwrap();
         assert!(message.starts_with("No folder /"), "{message}");
