@@ -363,6 +363,10 @@ fn paste(model: &mut Model, text: &str) -> Vec<Effect> {
             return effects;
         }
     }
+    if let Err(message) = super::answers::nodes::check_paste_size(text) {
+        model.notice = Some(message);
+        return Vec::new();
+    }
     if model.typing() {
         // A passphrase copied with its line end is still the passphrase.
         for ch in text.trim_end_matches(['\r', '\n']).chars().filter(|c| !c.is_control()) {

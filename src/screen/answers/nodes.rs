@@ -15,7 +15,7 @@ pub use self::{
 };
 pub(crate) use self::{
     login::{on_route_resolved, retry_logins, start_logins},
-    paste::split_user,
+    paste::{check_paste_size, split_user},
     rows::row,
 };
 use crate::{
@@ -34,8 +34,10 @@ pub struct State {
     pub aliases: BTreeMap<MemberName, String>,
     /// Login results by address, so that they stay right when rows move.
     pub logins: BTreeMap<Address, LoginResult>,
-    /// What the last paste contained, in a sentence.
+    /// The result of the last paste, in a sentence.
     pub paste_summary: Option<String>,
+    /// The addresses that the last paste skipped or chose between.
+    pub paste_notes: Vec<String>,
 }
 
 impl Default for State {
@@ -47,6 +49,7 @@ impl Default for State {
             aliases: BTreeMap::new(),
             logins: BTreeMap::new(),
             paste_summary: None,
+            paste_notes: Vec::new(),
         }
     }
 }

@@ -204,9 +204,9 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
     start_logins(cx)
 }
 
-/// Fills the rows from pasted text: a list, SSH hosts, or the lab's `ETCD_INITIAL_CLUSTER`.
+/// Replaces the rows with the machines in pasted text.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
-    let PastedMembers { rows, aliases, users, summary: message } = parse_paste(text);
+    let PastedMembers { rows, aliases, users, summary: message, notes } = parse_paste(text);
     if rows.is_empty() {
         cx.notice = Some(message);
         return Vec::new();
@@ -214,6 +214,7 @@ fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
     let fields = rows.iter().flat_map(|(name, address)| row(name, address));
     cx.nodes.form = Form::new(COLUMNS, fields.collect());
     cx.nodes.paste_summary = Some(message);
+    cx.nodes.paste_notes = notes;
     cx.nodes.aliases = aliases.into_iter().collect();
     cx.nodes.routes.clear();
     // Select the first row with a mistake, so that Enter can correct it.

@@ -1,13 +1,27 @@
-//! Reads a pasted list of members: the lab's `ETCD_INITIAL_CLUSTER`, lines from /etc/hosts, names
-//! with addresses, or either of them alone.
+//! Finds the machines in pasted text of any format.
+//!
+//! `words` splits the text, `names` picks the names, and `machines` assigns the addresses to them.
+//! This module turns the result into rows, and reports every address that did not become one.
 
-use std::collections::BTreeSet;
+mod machines;
+mod names;
+#[cfg(test)]
+mod tests;
+mod vocabulary;
+mod words;
 
+use std::{collections::BTreeSet, net::IpAddr};
+
+use self::{
+    machines::Machine,
+    vocabulary::Field,
+    words::{Word, is_ipv6, parse_ip},
+};
 use super::rows::default_name;
 use crate::cluster::{Login, MemberName};
 
 /// The members found in a paste.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PastedMembers {
     /// Names and addresses, possibly with typos.
     pub rows: Vec<(String, String)>,
@@ -15,43 +29,55 @@ pub struct PastedMembers {
     pub aliases: Vec<(MemberName, String)>,
     /// Every `user` from `user@host`.
     pub users: BTreeSet<String>,
-    /// What was found, in a sentence.
+    /// The result, in a sentence.
     pub summary: String,
+    /// A sentence for each choice between addresses, and for each skipped address or name.
+    pub notes: Vec<String>,
 }
 
-/// The maximum number of rows, since a paste can be anything.
+/// The maximum number of rows, since each one starts a login.
 const MAX_ROWS: usize = 15;
+/// Pastes are handled between two frames, so a huge one would freeze the screen.
+const MAX_PASTE_KIB: usize = 64;
+
+/// Returns the refusal for a paste above the size limit.
+pub(crate) fn check_paste_size(text: &str) -> Result<(), String> {
+    match text.len().div_ceil(1024) {
+        0..=MAX_PASTE_KIB => Ok(()),
+        size => Err(format!(
+            "Nothing pasted: the text is {size} KiB, and the limit is {MAX_PASTE_KIB} KiB."
+        )),
+    }
+}
 
 #[must_use]
 pub fn parse_paste(text: &str) -> PastedMembers {
-    let (users, text) = &without_users(text);
-    let mut aliases = Vec::new();
-    let mut rows = if text.contains("=http") { initial_cluster(text) } else { parse_pairs(text) };
-    let mut default_names = false;
-    if rows.is_empty() {
-        rows = parse_addresses(text);
-        default_names = !rows.is_empty();
+    // Word processors and web pages add invisible characters and their own hyphens.
+    let text = text
+        .replace(['\u{ad}', '\u{200b}', '\u{200e}', '\u{2060}', '\u{feff}'], "")
+        .replace(['\u{2010}', '\u{2011}'], "-")
+        .replace('\u{a0}', " ");
+    let (content, comments): (Vec<_>, Vec<_>) =
+        text.lines().map(|line| line.split_once('#').unwrap_or((line, ""))).unzip();
+    let content = content.join("\n");
+    let words = words::split(&content);
+    let mut list = ListBuilder::default();
+    let peers = machines::initial_cluster(&words);
+    if !peers.is_empty() {
+        list.add_machines(&peers, true);
+    } else if words.iter().any(|word| word.is_address) {
+        list.add_machines(&machines::group(&words), false);
+        list.skip_lone_names(&words);
+        // If the text also has the short name, that is the likelier entry in ssh's configuration.
+        list.pasted.aliases.retain(|(name, _)| words.iter().all(|word| word.text != name.as_str()));
+    } else {
+        for host in ssh_hosts(&content, &words) {
+            list.add_row(Some(host), "");
+        }
     }
-    if rows.is_empty() {
-        aliases = parse_aliases(text);
-        rows = aliases.iter().map(|(name, _)| (name.to_string(), String::new())).collect();
-        aliases.retain(|(name, alias)| name.as_str() != alias);
-    }
-    rows.truncate(MAX_ROWS);
-    let message = match rows.len() {
-        0 => "No members found. Paste one line each, with a name and an address.".to_owned(),
-        n if rows.iter().all(|(_, address)| address.is_empty()) => {
-            format!("Pasted {n} names; looking them up in your SSH config")
-        }
-        n if text.contains("=http") => {
-            format!("Pasted {n} members from ETCD_INITIAL_CLUSTER")
-        }
-        n if default_names => {
-            format!("Pasted {n} addresses; change the suggested names if you like")
-        }
-        n => format!("Pasted {n} members"),
-    };
-    PastedMembers { rows, aliases, users: users.clone(), summary: message }
+    list.skip_addresses(&content, "not part of the list");
+    list.skip_addresses(&comments.join("\n"), "in a comment");
+    list.finish(!peers.is_empty())
 }
 
 /// Splits `user@host`; `None` if either part is missing or the user is invalid.
@@ -61,153 +87,204 @@ pub(crate) fn split_user(word: &str) -> Option<(&str, &str)> {
     (has_both && Login::of(user).is_ok()).then_some((user, host))
 }
 
-/// Every `user` from `user@host`, and the text without users and comments.
-fn without_users(text: &str) -> (BTreeSet<String>, String) {
-    let mut users = BTreeSet::new();
-    let mut rest = String::new();
-    for line in text.split_inclusive('\n') {
-        let content = line.split('#').next().unwrap_or_default();
-        for word in content.split_inclusive([' ', '\t', ',', ';', '\n']) {
-            let host = split_user(word).map(|(user, host)| {
-                users.insert(user.to_owned());
-                host
-            });
-            rest.push_str(host.unwrap_or(word));
-        }
-        if content.len() < line.len() {
-            rest.push('\n');
-        }
-    }
-    (users, rest)
+#[derive(Default)]
+struct ListBuilder {
+    pasted: PastedMembers,
+    has_names: bool,
+    /// Addresses and names, each with the reason. Those that are mentioned elsewhere are ignored.
+    skipped: Vec<(String, String)>,
+    /// The addresses and names in rows and notes.
+    mentioned: BTreeSet<String>,
 }
 
-/// Host aliases, one per line or all on one line, each with the member name made from it.
-fn parse_aliases(text: &str) -> Vec<(MemberName, String)> {
-    let words: Vec<_> =
-        text.split([' ', '\t', ',', ';', '\n', '\r']).filter(|w| !w.is_empty()).collect();
-    let line_by_line = text.lines().all(|line| line.split_whitespace().count() <= 1);
-    // Words on one line may be an ordinary sentence, so each must look like a host.
-    let looks_like_host =
-        |word: &str| word.contains(|c: char| c.is_ascii_digit() || matches!(c, '.' | '-'));
-    if !line_by_line && !words.iter().all(|word| looks_like_host(word)) {
-        return Vec::new();
-    }
-    let read = |word: &str| {
-        let name = word.split('.').next().unwrap_or_default().parse().ok()?;
-        Some((name, word.to_owned()))
-    };
-    // A single word that cannot be a name means that this is not a list of hosts.
-    words.into_iter().map(read).collect::<Option<Vec<_>>>().unwrap_or_default()
-}
-
-/// `name=https://address:2380,…`, with or without the variable name and quotes.
-fn initial_cluster(text: &str) -> Vec<(String, String)> {
-    let list = text.rsplit_once("INITIAL_CLUSTER=").map_or(text, |(_, list)| list);
-    let parts = list.split([',', '"', '\'', '\n', ' ', '\\']);
-    let pairs = parts.filter_map(|part| part.trim().split_once("=http"));
-    pairs
-        .map(|(name, url)| {
-            let address = url.trim_start_matches('s').trim_start_matches("://");
-            (name.trim().to_owned(), without_port(address).to_owned())
-        })
-        .collect()
-}
-
-/// Removes a trailing slash and the peer port. Any other port stays, so that its row reports it.
-fn without_port(address: &str) -> &str {
-    address.trim_end_matches('/').trim_end_matches(":2380")
-}
-
-/// Addresses or URLs without names, on one line or several. They get the default names.
-fn parse_addresses(text: &str) -> Vec<(String, String)> {
-    let words = text.split([' ', '\t', '\n', ',', ';', '"', '\'']);
-    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
-    if !words.iter().all(|word| looks_like_address(word)) {
-        return Vec::new();
-    }
-    let bare = |word: &str| {
-        let address = word.trim_start_matches("https://").trim_start_matches("http://");
-        without_port(address).to_owned()
-    };
-    (1..).zip(words).map(|(n, word)| (default_name(n), bare(word))).collect()
-}
-
-/// One name and one address per line, in either order.
-fn parse_pairs(text: &str) -> Vec<(String, String)> {
-    text.lines()
-        .filter_map(|line| {
-            let mut words = line.split([' ', '\t', ',', ';']).filter(|word| !word.is_empty());
-            let (first, second) = (words.next()?, words.next()?);
-            match (looks_like_address(first), looks_like_address(second)) {
-                (true, false) => Some((second.to_owned(), first.to_owned())),
-                (false, true) => Some((first.to_owned(), second.to_owned())),
-                _ => None,
+impl ListBuilder {
+    fn add_machines(&mut self, machines: &[Machine<'_>], are_peers: bool) {
+        // With nothing better on offer, keep the addresses: a cluster can be all on loopback.
+        let has_usable = machines
+            .iter()
+            .any(|machine| machine.addresses.iter().any(|a| skip_reason(machine, a).is_none()));
+        let named = machines.iter().filter(|machine| machine.name.is_some());
+        let named: BTreeSet<_> =
+            named.filter_map(|machine| Some(canonical(machine.addresses.first()?.text))).collect();
+        for machine in machines {
+            let mut usable = Vec::new();
+            for address in &machine.addresses {
+                match skip_reason(machine, address).filter(|_| has_usable) {
+                    Some(reason) => self.skip(address.text, reason),
+                    None => usable.push(*address),
+                }
             }
-        })
-        .collect()
+            if let Some(name) = machine.name.filter(|_| machine.addresses.is_empty()) {
+                self.skip(name.text, "no address");
+            }
+            let Some((address, others)) = usable.split_first() else { continue };
+            let ip = canonical(address.text);
+            if machine.name.is_none() && (named.contains(&ip) || self.mentioned.contains(&ip)) {
+                continue;
+            }
+            // An unexpected port stays, so that its row reports it.
+            let text = if are_peers {
+                without_port(address.text, &[":2380"])
+            } else if address.is_url || machine.name.is_none() {
+                without_port(address.text, &[":2380", ":2379"])
+            } else {
+                address.text
+            };
+            let Some(name) = self.add_row(machine.name, text) else { continue };
+            self.pasted.users.extend(address.user.map(str::to_owned));
+            let mut others: Vec<_> = others.iter().map(|other| canonical(other.text)).collect();
+            others.retain(|other| self.mentioned.insert(other.clone()));
+            if !others.is_empty() {
+                self.pasted.notes.push(format!("{name}: took {ip}, not {}.", others.join(" or ")));
+            }
+        }
+    }
+
+    /// Returns the row's name, unless the row is a duplicate or over the limit.
+    fn add_row(&mut self, host: Option<&Word<'_>>, address: &str) -> Option<String> {
+        let count = self.pasted.rows.len();
+        let name = host.map_or_else(|| default_name(count + 1), |h| short_name(h.text).to_owned());
+        let row = (name.clone(), address.to_owned());
+        // Without addresses, `etcd.a.example` and `etcd.b.example` only look like duplicates.
+        if !address.is_empty() && self.pasted.rows.contains(&row) {
+            return None;
+        }
+        // A hosts file lists a dual-stack machine twice.
+        let mut rows = self.pasted.rows.iter();
+        if rows.any(|(other, ip)| *other == name && is_ipv6(ip) != is_ipv6(address)) {
+            self.skip(address, &format!("second address of {name}"));
+            return None;
+        }
+        if count == MAX_ROWS {
+            let subject = if address.is_empty() { &name } else { address };
+            self.skip(subject, &format!("the limit is {MAX_ROWS} rows"));
+            return None;
+        }
+        if let Some(host) = host {
+            self.has_names = true;
+            self.pasted.users.extend(host.user.map(str::to_owned));
+            let member = name.parse().ok().filter(|_| host.text != name);
+            self.pasted.aliases.extend(member.map(|member| (member, host.text.to_owned())));
+            self.mentioned.insert(host.text.to_owned());
+        }
+        self.mentioned.extend([name.clone(), canonical(address)]);
+        self.pasted.rows.push(row);
+        Some(name)
+    }
+
+    fn skip(&mut self, subject: &str, reason: &str) {
+        self.skipped.push((canonical(subject), reason.to_owned()));
+    }
+
+    /// Reports lines without an address that have a name like those in the rows: `n3` after `n2`.
+    fn skip_lone_names(&mut self, words: &[Word<'_>]) {
+        let stem = |name: &str| short_name(name).replace(|c: char| c.is_ascii_digit(), "");
+        let stems: BTreeSet<_> = self.pasted.rows.iter().map(|(name, _)| stem(name)).collect();
+        let lines = words::lines(words).filter(|line| !line.iter().any(|word| word.is_address));
+        for word in lines.flatten() {
+            if vocabulary::is_numbered(word.text) && stems.contains(&stem(word.text)) {
+                let is_full = self.pasted.rows.len() == MAX_ROWS;
+                self.skip(
+                    short_name(word.text),
+                    if is_full { "no row left" } else { "no address" },
+                );
+            }
+        }
+    }
+
+    /// Reports all remaining addresses in `text`, even those inside a longer word.
+    fn skip_addresses(&mut self, text: &str, reason: &str) {
+        let words = words::split(text);
+        let whole = words.iter().filter(|word| word.is_address).map(|word| word.text);
+        let runs = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+        let embedded = runs.map(|run| run.trim_matches('.')).filter(|run| parse_ip(run).is_some());
+        for address in whole.chain(embedded) {
+            self.skip(address, reason);
+        }
+    }
+
+    fn finish(mut self, are_peers: bool) -> PastedMembers {
+        self.skipped.retain(|(subject, _)| self.mentioned.insert(subject.clone()));
+        for group in self.skipped.chunk_by(|one, next| one.1 == next.1) {
+            // Three IPv4 addresses and their reason fit on about one line.
+            for part in group.chunks(3) {
+                let subjects: Vec<_> = part.iter().map(|(subject, _)| subject.as_str()).collect();
+                self.pasted.notes.push(format!("Skipped {} ({}).", subjects.join(", "), part[0].1));
+            }
+        }
+        let PastedMembers { rows, notes, .. } = &self.pasted;
+        let only_names = rows.iter().all(|(_, address)| address.is_empty());
+        let source = if are_peers { " from ETCD_INITIAL_CLUSTER" } else { "" };
+        let summary = match rows.len() {
+            0 if notes.is_empty() => {
+                "No members found. Paste one line each, with a name and an address.".to_owned()
+            }
+            0 => format!("No members found. {}", notes.join(" ")),
+            1 if only_names => "Pasted 1 name; looking it up in your SSH config".to_owned(),
+            n if only_names => format!("Pasted {n} names; looking them up in your SSH config"),
+            1 if self.has_names => format!("Pasted 1 member{source}"),
+            n if self.has_names => format!("Pasted {n} members{source}"),
+            1 => "Pasted 1 address; change the suggested name if you like".to_owned(),
+            n => format!("Pasted {n} addresses; change the suggested names if you like"),
+        };
+        PastedMembers { summary, ..self.pasted }
+    }
 }
 
-fn looks_like_address(word: &str) -> bool {
-    word.contains(':') || word.starts_with(|c: char| c.is_ascii_digit()) && word.contains('.')
+/// Why other members could not reach a machine at this address.
+fn skip_reason(machine: &Machine<'_>, address: &Word<'_>) -> Option<&'static str> {
+    let label_is_name = machine.name.is_some_and(|name| name.text == address.label);
+    if vocabulary::field(address.label) == Some(Field::Infrastructure) && !label_is_name {
+        return Some("a network setting");
+    }
+    let ip = address.ip()?;
+    let is_special = match ip {
+        IpAddr::V4(ip) => {
+            let is_network = address.prefix_len.is_some_and(|n| n < 31 && ip.to_bits() << n == 0);
+            is_network || ip.octets()[0] == 255
+        }
+        // Reserved and link-local addresses.
+        IpAddr::V6(ip) => ip.octets()[0] == 0xfe,
+    };
+    if ip.is_loopback() {
+        Some("loopback")
+    } else {
+        (is_special || ip.is_unspecified() || ip.is_multicast()).then_some("not a host address")
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn member_lists_are_read_in_all_common_formats() {
-        let expected = [("n1", "192.0.2.1"), ("n2", "192.0.2.2")];
-        for text in [
-            "ETCD_INITIAL_CLUSTER=\"n1=https://192.0.2.1:2380,n2=https://192.0.2.2:2380\"",
-            "n1=https://192.0.2.1:2380,n2=https://192.0.2.2:2380/",
-            "192.0.2.1 n1\n192.0.2.2\tn2 n2.example # the second\n",
-            "n1, 192.0.2.1\nn2;192.0.2.2",
-        ] {
-            let rows = parse_paste(text).rows;
-            let rows: Vec<_> = rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
-            assert_eq!(rows, expected, "{text}");
-        }
-        assert_eq!(parse_paste("hello to the\nworld").rows, []);
+/// The hosts in a text without addresses: labeled names, or a list of nothing but names.
+fn ssh_hosts<'a>(text: &str, words: &'a [Word<'a>]) -> Vec<&'a Word<'a>> {
+    let is_valid = |word: &&Word<'_>| short_name(word.text).parse::<MemberName>().is_ok();
+    let labeled = names::find(words).into_iter().map(|name| &words[name.index]);
+    let labeled: Vec<_> = labeled.filter(is_valid).collect();
+    if !labeled.is_empty() {
+        return labeled;
     }
+    let is_title = |line: &[Word<'_>]| match line {
+        [only] if only.separator.ends_with('[') => !vocabulary::is_numbered(only.text),
+        [.., last] => last.is_key && !vocabulary::is_numbered(last.text),
+        [] => false,
+    };
+    let hosts: Vec<_> = words::lines(words).filter(|line| !is_title(line)).flatten().collect();
+    // Words with spaces between them may be an ordinary sentence, so each must look like a host.
+    let is_list =
+        hosts.iter().all(|word| word.starts_line() || matches!(word.separator, "," | ";"))
+            || hosts.iter().all(|word| word.text.contains(|c: char| !c.is_alphabetic()));
+    if is_list && !text.contains('/') && hosts.iter().all(is_valid) { hosts } else { Vec::new() }
+}
 
-    #[test]
-    fn addresses_without_names_get_default_names_in_any_layout() {
-        let expected = [("icc-etcd-1", "198.18.30.32"), ("icc-etcd-2", "198.18.30.33")];
-        for text in [
-            "198.18.30.32 198.18.30.33",
-            "198.18.30.32, 198.18.30.33\n",
-            "198.18.30.32\n198.18.30.33\n",
-            "198.18.30.32   # the first\n\n198.18.30.33",
-            "https://198.18.30.32:2380,https://198.18.30.33:2380/",
-        ] {
-            let pasted = parse_paste(text);
-            let rows: Vec<_> = pasted.rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
-            assert_eq!(rows, expected, "{text}");
-            assert!(pasted.aliases.is_empty() && pasted.summary.contains("2 addresses"), "{text}");
-        }
-        // A missing colon is left for the row to report. IPv6 works, too.
-        let rows = parse_paste("198.18.30.352380 2001:db8::1").rows;
-        let rows: Vec<_> = rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
-        assert_eq!(rows, [("icc-etcd-1", "198.18.30.352380"), ("icc-etcd-2", "2001:db8::1")]);
-    }
+fn short_name(host: &str) -> &str {
+    host.split('.').next().unwrap_or_default()
+}
 
-    #[test]
-    fn ssh_aliases_become_member_names() {
-        for text in ["n1 n2.lab.example\n", "n1\nn2.lab.example\n", "n1, n2.lab.example"] {
-            let pasted = parse_paste(text);
-            let names: Vec<_> = pasted.rows.iter().map(|(n, a)| (n.as_str(), a.as_str())).collect();
-            assert_eq!(names, [("n1", ""), ("n2", "")], "{text}");
-            let n2: MemberName = "n2".parse().unwrap();
-            assert_eq!(pasted.aliases, [(n2, "n2.lab.example".to_owned())]);
-        }
-        assert_eq!(parse_paste("please do n1").rows, []);
-        assert_eq!(parse_paste("rm -rf /").rows, []);
-    }
+fn without_port<'a>(address: &'a str, ports: &[&str]) -> &'a str {
+    let is_bare_ipv6 = address.parse::<IpAddr>().is_ok();
+    let stripped = ports.iter().find_map(|port| address.strip_suffix(port));
+    stripped.filter(|_| !is_bare_ipv6).unwrap_or(address)
+}
 
-    #[test]
-    fn a_missing_colon_before_the_port_is_left_for_the_row_to_report() {
-        let rows = parse_paste("n4=https://198.18.30.352380").rows;
-        assert_eq!(rows, [("n4".to_owned(), "198.18.30.352380".to_owned())]);
-    }
+/// One spelling for each address, without a port. Any other text is returned unchanged.
+fn canonical(text: &str) -> String {
+    parse_ip(text).map_or_else(|| text.to_owned(), |ip| ip.to_string())
 }

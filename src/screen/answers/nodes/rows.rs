@@ -1,14 +1,18 @@
-//! Reads rows as members, or says what is wrong with them.
+//! Parses and validates the rows of the Nodes page.
 
 use crate::{
-    cluster::{Address, MemberName, address::AddressError, fault_tolerance, quorum},
+    cluster::{
+        Address, MemberName,
+        address::{AddressError, stray_loopback},
+        fault_tolerance, quorum,
+    },
     screen::input::form::{Field, Form},
 };
 
 /// Name and address.
 pub const COLUMNS: usize = 2;
 
-/// What is wrong with a row.
+/// The reason why a row is not a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RowError {
     /// There is no address yet.
@@ -67,6 +71,9 @@ pub fn members(form: &Form) -> Result<Vec<(MemberName, Address)>, String> {
             ));
         }
         members.push((name, address));
+    }
+    if let Some(address) = stray_loopback(members.iter().map(|(_, address)| *address)) {
+        return Err(format!("The address {}.", AddressError::NotCallable(address.ip())));
     }
     if members.is_empty() {
         Err("There are no members yet. Press a to add one.".to_owned())

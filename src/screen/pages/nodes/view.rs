@@ -3,6 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
+    cluster::address::stray_loopback,
     event::words::number,
     screen::{
         Context,
@@ -22,6 +23,8 @@ const LOGIN_WIDTH: usize = 9;
 const ROOT_WIDTH: usize = 7;
 /// Rows to keep free below the table.
 const ROWS_BELOW: usize = 9;
+/// Leaves room for five members at 80×24.
+const MAX_NOTE_LINES: usize = 3;
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let form = &cx.nodes.form;
@@ -32,7 +35,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     );
     writer.line(Span::styled(head, theme.strong));
     let total = rows(form);
-    let shown = writer.visible(total, form.row(), ROWS_BELOW);
+    let notes = note_lines(&cx.nodes.paste_notes);
+    let has_typo = matches!(member(form, form.row()), Err(RowError::Typo(..)));
+    let shown = writer.visible(total, form.row(), ROWS_BELOW + notes.len() + usize::from(has_typo));
     let hidden = total - shown.len();
     for row in shown {
         let selected = !form.on_button() && row == form.row();
@@ -49,7 +54,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let hint = "type a name, or paste a list, SSH hosts or the lab's INITIAL_CLUSTER";
     writer.line(format!("   +  {}", text::fit(&format!("{hint}{more}"), 73)));
     writer.blank();
-    draw_typo_hint(cx, theme, &mut writer);
+    draw_paste_result(cx, notes, theme, &mut writer);
     writer.line(format!("   SSH         {}", describe_route(cx)));
     let login_note = match cx.access.user() {
         "" => String::new(),
@@ -63,7 +68,9 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         describe_tolerance(total)
     ));
     let missing = (0..total).filter(|row| member(form, *row).is_err()).count();
+    let addresses = (0..total).filter_map(|row| Some(member(form, row).ok()?.1));
     let text = match (missing, members(form)) {
+        (0, Err(_)) if stray_loopback(addresses).is_some() => "Continue (loopback row)".to_owned(),
         (0, Err(_)) => "Continue (duplicate row)".to_owned(),
         (0, Ok(_)) => "Continue".to_owned(),
         (1, _) => "Continue (1 row left)".to_owned(),
@@ -191,8 +198,22 @@ fn abbreviate(system: &str) -> String {
     }
 }
 
+/// The notes that fit below the table. The sidebar has all of them.
+fn note_lines(notes: &[String]) -> Vec<String> {
+    let wrapped = notes.iter().flat_map(|note| text::wrap(note, 79, "   ", "     "));
+    let mut lines: Vec<_> = wrapped.take(MAX_NOTE_LINES + 1).collect();
+    if lines.len() > MAX_NOTE_LINES {
+        lines.truncate(MAX_NOTE_LINES - 1);
+        lines.push(match notes.len() {
+            1 => "   Press w to see the rest.".to_owned(),
+            n => format!("   Press w to see all {n} notes."),
+        });
+    }
+    lines
+}
+
 /// Sums up the pasted text, and points at the typo in the selected row.
-fn draw_typo_hint(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_paste_result(cx: &Context, notes: Vec<String>, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.nodes.form;
     let typos = (0..rows(form)).filter(|row| matches!(member(form, *row), Err(RowError::Typo(..))));
     if let Some(pasted) = &cx.nodes.paste_summary {
@@ -202,6 +223,9 @@ fn draw_typo_hint(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             n => format!(", {n} typos"),
         };
         writer.line(format!("   {}", text::fit(&format!("{pasted}{typos}"), 76)));
+    }
+    for note in notes {
+        writer.line(note);
     }
     if let Err(RowError::Typo(corrected, _)) = member(form, form.row())
         && !form.on_button()
@@ -273,6 +297,10 @@ pub(super) fn sidebar_lines(cx: &Context) -> Vec<String> {
                 format!("Your SSH config has no entry for {name}, so quorate uses its address.")
             });
         }
+    }
+    if !cx.nodes.paste_notes.is_empty() {
+        lines.extend([String::new(), "From the pasted text:".to_owned()]);
+        lines.extend_from_slice(&cx.nodes.paste_notes);
     }
     lines
 }

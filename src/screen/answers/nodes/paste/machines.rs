@@ -1,0 +1,92 @@
+//! Groups the addresses in pasted text by machine.
+
+use std::cmp::Reverse;
+
+use super::{
+    names::{self, Name},
+    vocabulary::{self, Field},
+    words::Word,
+};
+
+pub(super) struct Machine<'a> {
+    pub name: Option<&'a Word<'a>>,
+    /// The best candidate comes first.
+    pub addresses: Vec<&'a Word<'a>>,
+}
+
+impl<'a> Machine<'a> {
+    fn unnamed(address: &'a Word<'a>) -> Self {
+        Self { name: None, addresses: vec![address] }
+    }
+}
+
+/// The `name=URL` pairs of etcd's own member list, which outrank any other address in the text.
+pub(super) fn initial_cluster<'a>(words: &'a [Word<'a>]) -> Vec<Machine<'a>> {
+    let pairs = words.iter().zip(words.iter().skip(1)).filter(|(key, url)| {
+        let is_listed = key.separator == ",";
+        let is_setting = vocabulary::field(key.text).is_some_and(|field| field != Field::Other)
+            || key.separator.ends_with('-')
+            || !url.is_address && !url.text.contains(':');
+        url.is_url && url.separator == "=" && (is_listed || !is_setting)
+    });
+    pairs.map(|(name, url)| Machine { name: Some(name), addresses: vec![url] }).collect()
+}
+
+/// Cuts the text into one record per name, at the strongest gap between each two names.
+pub(super) fn group<'a>(words: &'a [Word<'a>]) -> Vec<Machine<'a>> {
+    let names = names::find(words);
+    let (Some(first), Some(last)) = (names.first(), names.last()) else {
+        return words.iter().filter(|word| word.is_address).map(Machine::unnamed).collect();
+    };
+    let has_address = |words: &[Word<'_>]| words.iter().any(|word| word.is_address);
+    let names_follow = has_address(&words[..first.index]) && !has_address(&words[last.index..]);
+    let (mut machines, mut start) = (Vec::new(), 0);
+    for (nth, name) in names.iter().enumerate() {
+        let cut = names.get(nth + 1).and_then(|next| {
+            let between = name.index + 1..=next.index;
+            if name.follows.unwrap_or(names_follow) {
+                between.min_by_key(|index| words[*index].gap)
+            } else {
+                between.rev().min_by_key(|index| words[*index].gap)
+            }
+        });
+        let end = cut.unwrap_or(words.len());
+        machines
+            .extend(read_record(&words[start..end], Name { index: name.index - start, ..*name }));
+        start = end;
+    }
+    machines
+}
+
+/// Returns the named machine, and any addresses around it that are machines of their own.
+fn read_record<'a>(record: &'a [Word<'a>], name: Name) -> Vec<Machine<'a>> {
+    let line_start = record[..=name.index].iter().rposition(Word::starts_line).unwrap_or(0);
+    let all: Vec<_> = record.iter().enumerate().filter(|(_, word)| word.is_address).collect();
+    let is_title = if name.follows.is_some() {
+        let title = record[name.index].text;
+        !vocabulary::is_numbered(title) && all.iter().filter(|(_, a)| a.label == title).count() > 2
+    } else {
+        let is_plain =
+            |word: &Word<'_>| word.label.is_empty() || word.label == record[name.index].text;
+        all.len() > 1 && all.iter().all(|(_, word)| is_plain(word))
+    };
+    if is_title && !name.is_labeled {
+        return all.into_iter().map(|(_, word)| Machine::unnamed(word)).collect();
+    }
+    let (separate, mut own): (Vec<_>, Vec<_>) = all.into_iter().partition(|(index, word)| {
+        name.follows.is_some()
+            && *index != line_start
+            && word.starts_line()
+            && word.gap.indent <= record[line_start].gap.indent
+    });
+    own.sort_by_cached_key(|&(index, word)| {
+        let between = &record[index.min(name.index) + 1..=index.max(name.index)];
+        let distance = Reverse(between.iter().map(|word| word.gap).min());
+        (distance, vocabulary::address_label_rank(word.label), word.ip().is_none())
+    });
+    let position = separate.partition_point(|(index, _)| *index < name.index);
+    let mut machines: Vec<_> = separate.into_iter().map(|(_, w)| Machine::unnamed(w)).collect();
+    let addresses = own.into_iter().map(|(_, word)| word).collect();
+    machines.insert(position, Machine { name: Some(&record[name.index]), addresses });
+    machines
+}
