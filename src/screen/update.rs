@@ -367,6 +367,10 @@ fn on_paste(model: &mut Model, text: &str) -> Vec<Effect> {
             return effects;
         }
     }
+    if let Err(message) = super::answers::nodes::check_paste_size(text) {
+        model.notice = Some(message);
+        return Vec::new();
+    }
     if model.typing() {
         // Strip the trailing newline that often comes with a copied passphrase.
         for ch in text.trim_end_matches(['\r', '\n']).chars().filter(|c| !c.is_control()) {
