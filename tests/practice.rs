@@ -57,6 +57,7 @@ mod practice {
         pub(crate) mod documents;
         pub(crate) mod ipv6;
         pub(crate) mod kubernetes;
+        pub(crate) mod puppet;
         pub(crate) mod release;
         pub(crate) mod reset;
         pub(crate) mod saved_plan;

@@ -1,5 +1,6 @@
-//! Renders a plan or a cluster for use elsewhere: as text, as a shell script, or for kubeadm.
+//! Renders a plan or a cluster for use elsewhere: as text, as a shell script, or for Puppet or kubeadm.
 
 pub mod kubeadm;
 pub mod plan_text;
+pub mod puppet;
 pub mod shell_script;

@@ -5,7 +5,7 @@ use quorate::cluster::Release::{self, Bullseye, Trixie};
 use super::{
     reconcile::campaign,
     support::{
-        fixture::{Fixture, bare, cluster, image, installed, nothing},
+        fixture::{Fixture, bare, cluster, image, installed, nothing, with_puppet},
         lab::Lab,
         pool::Test,
     },
@@ -141,6 +141,8 @@ fn setup() -> Vec<Test> {
         ipv6::members_with_ipv6_addresses_are_a_cluster => bare(3),
         kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(5),
         kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
+        puppet::the_manifest_sets_up_the_package_and_never_resets_a_member => with_puppet(3),
+        puppet::the_manifest_sets_up_a_release => with_puppet(3),
         release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(5).on(Trixie),
         reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3),
         saved_plan::a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines => installed(3),

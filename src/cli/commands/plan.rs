@@ -13,7 +13,7 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::refusal_error,
+        error::{refusal_error, usage_error},
         support::{
             artifacts,
             find::LoadedCluster,
@@ -29,11 +29,11 @@ use crate::{
     plain::{ask, lines},
     plan::Rules,
     steps::{
-        Facts, NodeFiles, Request, SurveyedNode,
+        Facts, NodeContext, NodeFiles, Request, SurveyedNode,
         reconcile::{Assessment, FileVersion, Inputs},
         render::{
             plan_text::{Basis, PlanText},
-            shell_script,
+            puppet, shell_script,
         },
     },
 };
@@ -42,7 +42,7 @@ use crate::{
 pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub target: Target,
-    /// Print the plan as a script that needs only ssh
+    /// Print the plan as a shell script or a Puppet manifest
     #[arg(long = "as", value_name = "FORM")]
     pub form: Option<PlanFormat>,
     /// Check the machines first, instead of assuming that they are new
@@ -63,20 +63,22 @@ pub(crate) struct PlanArgs {
 pub(crate) enum PlanFormat {
     /// A POSIX shell script
     Sh,
+    /// A Puppet manifest for a new cluster
+    Puppet,
 }
 
 pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
     let cluster = &loaded.cluster;
+    if args.form == Some(PlanFormat::Puppet) {
+        return print_manifest(&loaded, args);
+    }
     let node_files = load_node_files(&loaded)?;
     let (surveys, assessment, basis) = if args.live {
         let (surveys, assessment) = survey(&loaded, &node_files, args.accept_new_host_keys)?;
         (surveys, Some(assessment), Basis::Surveyed)
     } else {
-        let assumed = SurveyedNode::new(Facts::assumed(args.release), &loaded.etcd);
-        let names = cluster.members.iter().map(|m| m.name.clone());
-        let surveys = names.map(|name| (name, assumed.clone())).collect();
-        (surveys, None, Basis::Assumed(args.release))
+        (assumed_surveys(&loaded, args.release), None, Basis::Assumed(args.release))
     };
     let text = if args.form == Some(PlanFormat::Sh) {
         shell_script::as_sh(cluster, &node_files, &surveys, basis)
@@ -100,6 +102,29 @@ pub(crate) fn plan(global: &GlobalArgs, args: &PlanArgs) -> Result<Exit> {
     };
     io::stdout().write_all(text.as_bytes())?;
     if args.live { report_preflight(&loaded, &surveys) } else { Ok(Exit::Success) }
+}
+
+fn assumed_surveys(loaded: &LoadedCluster, release: Release) -> BTreeMap<MemberName, SurveyedNode> {
+    let assumed = SurveyedNode::new(Facts::assumed(release), &loaded.etcd);
+    loaded.cluster.members.iter().map(|member| (member.name.clone(), assumed.clone())).collect()
+}
+
+fn print_manifest(loaded: &LoadedCluster, args: &PlanArgs) -> Result<Exit> {
+    let cluster = &loaded.cluster;
+    if args.live {
+        return Err(usage_error("a Puppet manifest is for new machines; leave out --live"));
+    }
+    if lock_file::open(loaded)?.and_then(|lock| lock.read()).is_some() {
+        return Err(refusal_error(format!(
+            "{0} already exists, and a Puppet manifest is for a new cluster; to change it: quorate up {0}",
+            cluster.name
+        )));
+    }
+    let (vault, surveys) = (open_vault(loaded)?, assumed_surveys(loaded, args.release));
+    let nodes: Vec<_> = NodeContext::all(cluster, vault.node_files(), &surveys).collect();
+    let manifest = puppet::manifest(cluster, &nodes, Basis::Assumed(args.release));
+    io::stdout().write_all(manifest.as_bytes())?;
+    Ok(Exit::Success)
 }
 
 /// Prints the preflight findings, and returns [`Exit::Refused`] if any would stop `up`.

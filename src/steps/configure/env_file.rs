@@ -96,7 +96,7 @@ pub(crate) fn is_bootstrap_setting(key: &str) -> bool {
 type Setting = (Cow<'static, str>, String);
 
 /// Renders the settings as `KEY="value"` lines. Validation ensures that no value contains a quote.
-fn content(node: &NodeContext<'_>) -> String {
+pub(in crate::steps) fn content(node: &NodeContext<'_>) -> String {
     let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
     let names: String = node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
     let mark = if names.is_empty() { names } else { format!("{KEY_LIST_PREFIX}{names}\n") };

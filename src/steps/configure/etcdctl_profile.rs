@@ -23,14 +23,14 @@ use crate::{
 pub const PROFILE: &str = "/etc/profile.d/etcdctl.sh";
 /// The wrapper for callers that read no profile. It precedes `/usr/bin` in the usual `PATH`, and
 /// package upgrades do not touch it.
-const WRAPPER: &str = "/usr/local/bin/etcdctl";
+pub(in crate::steps) const WRAPPER: &str = "/usr/local/bin/etcdctl";
 /// The start of [`PROFILE`] as written by quorate 0.1, which exported variables.
 const LEGACY_HEADER: &str = "# etcdctl talks to the cluster ";
 /// The start of [`PROFILE`] as written by this version.
 const HEADER: &str = "# etcdctl asks the etcd on this machine";
 
 /// The wrapper puts the real etcdctl first in `PATH`, so that it never calls itself.
-fn wrapper_script(node: &NodeContext<'_>) -> String {
+pub(in crate::steps) fn wrapper_script(node: &NodeContext<'_>) -> String {
     let etcdctl = tarball::program(node.cluster, node.facts, node.inputs, "etcdctl");
     let dir = etcdctl.trim_end_matches("/etcdctl");
     format!(

@@ -72,7 +72,7 @@ pub(super) fn repair_dpkg() -> Task {
     .with_resurvey()
 }
 
-pub(super) fn update_lists() -> Task {
+pub(in crate::steps) fn update_lists() -> Task {
     let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
                  [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
     // apt-get update does not wait for the lock of its lists.
@@ -87,7 +87,7 @@ pub(super) fn update_lists() -> Task {
     .with_resurvey()
 }
 
-pub(super) fn mask_unit() -> Task {
+pub(in crate::steps) fn mask_unit() -> Task {
     let probe = format!(
         "[ /etc/systemd/system/etcd.service -ef /dev/null ] && exit 0\n\
          (\n{INSTALLED_PROBE}) >/dev/null || {{ echo 'not masked, so the package would start it'; exit 1; }}\n"

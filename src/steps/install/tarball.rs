@@ -25,8 +25,8 @@ pub(crate) const ROOT: &str = "/opt/etcd";
 /// The root-only directory in which an archive is downloaded, verified and unpacked.
 const STAGING_DIR: &str = "/opt/etcd/.new";
 /// An apt pin that blocks the etcd package, because purging it later would delete the data.
-const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
-const PIN_CONTENT: &str = "\
+pub(in crate::steps) const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
+pub(in crate::steps) const PIN_CONTENT: &str = "\
 # etcd is an upstream release here, in /opt/etcd. Removing the package would delete its data.
 Package: etcd etcd-server etcd-client
 Pin: release *

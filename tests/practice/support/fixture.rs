@@ -8,6 +8,7 @@ pub(crate) enum Stage {
     Nothing,
     Image,
     Bare,
+    WithPuppet,
     Installed,
     Cluster { members: usize },
 }
@@ -34,6 +35,11 @@ pub(crate) fn image() -> Fixture {
 /// Running machines without etcd.
 pub(crate) fn bare(machines: usize) -> Fixture {
     Fixture::new(Stage::Bare, machines)
+}
+
+/// Running machines with Puppet, but without etcd.
+pub(crate) fn with_puppet(machines: usize) -> Fixture {
+    Fixture::new(Stage::WithPuppet, machines)
 }
 
 /// Machines with etcd's packages but no cluster, as `reset` leaves them.

@@ -24,7 +24,7 @@ const RECIPE: &str = concat!(
 );
 
 /// Copies the image `$1` to `$2`, and installs etcd's packages there without starting or enabling etcd.
-const INSTALL: &str = r##"set -e
+const INSTALL_ETCD: &str = r##"set -e
 rm -rf "$2.new"
 cp -a "$1" "$2.new"
 chroot "$2.new" env DEBIAN_FRONTEND=noninteractive sh -ec '
@@ -37,16 +37,32 @@ chroot "$2.new" env DEBIAN_FRONTEND=noninteractive sh -ec '
 mv -T "$2.new" "$2"
 "##;
 
+/// Copies the image `$1` of release `$3` to `$2`, and installs Puppet there. Machines have no route to
+/// Debian's mirror, so mmdebstrap fetches the packages. Facter must not query any cloud's metadata.
+const INSTALL_PUPPET: &str = r#"set -e
+rm -rf "$2.new"
+cp -a "$1" "$2.new"
+mkdir -p "$2.new/srv/debs" "$2.new/etc/facter"
+mmdebstrap --variant=extract --include=puppet-agent --skip=essential/unlink \
+  --extract-hook="cp \"\$1\"/var/cache/apt/archives/*.deb '$2.new/srv/debs'" "$3" /dev/null
+chroot "$2.new" env DEBIAN_FRONTEND=noninteractive sh -ec '
+  apt-get install -q -y --no-install-recommends /srv/debs/*.deb
+  rm -r /srv/debs'
+echo 'facts : { blocklist : ["EC2", "az_metadata", "gce", "cloud"] }' >"$2.new/etc/facter/facter.conf"
+mv -T "$2.new" "$2"
+"#;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Content {
     Debian,
     /// Installing the packages on each machine would take most of a prepared cluster's time.
     DebianWithEtcd,
+    DebianWithPuppet,
 }
 
 /// Creates a lab's folder with a link to the image, which is built first if necessary.
 pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
-    // quorate refuses the folder of another sudo user.
+    // Each user has a cache, because quorate refuses a practice folder that another user created.
     let user = std::env::var("SUDO_UID").unwrap_or_else(|_| "0".to_owned());
     let recipe = Digest::of(RECIPE.as_bytes());
     let dir = Path::new(CACHE).join(format!("{release}-{user}-{:.12}", recipe.as_str()));
@@ -59,19 +75,22 @@ pub(crate) fn link(release: Release, content: Content, lab_dir: &Path) {
         let options = Options { dir: dir.clone(), release: Some(release), ..Options::default() };
         practice::build(&options, &mut |_| ()).expect("an image");
     }
-    let mut source = dir.join(&image);
-    if content == Content::DebianWithEtcd {
-        source = dir.join(format!("with-etcd-{}", Digest::of(INSTALL.as_bytes()).short()));
-    }
-    if !source.is_dir() {
-        let mut install = Command::new("sh");
-        let output = install
-            .args(["-c", INSTALL, "sh"])
-            .args([&dir.join(&image), &source])
-            .output()
-            .expect("sh");
-        assert!(output.status.success(), "{output:?}");
-    }
+    let base = dir.join(&image);
+    let derive = |name: &str, script: &str| {
+        let derived = dir.join(format!("with-{name}-{}", Digest::of(script.as_bytes()).short()));
+        if !derived.is_dir() {
+            let mut install = Command::new("sh");
+            install.args(["-c", script, "sh"]).args([&base, &derived]).arg(release.code_name());
+            let output = install.output().expect("sh");
+            assert!(output.status.success(), "{output:?}");
+        }
+        derived
+    };
+    let source = match content {
+        Content::Debian => base.clone(),
+        Content::DebianWithEtcd => derive("etcd", INSTALL_ETCD),
+        Content::DebianWithPuppet => derive("puppet", INSTALL_PUPPET),
+    };
     fs::create_dir_all(lab_dir).expect("the lab's folder");
     fs::copy(dir.join(MARKER), lab_dir.join(MARKER)).expect("the marker");
     fs::create_dir(lab_dir.join("image")).expect("a folder for images");

@@ -71,6 +71,10 @@ impl Slot {
                 image::link(fixture.release, Content::Debian, lab.dir());
                 lab.up();
             }
+            Stage::WithPuppet => {
+                image::link(fixture.release, Content::DebianWithPuppet, lab.dir());
+                lab.up();
+            }
             Stage::Installed | Stage::Cluster { .. } => {
                 copy(&self.snapshot(fixture), lab.dir());
                 lab.up();

@@ -1,0 +1,10 @@
+tries=300
+until @HAS_WAL@; do
+  tries=$((tries - 1))
+  if [ "$tries" = 0 ] || systemctl is-failed --quiet etcd; then
+    echo 'etcd did not start:'
+    journalctl -u etcd -n 10 --no-pager -o cat
+    exit 1
+  fi
+  sleep 0.2
+done
