@@ -15,7 +15,7 @@ esac
 # /proc mounted in the image.
 exec setpriv --pdeathsig KILL unshare --pid --fork --kill-child --mount-proc \
   mmdebstrap --verbose --variant=minbase \
-  --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,e2fsprogs \
+  --include=systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,e2fsprogs,nano,vim-tiny,less \
   --customize-hook="mkdir -p \"\$1/$repo/partial\"" \
   --customize-hook="chroot \"\$1\" apt-get -q -y --no-install-recommends --download-only \
     -o Dir::Cache::archives=/$repo install $etcd >&2" \
