@@ -12,8 +12,12 @@ use super::{
     transcript::{render_findings, render_machines, render_result, step_outcome_label},
 };
 use crate::{
-    event::{Hint, RunStarted, Stamped, Step, TaskId, TaskOutcome, state::NodeState},
-    screen::widgets::text::elapsed,
+    cluster::MemberId,
+    event::{
+        Hint, RunStarted, Stamped, Step, TaskId, TaskOutcome, observation::KnownMember,
+        state::NodeState,
+    },
+    screen::widgets::{member_table, text::elapsed},
 };
 
 /// The report's questions, with one section for each step ID.
@@ -44,7 +48,7 @@ pub fn markdown(events: &[Stamped]) -> String {
     }
     out.push_str("\n## Result\n\n");
     out.push_str(&render_result(&run));
-    out.push_str(&render_ids(started));
+    out.push_str(&render_ids(started, &member_table::members(&run.state).0));
     let machines = render_machines(&run);
     if !machines.is_empty() {
         let _ = writeln!(out, "## Machines before the first change\n\n{machines}");
@@ -63,7 +67,7 @@ pub fn markdown(events: &[Stamped]) -> String {
 }
 
 /// Lists the IDs with their inputs, so that a reader can recompute them.
-fn render_ids(started: &RunStarted) -> String {
+fn render_ids(started: &RunStarted, listed: &[KnownMember]) -> String {
     let mut out = "## IDs\n\n".to_owned();
     out.push_str(&table_header(&["what", "name", "address", "ID"]));
     if let Some(token) = &started.token {
@@ -74,6 +78,19 @@ fn render_ids(started: &RunStarted) -> String {
     for member in &started.members {
         let (address, id) = (member.address.ip().to_string(), format!("`{}`", member.id));
         out.push_str(&row(["member", member.name.as_str(), &address, &id]));
+        // etcd derives the ID of a member that joins later from the time of its join.
+        let current =
+            listed.iter().find(|known| known.peer_urls.contains(&member.address.peer_url()));
+        if let Some(current) =
+            current.filter(|known| ![member.id, MemberId::NONE].contains(&known.id))
+        {
+            out.push_str(&row([
+                "rejoined",
+                member.name.as_str(),
+                &address,
+                &format!("`{}`", current.id),
+            ]));
+        }
     }
     out.push_str(if started.token.is_some() {
         "\nThe IDs follow from the token and the addresses. To check them: `quorate report --verify \

@@ -52,6 +52,7 @@ impl fmt::Display for Verdict {
 pub fn verify(report: &str) -> Result<Verdict, ParseError> {
     let (mut token, mut cluster) = (None::<Token>, None::<ClusterId>);
     let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
+    let mut rejoined: BTreeMap<MemberName, MemberId> = BTreeMap::new();
     let mut listed = Vec::new();
     for cells in report.lines().filter_map(cells) {
         match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
@@ -64,6 +65,9 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
                     let (name, message) = ((*name).to_owned(), "appears twice".to_owned());
                     return Err(ParseError::InvalidCell(name, message));
                 }
+            }
+            ["rejoined", name, _, id, ..] => {
+                rejoined.insert(parse(name, name)?, parse(name, id)?);
             }
             // A row of the member list that etcd returned.
             [id, "started", name, peer, ..] => {
@@ -91,7 +95,10 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
         mismatches.push(format!("the cluster should be {}, not {cluster}", computed.cluster));
     }
     for (id, name, peer) in listed {
-        let member = name.parse().ok().and_then(|name: MemberName| members.get(&name));
+        let member = name.parse().ok().and_then(|name: MemberName| {
+            let (address, founding_id) = members.get(&name)?;
+            Some((address, rejoined.get(&name).unwrap_or(founding_id)))
+        });
         if member
             .is_none_or(|(address, known)| known.to_string() != id || address.peer_url() != peer)
         {
@@ -152,6 +159,16 @@ mod tests {
     fn the_labs_ids_verify() {
         let verdict = verify(REPORT).unwrap();
         assert_eq!((verdict.members, verdict.mismatches.as_slice()), (5, &[][..]));
+    }
+
+    #[test]
+    fn the_report_of_a_repair_verifies_with_the_rejoined_members_new_id() {
+        let log = include_str!("../../../tests/stored-by-7119d78/repair.ndjson");
+        let events: Vec<_> = log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        let report = super::super::markdown(&events);
+        assert_eq!(verify(&report).unwrap().mismatches, Vec::<String>::new());
+        let unexplained = report.replace("| rejoined ", "| ");
+        assert_eq!(verify(&unexplained).unwrap().mismatches.len(), 1);
     }
 
     #[test]
