@@ -148,7 +148,7 @@ pub const KEYS: &[KeyBinding] = &[
     letter('a', Command::Add, "a", "add one"),
     plain(KeyCode::Delete, Command::Remove, "Del", "remove one"),
     plain(KeyCode::F(2), Command::Focus, "F2", "switch between shell and checklist"),
-    plain(KeyCode::F(3), Command::TypeCommand, "F3", "type the command shown into the shell"),
+    plain(KeyCode::F(3), Command::TypeCommand, "F3", "type the command for the next check"),
     letter('1', Command::Member(1), "1", "switch the first member on or off"),
     letter('2', Command::Member(2), "2", "switch the second member on or off"),
     letter('3', Command::Member(3), "3", "switch the third member on or off"),

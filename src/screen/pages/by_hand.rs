@@ -23,7 +23,7 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::training::{checklist::checklist_item, lesson::lesson},
+    steps::training::checklist::shell_input,
 };
 
 /// Rows of the page body in an 80×24 terminal.
@@ -277,23 +277,17 @@ impl ByHand {
         effects
     }
 
-    /// The suggested command: the hint's if it was revealed, otherwise the lesson's.
-    #[must_use]
-    pub fn command(&self, cx: &Context) -> Option<String> {
-        let hinted = || checklist_item(&self.open_task(cx)?.plan)?.command;
-        let from_lesson = || lesson(self.step?).manual_command().map(str::to_owned);
-        let line = if self.hint == Some(Hint::Line) {
-            hinted().or_else(from_lesson)
-        } else {
-            from_lesson()
-        };
-        line.filter(|line| !line.contains('\n'))
+    /// The commands for the first open task.
+    fn command(&self, cx: &Context) -> Option<String> {
+        shell_input(&self.open_task(cx)?.plan)
     }
 
-    /// Types the command shown, for the user to read and to run with Enter.
+    /// Types the commands, for the user to read and to run with Enter.
     fn type_command(&mut self, cx: &Context) -> Vec<Effect> {
         self.in_shell = true;
-        self.command(cx).map(|line| Effect::ShellInput(line.into_bytes())).into_iter().collect()
+        let Some(command) = self.command(cx) else { return Vec::new() };
+        let bracketed = command.contains('\n') && self.shell.screen().bracketed_paste();
+        vec![Effect::ShellInput(encode_paste(&command, bracketed))]
     }
 
     fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
@@ -312,7 +306,7 @@ impl Page for ByHand {
             && self.ended.is_none()
             && !self.done(cx)
             && self.command(cx).is_some())
-        .then(|| KeyHint::new(&[Command::TypeCommand], "type the command"));
+        .then(|| KeyHint::new(&[Command::TypeCommand], "type next command"));
         if self.in_shell {
             let leave = KeyHint::new(&[Command::Focus], "leave the shell");
             return std::iter::once(leave).chain(type_command).collect();

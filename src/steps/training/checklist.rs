@@ -11,7 +11,7 @@ pub struct ChecklistItem {
     pub check: &'static str,
     /// A hint that does not give away the whole command.
     pub hint: &'static str,
-    /// The command to type. `None` if the task needs a whole script, which the `x` key shows.
+    /// The command to type. `None` if the task needs a whole script.
     pub command: Option<String>,
 }
 
@@ -25,9 +25,25 @@ pub fn checklist_item(task: &TaskPlan) -> Option<ChecklistItem> {
             let names = task.title.trim_start_matches("Install ").replace(',', "");
             Some(format!("apt-get install -y {names}"))
         }
+        "DATA_DIR" => task
+            .change
+            .lines()
+            .find(|line| line.starts_with("install -d"))
+            .map(|line| line.trim_end_matches('/').to_owned()),
         command => Some(command.to_owned()),
     };
     Some(ChecklistItem { goal, check, hint, command })
+}
+
+/// The input that completes a task in a shell: its one-line command, or else its script. `None` if the
+/// script needs a file from this computer.
+#[must_use]
+pub fn shell_input(task: &TaskPlan) -> Option<String> {
+    let is_placeholder = |line: &str| line.starts_with('<') && line.ends_with("…>");
+    // A subshell keeps `set -e` and `exit` from ending the user's shell.
+    let script =
+        || (!task.change.lines().any(is_placeholder)).then(|| format!("(\n{})", task.change));
+    checklist_item(task).and_then(|item| item.command).or_else(script)
 }
 
 /// The goal, check, hint and command of a [`ChecklistItem`].
@@ -106,7 +122,7 @@ fn row(id: &TaskId) -> Option<Row> {
             "data directory",
             "stat: etcd 700",
             "It belongs to etcd, and only etcd has access.",
-            "install -d -o etcd -g etcd -m 0700 /var/lib/etcd",
+            "DATA_DIR",
         ),
         (Step::Configure, "data-aside") => (
             "no other cluster's data",

@@ -23,6 +23,7 @@ use crate::{
 /// The timeout factor for a whole step on a busy computer.
 pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
+const F3: &str = "\x1bOR";
 const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
@@ -193,6 +194,58 @@ pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &L
     if let Ok(keep) = std::env::var("QUORATE_KEEP_LOG") {
         fs::write(keep, &log).expect("the log is kept");
     }
+}
+
+/// Presses F3 and Enter until the checklist is done, or etcd waits for the other members.
+fn complete_with_f3(session: &mut Session) {
+    let is_finished = |screen: &str| {
+        screen.contains("All done.")
+            || screen.contains("✓ starts at boot") && screen.contains("Not stuck")
+    };
+    let is_at_prompt = |screen: &str| {
+        let prompt = screen.lines().rfind(|line| line.contains("root@icc-etcd-1:"));
+        prompt.is_some_and(|line| line.trim_end_matches([' ', '█']).ends_with('#'))
+    };
+    let mut attempted = None;
+    loop {
+        session.wait_until("the next check passes", STEP_TIMEOUT_FACTOR, |screen| {
+            is_finished(screen)
+                || screen.contains("Checked every 2 s.")
+                    && first_failing_check(screen).is_some_and(|check| Some(check) != attempted)
+                    && is_at_prompt(screen)
+        });
+        if is_finished(&session.text()) {
+            return;
+        }
+        attempted = first_failing_check(&session.text());
+        session.press(&format!("{F3}\r"));
+    }
+}
+
+fn first_failing_check(screen: &str) -> Option<String> {
+    screen.lines().find_map(|line| Some(line.strip_prefix("   ✗ ")?.chars().take(24).collect()))
+}
+
+pub(crate) fn f3_and_enter_complete_every_step(lab: &Lab) {
+    lab.run_on("icc-etcd-1", "command -v nano && command -v vi && command -v less\n");
+    let state = TempDir::new().expect("a folder");
+    let mut session = start_guided(lab, state.path(), (80, 24));
+    for next in ["Install", "Configure", "Start"] {
+        open_shell(&mut session);
+        complete_with_f3(&mut session);
+        leave_shell(&mut session);
+        run_step(&mut session, next);
+    }
+    open_shell(&mut session);
+    complete_with_f3(&mut session);
+    session.press(F2);
+    for offer in ["Enter start the other two", "Enter continue", "▸ Next: Verify"] {
+        session.wait_longer(offer, STEP_TIMEOUT_FACTOR);
+        session.press("\r");
+    }
+    open_shell(&mut session);
+    complete_with_f3(&mut session);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
 }
 
 /// Uses each of the three hint levels once, undoes the step, and inspects the checks.

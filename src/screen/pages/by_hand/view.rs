@@ -169,7 +169,7 @@ fn footer_lines(
             (Hint::Hint, _) => format!("Hint: {}", item.hint),
             (Hint::Line, Some(line)) => format!("Line: {line}"),
             (Hint::Line, None) => {
-                "Line: it is a whole file. Press x to see it and copy from it.".to_owned()
+                "Line: it is a whole file. F3 types it, and x shows it.".to_owned()
             }
             (Hint::Done, _) => "quorate is doing it. Watch the checklist.".to_owned(),
         };
