@@ -29,6 +29,15 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
         }
+        // A change works on one node at a time, so the output pane follows that node.
+        RunEvent::TaskStarted { node, .. }
+            if model.page == PageId::Run
+                && model.overlay.is_none()
+                && !model.changes.is_empty() =>
+        {
+            let index = model.run.nodes.iter().position(|state| state.plan.name == *node);
+            model.node = index.unwrap_or(model.node);
+        }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
         RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(&mut model.cx),
         RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {

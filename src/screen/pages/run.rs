@@ -39,6 +39,16 @@ impl Page for Run {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
         let Some(step) = cx.step() else { return "All steps are done.".to_owned() };
+        if cx.run.went && !cx.changes.is_empty() && step != Step::Verify {
+            let running = cx.run.nodes.iter().find_map(|node| {
+                let task = node.tasks.iter().find(|task| task.running)?;
+                Some(format!("{}: {}", node.plan.name, task.plan.title))
+            });
+            return format!(
+                "{}. q stops safely.",
+                running.as_deref().unwrap_or("Checking the cluster")
+            );
+        }
         let activity = match step {
             Step::Preflight => "Checking every machine. Nothing is changed.",
             Step::Members => "Changing the member list.",

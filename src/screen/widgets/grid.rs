@@ -10,6 +10,7 @@ use crate::{
         state::{Link, NodeState},
     },
     screen::{Context, pages::guided::manual_watch},
+    steps::start::START_TASK,
 };
 
 /// The width of the names at 80 columns, in cells.
@@ -183,6 +184,7 @@ fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
     let survey = node.seen.as_ref();
     match step {
         _ if node.by_hand.contains(&step) => " by you".to_owned(),
+        Step::Certificates if node.outcome(step) == Some(StepOutcome::Unchanged) => String::new(),
         Step::Certificates => {
             let tasks = node.tasks.iter().filter(|t| t.plan.id.step == step);
             match tasks.filter(|t| t.plan.id.name != "directory").count() {
@@ -202,6 +204,11 @@ fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
         }
         _ => String::new(),
     }
+}
+
+fn is_restarting(node: &NodeState) -> bool {
+    node.seen.as_ref().is_some_and(NodeSeen::runs)
+        && node.tasks.iter().any(|task| task.running && task.plan.id.name == START_TASK)
 }
 
 fn has_bar(node: &NodeState) -> bool {
@@ -233,6 +240,7 @@ fn unfinished_cell(
     let activity =
         match (&node.progress, current.and_then(|current| Some((current, tasks.get(current)?)))) {
             (Some((_, activity)), _) => activity.clone(),
+            (None, Some(_)) if is_restarting(node) => "restarting".to_owned(),
             (None, Some(_)) if step == Step::Start => "starting together".to_owned(),
             (None, Some((_, task))) if tasks.len() == 1 => task.plan.title.clone(),
             (None, Some((current, task))) => {
@@ -264,7 +272,7 @@ fn draw_quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let checked = n.quorum.is_some() || n.outcome(Step::Start).is_some();
         !cx.changes.is_empty() && !checked && n.seen.as_ref().is_some_and(NodeSeen::runs)
     };
-    let is_up = |n: &NodeState| n.up() || was_up(n);
+    let is_up = |n: &NodeState| (n.up() || was_up(n)) && !is_restarting(n);
     let up = cx.run.nodes.iter().filter(|n| is_up(n)).count();
     let mut line = Line::from("   quorum   ");
     for node in &cx.run.nodes {
@@ -279,6 +287,7 @@ fn draw_quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         up if up < needed => {
             (format!("{up} of {total} up, {needed} needed"), ". Not stuck: waiting for the others.")
         }
+        up if up < total && cx.was_running => (format!("{up} of {total} up, {needed} needed"), ""),
         up if up < total => {
             (format!("{up} of {total} up"), ": there is a quorum, so they can elect a leader")
         }
