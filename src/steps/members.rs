@@ -55,6 +55,13 @@ const COUNT_HEALTHY_VOTERS: &str = r#"answering() {
 }
 "#;
 
+/// Points `$own` at the leader, if it answers from here. With authentication, a follower forwards a
+/// promotion without the credentials, and it times out (etcd issue 20757).
+const SEND_TO_LEADER: &str = r#"leader=$(ctl $own endpoint status -w fields | sed -n 's/^"Leader" : //p')
+leader=$(voters | awk -v id="$(printf %x "${leader:-0}")" '$1 == id "" { print $2 }')
+[ -z "$leader" ] || ! answers "$leader" || own=$leader
+"#;
+
 /// Runs `ctl` with `args`, and retries while the error matches one of the shell `patterns`.
 fn with_retry(args: &str, patterns: &str) -> String {
     format!(
@@ -121,7 +128,7 @@ pub fn promote(host: &Host<'_>, id: MemberId, name: &str) -> Task {
 up=$(answering {id})
 [ "$all" = 1 ] || [ "$up" -gt $(((all + 1) / 2)) ] ||
   {{ echo "only $up of $all members answer: with one more, that is no quorum"; exit 1; }}
-{promote}"#,
+{SEND_TO_LEADER}{promote}"#,
         promote = with_retry(
             &format!("member promote {id}"),
             &format!("{UNHEALTHY_CLUSTER} | *'in sync with leader'*")

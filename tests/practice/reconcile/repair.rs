@@ -93,6 +93,14 @@ pub(crate) fn a_corrupt_alarm_is_never_cleared(lab: &Lab) {
 pub(crate) fn with_authentication_a_member_change_needs_the_root_role(lab: &Lab) {
     let mut cluster = Scenario::prepared(lab);
     let client = cluster.client();
+    // Requests run on the first node, and a follower cannot forward a promotion with its credentials.
+    let leader = cluster.leader();
+    if leader != N2 {
+        lab.run_on(
+            leader,
+            &format!("etcdctl move-leader $(etcdctl member list | grep {N2} | cut -d, -f1)\n"),
+        );
+    }
     lab.run_on(
         N1,
         "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
