@@ -42,7 +42,7 @@ fn a_step_in_the_persons_own_hands() {
         tell(model, RunEvent::StepStarted { node: node.clone(), step });
         let plan = |(name, ..): &(&str, bool, &str)| TaskPlan {
             id: TaskId::new(step, name),
-            title: format!("Install {name}"),
+            title: format!("Install {}", name.replace("packages", "etcd-server, etcd-client")),
             holds: "dpkg-query -W etcd-server\n".to_owned(),
             change: "apt-get install -y etcd-server\n".to_owned(),
             undo: None,
