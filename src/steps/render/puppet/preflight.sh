@@ -1,4 +1,5 @@
-for key in @KEYS@; do
+set -- @KEYS@
+for key; do
   [ -s "$key" ] || { echo "$key is missing; copy it as the manifest's header describes"; exit 1; }
 done
 if [ -e @SETTINGS@ ]; then
