@@ -116,6 +116,17 @@ mod tests {
     }
 
     #[test]
+    fn a_wal_record_that_cannot_be_decoded_is_damaged_data() {
+        for line in [
+            r#"{"level":"fatal","msg":"discovery failed","error":"proto: wrong wireType = 2 for field Type"}"#,
+            "C | etcdmain: proto: Record: illegal tag 0 (wire type 0)",
+            "proto: illegal wireType 7",
+        ] {
+            assert_eq!(journal(&"n1".parse().unwrap(), &[line])[0].id, "damaged-data", "{line}");
+        }
+    }
+
+    #[test]
     #[expect(clippy::too_many_lines, reason = "a table of test cases")]
     fn known_log_messages_match_their_findings() {
         let cases = [
