@@ -6,6 +6,7 @@ mod auth;
 pub mod cancel;
 mod channel_io;
 pub mod connect;
+mod download;
 pub mod frame;
 pub mod host_keys;
 pub mod https;
@@ -143,6 +144,19 @@ pub trait Host: Send {
     /// If the file was not transferred completely.
     fn upload(&mut self, _: &Upload<'_>, _sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
         Ok(())
+    }
+
+    /// Runs a script as root, and passes its standard output to `sink` as raw bytes. `sink` returns
+    /// `false` to cancel. The call's timeout applies to each pause in the output.
+    ///
+    /// # Errors
+    /// If the script did not finish.
+    fn download(
+        &mut self,
+        _: Call<'_>,
+        _sink: &mut dyn FnMut(&[u8]) -> bool,
+    ) -> Result<ScriptOutput, HostError> {
+        Err(HostError::Lost { reason: "this connection cannot transfer files".to_owned() })
     }
 
     /// Connects from the node to `to`, through the SSH connection.

@@ -12,6 +12,7 @@
 mod ssh {
     mod agent;
     mod at_once;
+    mod download;
     mod floods;
     mod host_keys;
     mod jump;

@@ -10,7 +10,7 @@ use std::{
 use super::{
     ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, Upload,
     connect::{ConnectError, ConnectionInfo, HostSpec, RootAccess},
-    host_keys,
+    download, host_keys,
     keys::KeyCache,
     login,
     prompt::{NoPrompter, Prompter},
@@ -118,6 +118,14 @@ impl SshHost {
         })
     }
 
+    /// Opens a separate root shell for a file transfer.
+    fn open_root_channel(&mut self) -> Result<ssh2::Channel, HostError> {
+        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
+        let root = self.connection_info.user == "root";
+        let runner = if root { ScriptRunner::open(&self.session)? } else { self.reopen_sudo()? };
+        Ok(runner.into_channel())
+    }
+
     /// Finishes and closes a tunnel that is still opening, so that a new channel can be opened.
     pub(super) fn finish_pending_tunnel(&mut self, timeout: Duration) -> Result<(), HostError> {
         if let Some(to) = self.pending_tunnel {
@@ -190,10 +198,8 @@ impl Host for SshHost {
     }
 
     fn upload(&mut self, file: &Upload<'_>, sink: &mut dyn FnMut(u64)) -> Result<(), HostError> {
-        self.finish_pending_tunnel(REQUEST_TIMEOUT)?;
+        let mut channel = self.open_root_channel()?;
         let root = self.connection_info.user == "root";
-        let receiver = if root { ScriptRunner::open(&self.session)? } else { self.reopen_sudo()? };
-        let mut channel = receiver.into_channel();
         let cached = if root { &mut self.user_runner } else { &mut self.sudo_runner };
         let session = &self.session;
         let result = upload::send(session, &mut channel, file, sink, &mut || {
@@ -208,6 +214,17 @@ impl Host for SshHost {
             Ok(())
         });
         session.close(&mut channel);
+        result
+    }
+
+    fn download(
+        &mut self,
+        call: Call<'_>,
+        sink: &mut dyn FnMut(&[u8]) -> bool,
+    ) -> Result<ScriptOutput, HostError> {
+        let mut channel = self.open_root_channel()?;
+        let result = download::receive(&self.session, &mut channel, call, sink);
+        self.session.close(&mut channel);
         result
     }
 

@@ -103,6 +103,7 @@ fn subprocess_to_the_target() {
     let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
     assert_eq!(send(&mut ssh, &from, REMOTE_PATH).0, Ok(()));
     assert_eq!(remote_state(&mut ssh), expected_state(&Digest::of(&bytes)));
+    super::download::assert_download_is_exact(&mut ssh);
 }
 
 #[test]
