@@ -32,11 +32,16 @@ pub(crate) fn write_new(path: &Path, contents: &[u8]) -> io::Result<()> {
     if path.symlink_metadata().is_ok() {
         return Err(Errno::EXIST.into());
     }
-    if let Err(failure) = write_temp(path, contents, None)?.persist_noclobber(path) {
+    persist_new(write_temp(path, contents, None)?, path)
+}
+
+/// Gives a synced temporary file its name, which the caller has found to be free.
+pub(crate) fn persist_new(temp: NamedTempFile, path: &Path) -> io::Result<()> {
+    if let Err(failure) = temp.persist_noclobber(path) {
         if failure.error.kind() == ErrorKind::AlreadyExists {
             return Err(failure.error);
         }
-        // Some file systems have neither RENAME_NOREPLACE nor hard links. Rely on the check above.
+        // Some file systems have neither RENAME_NOREPLACE nor hard links. Rely on the caller's check.
         failure.file.persist(path)?;
     }
     sync_parent(path);

@@ -16,8 +16,8 @@ pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
-        certs, check, completions, explain, export, kubernetes, man, members, plan, practice,
-        replay, reset, shell, status, up,
+        backup, certs, check, completions, explain, export, kubernetes, man, members, plan,
+        practice, replay, reset, restore, shell, status, up,
     },
 };
 use crate::{exit::Exit, practice::Options, steps::Request};
@@ -71,6 +71,12 @@ enum Command {
     Replace(up::ReplaceArgs),
     /// Continue with the newest data that is left, after most members have lost theirs
     Recover(up::RecoverArgs),
+    /// Save a verified snapshot on this computer, or list the backups
+    Backup(backup::BackupArgs),
+    /// Replace the data of all members with a snapshot
+    Restore(restore::RestoreArgs),
+    /// Free unused space in the database, one member at a time
+    Defrag(up::DefragArgs),
     /// Undo what `up` did; data is moved aside, not deleted
     Reset(reset::ResetArgs),
     /// Open a shell on a node; `--plain` first prints what is left to do there
@@ -114,6 +120,9 @@ pub fn run(cli: Cli) -> Result<Exit> {
         Command::Restart(target) => up::restart(&global, target),
         Command::Replace(args) => up::replace(&global, args),
         Command::Recover(args) => up::recover(&global, args),
+        Command::Backup(args) => ignore_broken_pipe(backup::backup(&global, &args)),
+        Command::Restore(args) => restore::restore(&global, &args),
+        Command::Defrag(args) => up::defrag(&global, args),
         Command::Reset(args) => reset::reset(&global, &args),
         Command::Plan(args) => ignore_broken_pipe(plan::plan(&global, &args)),
         Command::Practice(args) => practice::practice(&global, &args),

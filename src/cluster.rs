@@ -4,6 +4,7 @@
 //! into types that are valid by construction.
 
 pub mod address;
+pub mod backup;
 mod character;
 pub mod digest;
 pub mod etcd;

@@ -12,7 +12,7 @@ mod drill;
 pub mod etcd;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod evaluate;
-mod exec;
+pub(crate) mod exec;
 #[warn(clippy::disallowed_methods)] // pure
 pub mod job;
 pub mod message;

@@ -11,6 +11,8 @@
 
 #[expect(clippy::disallowed_methods, reason = "writes files")]
 mod atomic_file;
+#[expect(clippy::disallowed_methods, reason = "transfers, stores and reads snapshot files")]
+pub mod backup;
 #[expect(clippy::disallowed_methods, reason = "uses files, the environment and stdio")]
 pub mod cli;
 pub mod cluster;

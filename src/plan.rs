@@ -8,11 +8,13 @@ mod differences;
 mod forecast;
 pub mod formatter;
 mod guard;
+mod maintenance;
 mod next;
 mod observed;
 mod reason;
 mod reconciler;
 mod reconnect;
+mod restore;
 mod rules;
 mod situation;
 mod state;
@@ -24,7 +26,8 @@ pub use self::{
     forecast::{Plan, plan},
     observed::{
         Access, Certificate, Data, InitialState, InstallSource, Lock, MemberEntry, MemberLocation,
-        MemberReport, Node, NodeIndex, Observed, OldAddress, Request, Settings, Space, Trust, Unit,
+        MemberReport, Node, NodeIndex, Observed, OldAddress, Request, RestoreProgress,
+        RestoreRequest, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::{Decision, Reconciler, Round},

@@ -5,6 +5,7 @@
 //! results come back as messages.
 
 pub mod answers;
+pub mod backups;
 pub mod context;
 mod dialog;
 pub mod faults;

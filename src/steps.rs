@@ -4,6 +4,7 @@
 //! the facts and the [`NodeInputs`] into the tasks of a step, and [`check_across_nodes()`] finds
 //! conflicts between nodes.
 
+pub mod backup;
 pub mod certificates;
 pub mod configure;
 pub mod diagnose;

@@ -1,6 +1,7 @@
 //! The terminal front end: owns the terminal, the main loop, and the threads that wait for keys,
 //! signals and the run. [`crate::screen`] decides what is shown.
 
+mod backups;
 mod building;
 mod by_hand;
 mod dedup_backend;
@@ -27,6 +28,7 @@ use ratatui::Frame;
 
 use self::prompter::PendingPrompts;
 pub use self::{
+    backups::BackupRunner,
     building::show_build_progress,
     by_hand::ShellOpener,
     prompter::{GatedPrompter, PrompterSlot, Question, ScreenPrompter, prompter},
@@ -43,7 +45,7 @@ use crate::{
         Appearance, Artifact, Effect, Exit, Model, Msg, ReplaySource, RunCommand, view,
         widgets::exit_summary,
     },
-    steps::training::faults::InjectedFault,
+    steps::{Request, training::faults::InjectedFault},
 };
 
 /// Saves an artifact to disk, and returns its path. The error is a lower-case clause.
@@ -66,6 +68,8 @@ pub struct RunLink {
     pub poll_status: Option<Arc<dyn Fn() -> Status + Send + Sync>>,
     /// Breaks practice machines; `None` hides that command.
     pub inject_fault: Option<Arc<FaultInjector>>,
+    /// `None` hides the backups.
+    pub backups: Option<Arc<BackupRunner>>,
     /// Recorded runs; `None` hides the replay and the report.
     pub archive: Option<Arc<dyn Archive>>,
 }
@@ -88,6 +92,7 @@ impl RunLink {
             shell_opener,
             poll_status,
             inject_fault,
+            backups: None,
             archive,
         }
     }
@@ -109,11 +114,13 @@ pub trait Archive: Send + Sync {
 }
 
 /// How the user left the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     pub exit: Exit,
     /// `None` if the run had not ended yet.
     pub ended: Option<Ended>,
+    /// The request for the next run, after [`Exit::Restore`].
+    pub request: Arc<Request>,
 }
 
 /// Shows a run until the user leaves. The session prints a summary at its end.
@@ -144,8 +151,10 @@ pub fn run_screen_with(
         shell_opener,
         poll_status,
         inject_fault,
+        backups,
         archive,
     } = link;
+    model.capabilities.backups = backups.is_some();
     model.capabilities.inject_faults = inject_fault.is_some();
     model.capabilities.refresh = poll_status.is_some();
     model.capabilities.save = save_artifact.is_some();
@@ -207,6 +216,7 @@ pub fn run_screen_with(
                 });
             }
         }
+        Effect::Backup(job) => backups::spawn(backups.clone(), job, messages),
         Effect::Report => {
             if let Some(archive) = archive.clone() {
                 spawn_job("report", messages, move || Some(Msg::ReportWritten(archive.report())));
@@ -232,7 +242,7 @@ pub fn run_screen_with(
     if matches!(exit, Exit::Quit | Exit::Saved) {
         session.print_on_exit(exit_summary::lines(&model));
     }
-    Ok(Outcome { exit, ended: model.run.ended })
+    Ok(Outcome { exit, ended: model.run.ended, request: model.cx.request })
 }
 
 /// Does slow work on its own thread, so that keys still respond, and sends the result.

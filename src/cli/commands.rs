@@ -1,5 +1,6 @@
 //! One module per subcommand.
 
+pub(super) mod backup;
 pub(super) mod certs;
 pub(super) mod check;
 pub(super) mod completions;
@@ -12,6 +13,7 @@ pub(super) mod plan;
 pub(super) mod practice;
 pub(super) mod replay;
 pub(super) mod reset;
+pub(super) mod restore;
 pub(super) mod shell;
 pub(super) mod status;
 pub(super) mod up;

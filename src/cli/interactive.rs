@@ -1,5 +1,6 @@
 //! Runs in the TUI, with the same engine, log and exit codes as plain output.
 
+mod backups;
 pub(super) mod building;
 mod services;
 pub(super) mod wizard;
@@ -64,7 +65,8 @@ pub(super) fn run_loop(
 ) -> Result<NextAction> {
     let mut next = RunConfig { keep_open: true, ..config.clone() };
     loop {
-        let (exit, ended) = run_once(terminal, loaded, next.clone(), accept_new, origin)?;
+        let tui::Outcome { exit, ended, request } =
+            run_once(terminal, loaded, next.clone(), accept_new, origin)?;
         match (exit, ended) {
             // After a reset, return to the review of the original run.
             (screen::Exit::Rerun, Some(Ended::Well)) if next.intent == Intent::Reset => {
@@ -74,13 +76,18 @@ pub(super) fn run_loop(
             (screen::Exit::UndoAll, _) => {
                 (next.intent, next.approved, next.reviewed) = (Intent::Reset, true, None);
             }
-            (screen::Exit::Check, _) => next.intent = Intent::Check,
-            (exit @ (screen::Exit::Repair | screen::Exit::Operate { .. }), _) => {
-                next.request = if let screen::Exit::Operate { operation, node } = exit {
-                    let node = loaded.cluster.members.get(node).map(|member| &member.name);
-                    Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
-                } else {
-                    Arc::clone(&config.request)
+            // A check compares the cluster with its file, whatever the last run was asked to do.
+            (screen::Exit::Check, _) => {
+                (next.intent, next.request) = (Intent::Check, Arc::default())
+            }
+            (screen::Exit::Repair | screen::Exit::Operate { .. } | screen::Exit::Restore, _) => {
+                next.request = match exit {
+                    screen::Exit::Operate { operation, node } => {
+                        let node = loaded.cluster.members.get(node).map(|member| &member.name);
+                        Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
+                    }
+                    screen::Exit::Restore => request,
+                    _ => Arc::clone(&config.request),
                 };
                 (next.intent, next.approved, next.reviewed) = (Intent::Up, false, None);
                 // The certificates may have changed.
@@ -103,7 +110,7 @@ fn run_once(
     mut config: RunConfig,
     accept_new: bool,
     origin: Origin<'_>,
-) -> Result<(screen::Exit, Option<Ended>)> {
+) -> Result<tui::Outcome> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
     let log = create_log(loaded, &config)?;
@@ -126,6 +133,7 @@ fn run_once(
     let signer = signer.map(|certificate| issuer(&certificate));
     let health = services::health_reader(cluster, vault, &connector);
     let inject_fault = config.practice.then(|| services::fault_injector(loaded, &connector));
+    let backups = backups::runner(loaded, &connector);
     let (intent, request) = (config.intent, Arc::clone(&config.request));
     let run = engine::start(config, connector).wrap_err("failed to start")?;
     let save_artifact = services::artifact_saver(loaded, log.path());
@@ -156,6 +164,7 @@ fn run_once(
         shell_opener: Some(shell_opener),
         poll_status: Some(health),
         inject_fault,
+        backups: Some(backups),
         archive: Some(Arc::new(archive)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
@@ -172,7 +181,7 @@ fn run_once(
         Ok(written) => written?,
         Err(_) => return Err(Report::msg("internal error in the log; please report it")),
     }
-    Ok((outcome.exit, outcome.ended))
+    Ok(outcome)
 }
 
 /// Writes every event to the log, even after the screen is closed, and passes it on to the screen.

@@ -1,6 +1,7 @@
 //! Code that several commands share.
 
 pub(super) mod artifacts;
+pub(super) mod backups;
 pub(super) mod find;
 pub(super) mod known_clusters;
 pub(super) mod launch;

@@ -11,7 +11,10 @@ pub struct Digest(String);
 impl Digest {
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
-        let hash = openssl::sha::sha256(bytes);
+        Self::from_hash(openssl::sha::sha256(bytes))
+    }
+
+    pub(crate) fn from_hash(hash: [u8; 32]) -> Self {
         let digits = hash.iter().flat_map(|byte| [byte >> 4, byte & 15]);
         Self(digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect())
     }

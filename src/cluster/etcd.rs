@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, path::PathBuf, str::FromStr};
 
-use super::EtcdVersion;
+use super::{EtcdVersion, backup::BackupPolicy};
 
 /// The path of a node's client certificate, used when clients have a separate CA.
 pub const CLIENT_CERT: &str = "/etc/etcd/client.pem";
@@ -25,6 +25,8 @@ pub struct Etcd {
     pub settings: BTreeMap<String, String>,
     /// The local path of the CA that signs client certificates; `None` uses the members' CA.
     pub client_ca: Option<PathBuf>,
+    /// `None`: the nodes make no scheduled backups.
+    pub backup: Option<BackupPolicy>,
 }
 
 /// Where an upstream release comes from.

@@ -3,6 +3,7 @@
 //! This module is pure: the caller passes the file's content, and no path in it is accessed. An
 //! error is one sentence with the line, the problem and the fix. The caller adds the file name.
 
+mod backup;
 mod error;
 mod etcd;
 mod syntax;
@@ -68,7 +69,9 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
     if version.value != VERSION {
         return Err(error_at(version.line, Problem::Version(version.value)));
     }
-    root.reject_unknown_keys(&["version", "name", "token", "ssh", "tls", "etcd", "members"])?;
+    root.reject_unknown_keys(&[
+        "version", "name", "token", "ssh", "tls", "etcd", "backup", "members",
+    ])?;
     let places = BaseDirs { dir, home };
     let table = root.table("etcd", "in [etcd]")?;
     let cluster = Cluster {
@@ -86,6 +89,7 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
         etcd.source = etcd::source(&table, &places)?;
         etcd.settings = etcd::settings(&table)?;
     }
+    etcd.backup = backup::policy(&root, &cluster.data_dir)?;
     let mut warnings = size_warnings(&cluster);
     warnings.extend(cluster.members.iter().filter_map(port_warning));
     Ok((Read { cluster, warnings }, etcd))

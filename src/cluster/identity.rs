@@ -84,10 +84,16 @@ impl Identity {
             .into_iter()
             .map(|(name, address)| (name, id(&format!("{}{token}", address.peer_url()))))
             .collect();
-        let mut ids: Vec<u64> = members.values().map(|id| id.0).collect();
+        Self { cluster: ClusterId::of(members.values().copied()), members }
+    }
+}
+
+impl ClusterId {
+    /// The ID of a cluster that was bootstrapped with these members.
+    pub(crate) fn of(members: impl Iterator<Item = MemberId>) -> Self {
+        let mut ids: Vec<_> = members.collect();
         ids.sort_unstable();
-        let bytes: Vec<u8> = ids.iter().flat_map(|id| id.to_be_bytes()).collect();
-        Self { cluster: ClusterId(sha1_prefix(&bytes)), members }
+        Self(sha1_prefix(&ids.iter().flat_map(|id| id.0.to_be_bytes()).collect::<Vec<_>>()))
     }
 }
 

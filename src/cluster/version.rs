@@ -43,6 +43,12 @@ impl EtcdVersion {
     pub fn knows_learners(self) -> bool {
         (self.major, self.minor) >= (3, 4)
     }
+
+    /// Whether `snapshot restore` has `--bump-revision` and `--mark-compacted` (etcd's changelogs).
+    #[must_use]
+    pub fn can_bump_revision(self) -> bool {
+        self >= Self::new(3, 5, 10) || self.minor == 4 && self.patch >= 27
+    }
 }
 
 impl FromStr for EtcdVersion {

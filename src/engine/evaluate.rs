@@ -96,7 +96,14 @@ fn inputs<'a>(
     known: Option<&'a KnownCluster>,
     digest: &'a Digest,
 ) -> Inputs<'a> {
-    Inputs { cluster: &config.cluster, request: &config.request, known, digest, rules: Rules::ALL }
+    Inputs {
+        cluster: &config.cluster,
+        request: &config.request,
+        known,
+        digest,
+        rules: Rules::ALL,
+        now_unix: config.started_unix,
+    }
 }
 
 /// Runs all preflight checks. Returns the earliest certificate expiry and the findings.
@@ -120,6 +127,10 @@ pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observatio
             found.extend(overview.explain_blocker(config, &found));
             found.retain(|f| matches!(f.id.as_str(), "foreign-etcd" | "unknown-cluster"));
             return (expiry, found);
+        }
+        // The other findings would advise moving one half's data aside.
+        _ if plan.blocker == Some(Reason::RestoreInterrupted) => {
+            return (expiry, vec![overview.explain(config, Reason::RestoreInterrupted)]);
         }
         Intent::Up | Intent::Check => {}
     }
@@ -202,7 +213,7 @@ fn current_plan<T>(
 ) -> T {
     // A reviewed plan covers only the file, not what the user asked for on top of it.
     let mut surveys = overview.surveys.clone();
-    for node in surveys.values_mut() {
+    for node in surveys.values_mut().filter(|_| config.request.restore.is_none()) {
         (node.inputs.may_move_aside, node.inputs.request) = (false, Arc::default());
     }
     let materials = config.vault.node_files();

@@ -10,7 +10,7 @@ use crate::{
 const SCRIPT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Prepares a script to run as root. Placeholders for secrets are not filled in.
-pub(super) fn root_call(script: &Script) -> Call<'_> {
+pub(crate) fn root_call(script: &Script) -> Call<'_> {
     Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() }
 }
 

@@ -45,7 +45,8 @@ struct CatalogFile {
 }
 
 /// Log lines are matched in this order, so specific entries come before general ones.
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
+    include_str!("../../assets/findings/backup.toml"),
     include_str!("../../assets/findings/etcd.toml"),
     include_str!("../../assets/findings/tls.toml"),
     include_str!("../../assets/findings/release.toml"),

@@ -18,6 +18,15 @@ pub const ADVICE: &str = "Move ca-key.pem to a safe place, such as a password ma
 /// # Errors
 /// If the `.gitignore` cannot be read or written.
 pub fn name_keys<'a>(dir: &Path, names: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
+    append(dir, "Private keys", names)
+}
+
+/// Like [`name_keys`], for other secret files.
+pub(crate) fn append<'a>(
+    dir: &Path,
+    comment: &str,
+    names: impl IntoIterator<Item = &'a str>,
+) -> io::Result<()> {
     let path = dir.join(".gitignore");
     let existing = match files::read(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -30,7 +39,7 @@ pub fn name_keys<'a>(dir: &Path, names: impl IntoIterator<Item = &'a str>) -> io
     }
     let mut text =
         if existing.is_empty() || existing.ends_with('\n') { "" } else { "\n" }.to_owned();
-    text += "# Private keys\n";
+    text.extend(["# ", comment, "\n"]);
     text.extend(missing.iter().flat_map(|name| ["/", name, "\n"]));
     OpenOptions::new().append(true).create(true).open(path)?.write_all(text.as_bytes())
 }

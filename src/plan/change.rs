@@ -57,6 +57,15 @@ pub enum ChangeKind {
     BringBackAddress,
     /// Two members swapped their addresses: one gives up its URL first.
     FreeAddress,
+    /// Save a snapshot on the node, before a change that cannot be undone.
+    BackUp,
+    /// Replace the data of all nodes with a snapshot, and start them as a new cluster.
+    Restore,
+    /// Clear the alarms that came with the snapshot, and record that the restore is complete.
+    FinishRestore,
+    /// Discard all revisions but the current one.
+    Compact,
+    Defragment,
 }
 
 /// One operation of a change. Runs on each of its nodes, or on one healthy member if it is a
@@ -100,6 +109,18 @@ pub enum Action {
     AddSecondAddress,
     /// Give a member an unused peer URL.
     UpdateToPlaceholder,
+    /// Install or remove the timer for scheduled backups.
+    ScheduleBackups,
+    SaveSnapshot,
+    /// Make the target version's tools available, without affecting a running etcd.
+    InstallTools,
+    /// Upload the snapshot, and restore it beside the data in use.
+    StageRestore,
+    /// Record the restore, stop etcd, and exchange its data for the staged data.
+    ReplaceData,
+    FinishRestore,
+    Compact,
+    Defragment,
 }
 
 impl Action {
@@ -115,7 +136,13 @@ impl Action {
                 | Self::UpdateAddress
                 | Self::UpdateToPlaceholder
                 | Self::Disarm
+                | Self::Compact
         )
+    }
+
+    /// Whether etcd's authentication allows the action only to the role `root`.
+    pub(super) fn needs_root_role(self) -> bool {
+        self.is_request() || matches!(self, Self::SaveSnapshot | Self::Defragment)
     }
 }
 
@@ -146,10 +173,12 @@ impl ChangeKind {
     #[must_use]
     pub fn rounds(self) -> &'static [&'static [Action]] {
         use Action::{
-            AddLearner, AddSecondAddress, AddVoter, ConfigureEtcdctl, Disarm, Download, Enable,
-            Install, MarkJoined, MoveAside, Promote, Rehearse, Remove, RollBack, SetPermissions,
-            Start, StartAlone, Switch, UpdateAddress, UpdateToPlaceholder, WriteBootstrapSettings,
-            WriteCaFiles, WriteCertificates, WriteJoinSettings, WriteMemberSettings,
+            AddLearner, AddSecondAddress, AddVoter, Compact, ConfigureEtcdctl, Defragment, Disarm,
+            Download, Enable, FinishRestore, Install, InstallTools, MarkJoined, MoveAside, Promote,
+            Rehearse, Remove, ReplaceData, RollBack, SaveSnapshot, ScheduleBackups, SetPermissions,
+            StageRestore, Start, StartAlone, Switch, UpdateAddress, UpdateToPlaceholder,
+            WriteBootstrapSettings, WriteCaFiles, WriteCertificates, WriteJoinSettings,
+            WriteMemberSettings,
         };
         const PREPARE_JOIN: &[Action] = &[
             WriteCaFiles,
@@ -188,7 +217,8 @@ impl ChangeKind {
                 Rehearse, WriteMemberSettings, Start,
             ]],
             Self::Repair => &[&[
-                WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings, Enable,
+                WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings,
+                ScheduleBackups, Enable,
             ]],
             Self::RenewCertificates => &[&[WriteCertificates]],
             Self::ProtectVotes => &[&[MarkJoined]],
@@ -205,6 +235,14 @@ impl ChangeKind {
             Self::Upgrade => &[&[Download], &[SetPermissions, Rehearse, Switch]],
             Self::TakeOver => &[&[Download], &[WriteCaFiles, WriteCertificates, Rehearse, Switch]],
             Self::Disarm => &[&[Disarm]],
+            Self::BackUp => &[&[SaveSnapshot]],
+            // No member stops until every node has the restored data.
+            Self::Restore => &[&[InstallTools], &[Rehearse, StageRestore], &[ReplaceData], &[
+                WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings, Start,
+            ]],
+            Self::FinishRestore => &[&[FinishRestore]],
+            Self::Compact => &[&[Compact]],
+            Self::Defragment => &[&[Defragment]],
         };
         rounds
     }

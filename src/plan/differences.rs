@@ -10,6 +10,7 @@ use super::{
         Space, Trust,
     },
     reason::Reason,
+    restore,
     rules::Rule,
     situation::Situation,
     version::{check_upgrade, needs_upgrade, with_release},
@@ -19,8 +20,9 @@ use crate::cluster::EtcdVersion;
 /// Each function proposes the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[MemberEntry], &mut NextChange);
 
-const DIFFERENCES: [Difference; 13] = [
+const DIFFERENCES: [Difference; 15] = [
     stopped_members,
+    unfinished_restore,
     foreign_members,
     unprotected_votes,
     // A new member contacts the others at their listed addresses.
@@ -32,6 +34,7 @@ const DIFFERENCES: [Difference; 13] = [
     changed_certificates,
     changed_settings,
     changed_versions,
+    defragmentation,
     nospace_alarm,
     changed_files,
 ];
@@ -101,6 +104,12 @@ fn stopped_members(situation: Situation<'_>, members: &[MemberEntry], next: &mut
         {
             next.offer_with_release(situation, Change::for_nodes(ChangeKind::Start, vec![index]));
         }
+    }
+}
+
+fn unfinished_restore(situation: Situation<'_>, _: &[MemberEntry], next: &mut NextChange) {
+    if let Some(change) = restore::finish(situation) {
+        next.offer(situation, change);
     }
 }
 
@@ -288,6 +297,21 @@ fn changed_versions(situation: Situation<'_>, members: &[MemberEntry], next: &mu
         match check_upgrade(situation) {
             Ok(()) => next.offer(situation, upgrade),
             Err(reason) => next.obstacle(reason),
+        }
+    }
+}
+
+/// Skips members that are catching up: before 3.5.23, that can corrupt their data.
+fn defragmentation(situation: Situation<'_>, members: &[MemberEntry], next: &mut NextChange) {
+    if situation.request.compact {
+        return next.offer(situation, Change::for_nodes(ChangeKind::Compact, Vec::new()));
+    }
+    let votes = |id| members.iter().any(|member| member.id == id && !member.learner);
+    for (index, node) in leader_last(situation, members) {
+        if situation.request.defragment.contains(&index)
+            && node.data.is_some_and(|data| votes(data.member) && situation.is_healthy(data.member))
+        {
+            next.offer(situation, Change::for_nodes(ChangeKind::Defragment, vec![index]));
         }
     }
 }

@@ -8,7 +8,7 @@ use super::{
     next::next,
     observed::{
         Certificate, Data, InitialState, InstallSource, MemberEntry, MemberLocation, MemberReport,
-        Node, NodeIndex, Observed, Request, Settings, Space, Trust, Unit,
+        Node, NodeIndex, Observed, Settings, Space, Trust, Unit,
     },
     reason::Reason,
     reconciler::is_redundant,
@@ -51,16 +51,17 @@ impl Plan {
 pub fn plan(situation: Situation<'_>) -> Plan {
     let mut changes: Vec<Change> = Vec::new();
     let mut expected = None;
-    let after_recovery = Request { recover: false, ..situation.request.clone() };
     loop {
-        let now = match &expected {
-            Some(observed) => Situation { observed, request: &after_recovery, ..situation },
-            None => situation,
-        };
+        let observed = expected.as_ref().unwrap_or(situation.observed);
+        let now = Situation { observed, request: &situation.request.after(&changes), ..situation };
         match next(now) {
             Ok(None) => return Plan { changes, blocker: None },
             Ok(Some(change)) if change.kind == ChangeKind::SetUp => {
                 return Plan { changes: vec![change], blocker: None };
+            }
+            Ok(Some(change)) if change.kind == ChangeKind::Restore => {
+                let finish = Change::for_nodes(ChangeKind::FinishRestore, change.nodes.clone());
+                return Plan { changes: vec![change, finish], blocker: None };
             }
             Ok(Some(change)) if changes.len() < MAX_CHANGES => {
                 expected = Some(Forecast::after(now, &change));
@@ -79,8 +80,12 @@ pub fn plan(situation: Situation<'_>) -> Plan {
 
 /// Whether a change is worth making even though the rest of the file is refused.
 fn restores_service(change: &Change) -> bool {
-    let kinds =
-        [ChangeKind::ContinueAlone, ChangeKind::BringBackAddress, ChangeKind::RenewCertificates];
+    let kinds = [
+        ChangeKind::ContinueAlone,
+        ChangeKind::BringBackAddress,
+        ChangeKind::RenewCertificates,
+        ChangeKind::FinishRestore,
+    ];
     change.kind.starts() || kinds.contains(&change.kind)
 }
 
@@ -138,6 +143,11 @@ impl Forecast<'_> {
                 self.observed.reports.retain(|answer| Some(answer.id) != change.about);
             }
             Action::Disarm => self.observed.space = Space::Enough,
+            // Only the next observation can tell whether enough space was freed.
+            Action::Defragment if self.observed.space == Space::Full => {
+                self.observed.space = Space::StaleAlarm;
+            }
+            Action::FinishRestore => (self.observed.restore, self.observed.corrupt) = (None, false),
             Action::UpdateAddress | Action::UpdateToPlaceholder => {
                 if let Some(member) = self.entry(change.about) {
                     let own = change.nodes.first().copied();

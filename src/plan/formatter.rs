@@ -61,6 +61,11 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::TakeOver => format!("Take over {nodes}, with its data and settings"),
             ChangeKind::Repair => format!("Update {nodes} without a restart"),
             ChangeKind::Disarm => "Let clients write again, as there is space".to_owned(),
+            ChangeKind::BackUp => format!("Save a backup on {nodes}"),
+            ChangeKind::Restore => format!("Restore the snapshot on {nodes}"),
+            ChangeKind::FinishRestore => "Finish the restore".to_owned(),
+            ChangeKind::Compact => "Compact the history, keeping only current values".to_owned(),
+            ChangeKind::Defragment => format!("Defragment {nodes}"),
             ChangeKind::BringBackAddress => {
                 let first = change.nodes.first().map_or("a node", |index| self.name(*index));
                 format!(
@@ -126,7 +131,7 @@ impl<'a> PlanFormatter<'a> {
             ),
             Reason::NoSpace => (
                 "the database is full, so writes fail".to_owned(),
-                "raise quota-backend-bytes in the file, or compact and defragment",
+                "raise quota-backend-bytes in the file, or run `quorate defrag --compact`",
             ),
             Reason::ForeignData { node, cluster } => (
                 format!("{} has data of another cluster, {cluster}", name(node)),
@@ -162,7 +167,7 @@ impl<'a> PlanFormatter<'a> {
             ),
             Reason::QuorumDataLost => (
                 "too few members still have their data for a quorum".to_owned(),
-                "bring back their disks, or restore a snapshot",
+                "bring back their disks, or run `quorate restore`",
             ),
             Reason::NoQuorum => ("no quorum answers".to_owned(), "start the stopped members first"),
             Reason::NotReached(node) => {
@@ -237,6 +242,38 @@ impl<'a> PlanFormatter<'a> {
                     format!("set version = \"{release}\" under [etcd]; you can upgrade afterwards"),
                 );
             }
+            Reason::NeededForRestore(node) => {
+                let node = name(node);
+                return (
+                    format!("{node} cannot be reached, so its data cannot be replaced"),
+                    format!("make it reachable, or restore without it: add --gone {node}"),
+                );
+            }
+            Reason::NotTakenOver(node) => (
+                format!(
+                    "etcd on {} has a unit or settings that quorate does not manage",
+                    name(node)
+                ),
+                "take the cluster over with `quorate up` first, or stop etcd and remove that unit",
+            ),
+            Reason::SnapshotVersion { node, version, snapshot } => {
+                let release = kubeadm::RELEASES.into_iter().find(|r| r.minor == snapshot.minor);
+                let series = format!("{}.{}", snapshot.major, snapshot.minor);
+                return (
+                    format!(
+                        "the snapshot is from etcd {series}, but {} would run {version}",
+                        name(node)
+                    ),
+                    release.map_or_else(
+                        || format!("set version under [etcd] to a release of etcd {series}"),
+                        |release| format!("set version = \"{release}\" under [etcd]"),
+                    ),
+                );
+            }
+            Reason::RestoreInterrupted => (
+                "a restore was interrupted, and only some nodes have the restored data".to_owned(),
+                "run the same `quorate restore` again",
+            ),
             Reason::NotReviewed => (
                 "the cluster has changed since you reviewed the plan".to_owned(),
                 "run `quorate up` again",

@@ -5,6 +5,7 @@ use super::{
     change::{Action, Change, ChangeKind},
     observed::{Access, MemberEntry, MemberLocation, NodeIndex, Space},
     reason::Reason,
+    restore,
     rules::Rule,
     situation::{Situation, voters},
     version::with_release,
@@ -12,6 +13,11 @@ use super::{
 use crate::cluster::{MemberId, quorum};
 
 pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Reason> {
+    match change.kind {
+        ChangeKind::Restore => return restore::check(situation),
+        ChangeKind::FinishRestore => return Ok(()),
+        _ => {}
+    }
     if change.kind.joins() {
         with_release(situation, change.clone())?;
         // While an unfinished join blocks the quorum, a running member's own list is the best
@@ -29,7 +35,7 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
         return Err(Reason::Corrupt);
     }
     if situation.observed.access == Some(Access::Denied)
-        && change.kind.actions().any(Action::is_request)
+        && change.kind.actions().any(Action::needs_root_role)
     {
         return Err(Reason::AccessDenied);
     }
@@ -54,7 +60,9 @@ pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Rea
             keep_old_address(situation, change, members)
                 .and_then(|()| check_can_spare(situation, change.about, members))
         }
-        ChangeKind::Restart | ChangeKind::TakeOver => check_restart(situation, change, members),
+        ChangeKind::Restart | ChangeKind::TakeOver | ChangeKind::Defragment => {
+            check_restart(situation, change, members)
+        }
         ChangeKind::Upgrade => check_all_healthy(situation, members)
             .and_then(|()| check_restart(situation, change, members)),
         _ => Ok(()),
@@ -70,6 +78,7 @@ fn check_without_quorum(change: &Change) -> Result<(), Reason> {
         | ChangeKind::Promote
         | ChangeKind::Restart
         | ChangeKind::TakeOver
+        | ChangeKind::Defragment
         | ChangeKind::Upgrade => Err(Reason::NoQuorum),
         _ => Ok(()),
     }

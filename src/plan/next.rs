@@ -6,9 +6,10 @@ use super::{
     ca_rotation,
     change::{Change, ChangeKind},
     differences, guard,
-    observed::{Certificate, Data, MemberEntry, Node, NodeIndex, Unit},
+    maintenance::back_up_first,
+    observed::{Certificate, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Unit},
     reason::Reason,
-    reconnect,
+    reconnect, restore,
     rules::Rule,
     situation::{Situation, voters},
     state,
@@ -22,12 +23,13 @@ pub(super) fn next(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     // An unmounted disk may explain any other refusal, so it is reported instead.
     let or_unmounted = |reason| situation.observed.unmounted.map_or(reason, Reason::NotMounted);
     let Some(change) = change(situation).map_err(or_unmounted)? else { return Ok(None) };
-    if change.kind == ChangeKind::SetUp {
+    if matches!(change.kind, ChangeKind::SetUp | ChangeKind::Restore) {
         return Ok(Some(change));
     }
-    let change = renew_instead(situation, change);
+    let change = back_up_first(situation, renew_instead(situation, change));
     let members = situation.members_or_last_known();
-    let pauses_writes = change.kind.switches() && voters(&members) <= 2;
+    let interrupts = change.kind.switches() || change.kind == ChangeKind::Defragment;
+    let pauses_writes = interrupts && voters(&members) <= 2;
     Ok(Some(Change { ca_stage: ca_rotation::stage(situation, &members), pauses_writes, ..change }))
 }
 
@@ -37,6 +39,12 @@ fn change(situation: Situation<'_>) -> Result<Option<Change>, Reason> {
     }
     if situation.observed.older_file && situation.rules.has(Rule::RefuseOlderFile) {
         return Err(Reason::OlderFile);
+    }
+    if situation.request.restore.is_some() {
+        return restore::change(situation).map(Some);
+    }
+    if situation.observed.restore == Some(RestoreProgress::Mixed) {
+        return Err(Reason::RestoreInterrupted);
     }
     let members = situation.members_or_last_known();
     let change = match State::classify(situation) {

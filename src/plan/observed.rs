@@ -34,6 +34,16 @@ pub struct Observed {
     pub reports: Vec<MemberReport>,
     /// The first node whose data disk is in fstab, but not mounted.
     pub unmounted: Option<NodeIndex>,
+    /// Set while a restore has begun to replace data, but is not finished.
+    pub restore: Option<RestoreProgress>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestoreProgress {
+    /// Only some nodes have the restored data. The others may have accepted writes since.
+    Mixed,
+    /// The restored data is in place.
+    Replaced,
 }
 
 /// The rights of quorate's certificate under etcd's authentication.
@@ -226,4 +236,16 @@ pub struct Request {
     pub gone: Vec<MemberId>,
     /// If too few members have their data, continue from the newest surviving copy.
     pub recover: bool,
+    pub restore: Option<RestoreRequest>,
+    pub compact: bool,
+    /// The nodes that have yet to be defragmented.
+    pub defragment: Vec<NodeIndex>,
+    /// This run has saved a snapshot already.
+    pub has_backup: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RestoreRequest {
+    /// The cluster version stored in the snapshot.
+    pub version: Option<EtcdVersion>,
 }

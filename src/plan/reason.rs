@@ -13,7 +13,7 @@ pub enum Reason {
     Damaged(NodeIndex),
     /// The CORRUPT alarm is set.
     Corrupt,
-    /// etcd's authentication denies changes to the member list.
+    /// etcd's authentication denies administrative requests.
     AccessDenied,
     /// `recover` was requested, but a quorum still has its data, so it would discard writes
     /// needlessly.
@@ -88,6 +88,18 @@ pub enum Reason {
         node: NodeIndex,
         cluster: EtcdVersion,
     },
+    /// A restore needs every node of the file, and this one was not reached.
+    NeededForRestore(NodeIndex),
+    /// A restore cannot replace an etcd that someone else's unit runs.
+    NotTakenOver(NodeIndex),
+    /// The etcd that the node would run cannot read the snapshot.
+    SnapshotVersion {
+        node: NodeIndex,
+        version: EtcdVersion,
+        snapshot: EtcdVersion,
+    },
+    /// Some nodes have restored data, and others do not.
+    RestoreInterrupted,
     /// The next change is not in the plan that the user saw.
     NotReviewed,
     /// The planned changes form a cycle.

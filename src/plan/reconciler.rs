@@ -7,7 +7,7 @@ use super::{
     forecast::Plan,
     guard,
     next::next,
-    observed::{NodeIndex, Request},
+    observed::NodeIndex,
     reason::Reason,
     rules::Rule,
     situation::Situation,
@@ -63,8 +63,14 @@ impl Permit {
         let permit =
             |node, member| Self { kind, node, member, pauses_writes: change.pauses_writes };
         match change.nodes.as_slice() {
-            // Either of two members that swapped addresses can go first.
-            _ if kind == ChangeKind::FreeAddress => vec![permit(None, None)],
+            // It makes no difference to the user which nodes do these.
+            _ if matches!(
+                kind,
+                ChangeKind::FreeAddress | ChangeKind::BackUp | ChangeKind::FinishRestore
+            ) =>
+            {
+                vec![permit(None, None)]
+            }
             [] => vec![permit(None, change.about)],
             nodes => nodes.iter().map(|node| permit(Some(*node), None)).collect(),
         }
@@ -142,9 +148,12 @@ impl Reconciler {
             self.current = None;
             self.finished.push(change);
         }
-        let recover = self.permits.iter().any(|permit| permit.kind == ChangeKind::ContinueAlone);
-        let request = &Request { recover, ..situation.request.clone() };
-        let Some(change) = next(Situation { request, ..situation })? else { return Ok(None) };
+        let mut request = situation.request.after(&self.finished);
+        // A restore that only had to be finished must not look like a new one afterwards.
+        request.restore.take_if(|_| self.permits.iter().all(|p| p.kind != ChangeKind::Restore));
+        let Some(change) = next(Situation { request: &request, ..situation })? else {
+            return Ok(None);
+        };
         let mut unused = self.permits.clone();
         for needed in Permit::all_for(&change) {
             let index = unused.iter().position(|permit| *permit == needed);

@@ -128,7 +128,7 @@ fn has_lost_data(situation: Situation<'_>, member: &MemberEntry, node: &Node) ->
 }
 
 /// The node with data of another cluster.
-fn foreign_data(situation: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
+pub(super) fn foreign_data(situation: Situation<'_>) -> Option<(NodeIndex, ClusterId)> {
     if !situation.rules.has(Rule::KeepOthersData) {
         return None;
     }

@@ -67,6 +67,7 @@ fn healthy() -> Observed {
         access: Some(Access::Open),
         space: Space::Enough,
         unmounted: None,
+        restore: None,
     }
 }
 

@@ -13,7 +13,7 @@ use jiff::tz::Offset;
 use super::{
     Dialog, Effect, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    live,
+    backups, live,
     pages::welcome::MenuItem,
     replay,
 };
@@ -71,6 +71,8 @@ pub struct Capabilities {
     pub refresh: bool,
     /// Issue new certificates, which needs the CA's key on this computer.
     pub renew: bool,
+    /// List, save and restore backups.
+    pub backups: bool,
     /// Break practice machines.
     pub inject_faults: bool,
     /// Return to this part of the wizard.
@@ -162,6 +164,7 @@ pub struct Context {
     pub window: (u16, u16),
     /// The current status of the cluster.
     pub live: live::State,
+    pub backups: backups::State,
     /// The planned changes to an existing cluster, applied one member at a time.
     pub changes: Vec<String>,
     /// The slowest disk's average flush time in microseconds, and its node.

@@ -57,6 +57,8 @@ pub enum DialogKind {
     },
     /// Confirms undoing the whole run.
     UndoAll,
+    /// Confirms replacing all data with a snapshot.
+    Restore,
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
@@ -188,6 +190,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::UndoAll, name, input: TextInput::default() }
     }
 
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn restore(name: String) -> Self {
+        Self::Input { kind: DialogKind::Restore, name, input: TextInput::default() }
+    }
+
     #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
@@ -231,7 +239,11 @@ impl Dialog {
             Self::Input { .. } => &[Choice::Submit],
             Self::Prompt(_) if self.takes_text() => &[Choice::Submit],
             Self::Choose {
-                kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Bookmark,
+                kind:
+                    DialogKind::LoseQuorum { .. }
+                    | DialogKind::UndoAll
+                    | DialogKind::Restore
+                    | DialogKind::Bookmark,
                 ..
             } => &[Choice::Cancel],
             Self::Choose { kind: DialogKind::HostKey(_), .. } | Self::Prompt(_) => {
@@ -260,6 +272,7 @@ impl Dialog {
             // Hide the hint for Enter while the input is empty.
             _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+            Self::Input { kind: DialogKind::Restore, .. } => "restore",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
             Self::Input { kind: DialogKind::Bookmark, .. } => "save",
             Self::Prompt(_) if self.takes_text() => "continue",
@@ -385,6 +398,7 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
+        DialogKind::Restore => forward_answer(model, kind, Choice::StartRun),
         _ => Vec::new(),
     }
 }

@@ -11,6 +11,7 @@ use super::{
         etcd::{Answers, SaveError},
         nodes::{LoginResult, SshRoute},
     },
+    backups::{BackupJob, BackupReport},
     input::form::Completion,
     pages::welcome::ClusterSummary,
     replay::{SeekResult, nested::LoadedReplay},
@@ -43,6 +44,8 @@ pub enum Msg {
     FaultInjected(Result<(), String>),
     /// The result of a status poll.
     Refreshed(Box<Status>),
+    /// The progress or result of [`Effect::Backup`].
+    Backup(Box<BackupReport>),
     /// The path of the saved report.
     ReportWritten(Result<PathBuf, String>),
     /// More of a replay's log was read.
@@ -197,6 +200,8 @@ pub enum Effect {
     },
     /// Ask all members for their status; responds with [`Msg::Refreshed`].
     Refresh,
+    /// Work with backups; responds with [`Msg::Backup`].
+    Backup(BackupJob),
     /// Write a report of this run; responds with [`Msg::ReportWritten`].
     Report,
     /// Read a replay's log up to `to_ms` milliseconds into the run.
@@ -259,6 +264,8 @@ pub enum Exit {
         /// Index of the selected node.
         node: usize,
     },
+    /// Restore the snapshot in [`super::Context::request`]; the plan is shown first.
+    Restore,
     /// The user chose what to do next: [`super::Context::menu_choice`].
     MenuChoice,
     /// The terminal is gone, or the system asked quorate to exit.

@@ -1,6 +1,7 @@
 //! The screen's pages. To add one, declare its module and add it to the `pages!` list below.
 
 pub mod access;
+pub mod backups;
 pub mod building;
 pub mod by_hand;
 pub mod certificates;
@@ -64,6 +65,8 @@ pages! {
     Drill in drill,
     /// The menu of operations on a running cluster.
     Changes in changes,
+    /// The backups, to save, rehearse or restore one.
+    Backups in backups,
 }
 
 #[expect(

@@ -8,7 +8,7 @@ use tui_input::InputRequest;
 use super::{
     Artifact, Destination, Dialog, Effect, Exit, Model, Msg, Overlay, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    dialog,
+    backups, dialog,
     input::keymap::{Command, command_for},
     live, navigation, pages, replay, run_events, status_line,
 };
@@ -75,6 +75,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.now = now;
             let mut effects = replay::tick(model);
             effects.extend(live::tick(&mut model.cx));
+            effects.extend(backups::tick(&mut model.cx));
             return effects;
         }
         Msg::SeekDone(seek) => return replay::on_seek_done(model, *seek),
@@ -86,6 +87,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
         Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
         Msg::FaultInjected(result) => live::on_fault_injected(&mut model.cx, result),
+        Msg::Backup(report) => return pages.backups.on_report(cx, *report),
         Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return on_paste(model, &text),

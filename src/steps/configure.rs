@@ -6,6 +6,7 @@ pub mod etcdctl_profile;
 
 use super::{
     NodeContext, NodeInputs, Script, Task,
+    backup::schedule,
     certificates::{CA, CERT, CLIENT_KEY, KEY, write_atomically},
     survey::facts::Data,
     task::script::fill,
@@ -14,11 +15,12 @@ use crate::event::Step;
 
 const STEP: Step = Step::Configure;
 
-/// Moves foreign data aside, then sets up the data directory, the key, the settings and etcdctl.
+/// Moves foreign data aside, then sets up the data directory, the key, the settings, etcdctl and backups.
 #[must_use]
 pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let files = [settings(node), etcdctl_profile::task(node)];
-    move_foreign_data(node).into_iter().chain(permissions(node)).chain(files).collect()
+    let tasks = move_foreign_data(node).into_iter().chain(permissions(node)).chain(files);
+    tasks.chain(schedule::task(node)).collect()
 }
 
 pub(super) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {

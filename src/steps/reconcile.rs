@@ -11,6 +11,7 @@ mod preflight;
 mod rehearsal;
 pub mod request;
 mod restart_member;
+mod restore;
 mod round;
 mod takeover;
 mod tasks;
@@ -28,7 +29,7 @@ pub use self::{
     round::{Stage, stages},
     tasks::{probes, tasks},
 };
-use super::{Request, SurveyedNode};
+use super::{Request, SurveyedNode, backup::record::RestoreRecord};
 use crate::{
     cluster::{Cluster, ClusterId, Digest, MemberName},
     event::observation::KnownMember,
@@ -58,6 +59,8 @@ pub struct Inputs<'a> {
     /// See [`FileVersion::digest`].
     pub digest: &'a Digest,
     pub rules: Rules,
+    /// When the run started.
+    pub now_unix: i64,
 }
 
 /// The interpretation of one survey of all nodes.
@@ -72,6 +75,11 @@ pub struct Assessment {
     pub known: Option<KnownCluster>,
     /// The version that a node records once it has been changed with this file.
     pub file: FileVersion,
+    /// The cluster's last restore.
+    pub restored: Option<RestoreRecord>,
+    /// Every ID that the file's cluster is known to have had.
+    pub lineage: Vec<ClusterId>,
+    pub now_unix: i64,
 }
 
 impl Assessment {
@@ -79,7 +87,11 @@ impl Assessment {
     pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
         let locked = inputs.known.map(|known| known.cluster);
         let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
+        let restored = RestoreRecord::latest(inputs.cluster, all, locked).cloned();
         for node in all.values_mut() {
+            // In these cases, the planner decides which data may be replaced.
+            node.inputs.may_move_aside |= inputs.request.restore.is_some()
+                || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
             node.inputs.existing.clone_from(&existing);
         }
         let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
@@ -95,6 +107,9 @@ impl Assessment {
         Self {
             observed: observer.observe(),
             request: observer.request(),
+            lineage: observer.lineage(),
+            restored,
+            now_unix: inputs.now_unix,
             existing,
             rules: inputs.rules,
             known,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::{
     NodeContext, Script, Task,
+    backup::schedule,
     certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     configure::{data_dir, env_file, etcdctl_profile},
     install::{apt, drop_in, tarball},
@@ -29,6 +30,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     let clients = clients.into_iter().filter(|(_, path)| node.facts.has_file(path));
     tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
     tasks.extend(tarball::reset(node));
+    tasks.extend(node.facts.backup_timer.is_some().then(|| schedule::remove(STEP)));
     tasks.extend(node.facts.has_state_dir.then(super::reconcile::reset));
     if node.inputs.request.remove_packages {
         tasks.push(remove_packages());

@@ -14,9 +14,11 @@ use std::time::Duration;
 
 use super::{
     NodeContext, Script, Task,
+    backup::{record::RestoreRecord, restore},
     certificates::{CA, CLIENT_CA, client_pair},
     configure::{data_dir, env_file},
     install::{drop_in, tarball},
+    survey::inspect,
     task::script::fill,
     verify::{DENIALS, Query},
 };
@@ -76,7 +78,8 @@ pub(super) fn reload_units() -> Task {
 ///
 /// A normal start comes first, to detect that there is a quorum after all or the member was
 /// removed.
-pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
+pub(super) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreRecord>) -> Task {
+    let [back_up, bump_revision] = restore::around_recovery(node, record);
     let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
@@ -86,15 +89,18 @@ pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
         &[
             ("READ_UNIT", &READ_UNIT),
             ("CAN_READ", &read),
+            ("BACK_UP", &back_up),
+            ("BUMP_REVISION", &bump_revision),
             ("EXECUTABLE", &tarball::executable(node)),
         ],
     );
     Task::new(
         Step::Start,
         "alone",
-        "Let it forget the other members",
+        "Save a backup, and drop the other members",
         Script::new(probe),
-        Script::new(change).with_timeout(restart_guard::TIMEOUT),
+        Script::new(change)
+            .with_timeout(restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts)),
     )
 }
 

@@ -159,7 +159,9 @@ fi
 done </etc/fstab
 [ ! -d @STATE@ ] || echo "state there"
 [ ! -d @STATE@/old ] || echo "state interrupted"
-[ -r @STATE@/applied ] && read -r line <@STATE@/applied && echo "applied $line"
+for f in applied restored backup; do
+  [ -r @STATE@/$f ] && read -r line <@STATE@/$f && printf '%s %s\n' $f "$line"
+done
 # The data directory in the node's own settings, or else the default of Debian's unit.
 if [ "$main" -gt 0 ] && exe=$(readlink "/proc/$main/exe") && [ "${exe#*/systemd/}" = "$exe" ]; then
   while read -r line; do

@@ -8,8 +8,8 @@ pub mod script;
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use super::{
-    LocalFile, NodeContext, Script, certificates, configure, install, install::drop_in, reconcile,
-    reset, start, verify,
+    LocalFile, NodeContext, Script, backup::schedule, certificates, configure, install,
+    install::drop_in, reconcile, reset, start, verify,
 };
 use crate::{
     cluster::{Digest, Etcd, MemberName},
@@ -142,8 +142,9 @@ pub fn manual_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
     if step == Step::Verify {
         return vec![verify::manual_task()];
     }
-    // No lesson asks for the drop-in; the next `up` adds it.
-    tasks(step, node).into_iter().filter(|task| task.id.name != drop_in::TASK_NAME).collect()
+    // No lesson asks for these; the next `up` adds them.
+    let skipped = [drop_in::TASK_NAME, schedule::TASK_NAME];
+    tasks(step, node).into_iter().filter(|task| !skipped.contains(&task.id.name.as_str())).collect()
 }
 
 /// Returns a step's tasks for a node, in order. Preflight and verify have none.

@@ -1,15 +1,24 @@
 //! `quorate check`: a read-only run of every step.
 
+use std::{
+    io::{self, Write},
+    sync::Arc,
+};
+
 use clap::Args;
 use color_eyre::eyre::Result;
 
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        support::launch::{load_cluster, run_config, run_plain},
+        support::{
+            backups,
+            launch::{load_cluster, plain_connector, run_config, run_engine},
+        },
     },
-    event::Intent,
+    event::{Ended, Intent},
     exit::Exit,
+    plain::Reporter,
 };
 
 #[derive(Debug, Args)]
@@ -28,5 +37,14 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
     let loaded = load_cluster(global, &args.target)?;
     let mut config = run_config(&loaded, Intent::Check)?;
     config.expiry_warning_days = i32::try_from(args.warn_days).unwrap_or(i32::MAX);
-    run_plain(global, &loaded, config, args.accept_new_host_keys)
+    let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
+    let mut reporter = Reporter::new(io::stdout(), global.output_options());
+    let ended = run_engine(global, &loaded, config, Arc::clone(&connector), &mut reporter)?;
+    // The run itself has reported failed and overdue backups.
+    if !global.json && !global.quiet && ended != Ended::Stopped {
+        let now = jiff::Timestamp::now().as_second();
+        writeln!(io::stdout(), "\n{}", backups::status(&loaded, &connector).headline(now))?;
+    }
+    reporter.finish(ended)?;
+    Ok(ended.into())
 }

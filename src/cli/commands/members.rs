@@ -7,7 +7,7 @@ use color_eyre::eyre::{Result, bail};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        support::launch::{load_cluster, run_config, run_engine},
+        support::launch::{load_cluster, plain_connector, run_config, run_engine},
     },
     event::{Ended, Intent, table::member_table},
     exit::Exit,
@@ -23,7 +23,8 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let config = run_config(&loaded, Intent::Members)?;
     let manner = OutputOptions { verbosity: Verbosity::Quiet, ..global.output_options() };
     let mut reporter = Reporter::new(io::sink(), manner);
-    let ended = run_engine(global, &loaded, config, false, &mut reporter)?;
+    let connector = plain_connector(global, &loaded, false).into();
+    let ended = run_engine(global, &loaded, config, connector, &mut reporter)?;
     let responder = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
     let mut out = io::stdout();
     match responder {

@@ -195,6 +195,7 @@ fn survey(
         request: &Request::default(),
         known: known.as_ref(),
         digest: &FileVersion::digest(&loaded.cluster, node_files),
+        now_unix: jiff::Timestamp::now().as_second(),
         rules: Rules::ALL,
     };
     let assessment = Assessment::new(inputs, &mut surveys);

@@ -3,19 +3,21 @@
 use std::{
     io::{self, Write},
     sync::Arc,
+    thread,
 };
 
-use color_eyre::eyre::Result;
+use color_eyre::eyre::{Result, eyre};
 use serde_json::json;
 
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
         support::{
+            backups,
             find::LoadedCluster,
             known_clusters,
-            launch::{load_cluster, open_vault},
-            machines::{options_if_all_off, restart_command, ssh_connector, switched_off},
+            launch::{load_cluster, open_vault, plain_connector},
+            machines::{options_if_all_off, restart_command, switched_off},
         },
     },
     cluster::Member,
@@ -26,20 +28,28 @@ use crate::{
     event::observation::MemberSeen,
     exit::Exit,
     pki::Verdict,
-    plain::{ask::TerminalPrompter, lines::Paint},
+    plain::lines::Paint,
     screen::widgets::text::bytes_of,
-    ssh::prompt::{NoPrompter, Prompter},
+    steps::backup::status::BackupStatus,
 };
 
 pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let loaded = load_cluster(global, target)?;
     let off = options_if_all_off(&loaded).is_some();
-    let (status, notes) = if off {
-        (switched_off_status(&loaded), Vec::new())
-    } else {
-        query_status(global, &loaded)?
-    };
-    let certificates = known_clusters::certificate_warning(&loaded, jiff::Timestamp::now());
+    let (queried, backups) = thread::scope(|scope| {
+        let backups =
+            scope.spawn(|| backups::status(&loaded, &plain_connector(global, &loaded, false)));
+        let queried = if off {
+            Ok((switched_off_status(&loaded), Vec::new()))
+        } else {
+            query_status(global, &loaded)
+        };
+        (queried, backups.join())
+    });
+    let (status, notes) = queried?;
+    let backups = backups.map_err(|_| eyre!("internal error in listing backups; report it"))?;
+    let now = jiff::Timestamp::now();
+    let certificates = known_clusters::certificate_warning(&loaded, now);
     let mut message = status.headline();
     if off {
         message = format!(
@@ -48,7 +58,8 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         );
     }
     let out = if global.json {
-        format!("{:#}\n", as_json(&loaded, &status, &message, &notes))
+        let backups = backups_as_json(&backups, now.as_second());
+        format!("{:#}\n", as_json(&loaded, &status, &message, &notes, &backups))
     } else {
         let paint = Paint(global.output_options().color);
         let mark = match status.health() {
@@ -63,7 +74,8 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         let details = if global.quiet {
             String::new()
         } else {
-            table(&status) + &notes + &expiry_warning.unwrap_or_default()
+            let backups = backup_lines(&backups, now.as_second(), paint);
+            table(&status) + &backups + &notes + &expiry_warning.unwrap_or_default()
         };
         format!("{mark} {}: {message}\n{details}", loaded.cluster.name)
     };
@@ -72,6 +84,7 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         Health::Healthy if certificates.is_some_and(|(verdict, _)| verdict != Verdict::Ok) => {
             Exit::NeedsAttention
         }
+        Health::Healthy if !backups.warnings.is_empty() => Exit::NeedsAttention,
         Health::Healthy => Exit::Success,
         Health::Degraded => Exit::NeedsAttention,
         Health::NoWrites => Exit::Incomplete,
@@ -98,9 +111,7 @@ fn query_status(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
 ) -> Result<(Status, Vec<&'static str>)> {
-    let prompter: Arc<dyn Prompter> =
-        if global.json { Arc::new(NoPrompter) } else { Arc::new(TerminalPrompter) };
-    let ssh = ssh_connector(loaded, prompter, false);
+    let ssh = plain_connector(global, loaded, false);
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
     let log_in = switched_off(loaded).is_empty().then_some(log_in);
     let reader = StatusReader::new(Arc::clone(&loaded.cluster), open_vault(loaded)?, log_in);
@@ -143,6 +154,20 @@ fn table(status: &Status) -> String {
     format!("\n{}", rows.iter().map(line).collect::<String>())
 }
 
+fn backup_lines(backups: &BackupStatus, now_unix: i64, paint: Paint) -> String {
+    let warnings = backups.warnings.iter().map(|w| format!("{} {}\n", paint.yellow("!"), w.says));
+    format!("\n{}\n{}", backups.headline(now_unix), warnings.collect::<String>())
+}
+
+fn backups_as_json(backups: &BackupStatus, now_unix: i64) -> serde_json::Value {
+    json!({
+        "last_good": backups.last_good(),
+        "age_s": backups.last_good().map(|backup| now_unix.saturating_sub(backup.taken_unix)),
+        "warnings": backups.warnings.iter().map(|warning| &warning.says).collect::<Vec<_>>(),
+        "not_asked": backups.unreachable.iter().map(|(node, _)| node).collect::<Vec<_>>(),
+    })
+}
+
 fn cells(report: &MemberSeen, quota: Option<u64>) -> [String; 4] {
     let role = match report.leader {
         Some(leader) if leader == report.id => "leader",
@@ -159,6 +184,7 @@ fn as_json(
     status: &Status,
     message: &str,
     notes: &[&str],
+    backups: &serde_json::Value,
 ) -> serde_json::Value {
     let member = |member: &MemberStatus| {
         let mut value = json!({
@@ -189,6 +215,7 @@ fn as_json(
         "health": status.health().id(),
         "says": message,
         "notes": notes,
+        "backups": backups,
         "can_lose": status.spare_voters(),
         "members": status.members.iter().map(member).collect::<Vec<_>>(),
     })

@@ -1,4 +1,4 @@
-//! `quorate up`, and its variants `restart`, `replace` and `recover`.
+//! `quorate up`, and its variants `restart`, `replace`, `recover` and `defrag`.
 
 use std::sync::Arc;
 
@@ -8,7 +8,6 @@ use color_eyre::eyre::Result;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        error::usage_error,
         interactive,
         support::{
             artifacts,
@@ -22,7 +21,7 @@ use crate::{
     exit::Exit,
     steps::{
         Request,
-        reconcile::operation::{RECOVER, REPLACE, RESTART},
+        reconcile::operation::{COMPACT, DEFRAGMENT, RECOVER, REPLACE, RESTART},
     },
     tui,
 };
@@ -71,19 +70,22 @@ pub(crate) struct RecoverArgs {
     pub gone: Vec<String>,
 }
 
-/// Runs `up`. `restart`, `replace` and `recover` pass their operation in `request`.
+#[derive(Debug, Args)]
+pub(crate) struct DefragArgs {
+    #[command(flatten)]
+    pub target: Target,
+    /// Discard all old revisions first
+    #[arg(long)]
+    pub compact: bool,
+}
+
+/// Runs `up`. Its variants pass their operation in `request`.
 pub(crate) fn up(global: &GlobalArgs, args: &UpArgs, request: Request) -> Result<Exit> {
     let mut loaded = load_cluster(global, &args.target)?;
     if request.gone.is_empty() {
         start_if_off(global, &loaded)?;
     }
-    let members = &mut Arc::make_mut(&mut loaded.cluster).members;
-    members.retain(|member| !request.gone.iter().any(|gone| gone == member.name.as_str()));
-    if members.is_empty() {
-        return Err(usage_error(
-            "--gone names every member; leave out at least one that has its data".to_owned(),
-        ));
-    }
+    loaded.leave_out(&request.gone)?;
     for node in args.move_aside.iter().chain(&request.replace) {
         loaded.member(node)?;
     }
@@ -139,4 +141,12 @@ pub(crate) fn recover(
         &UpArgs { target, ..UpArgs::default() },
         Request { gone, ..(RECOVER.request)(None, 0) },
     )
+}
+
+pub(crate) fn defrag(
+    global: &GlobalArgs,
+    DefragArgs { target, compact }: DefragArgs,
+) -> Result<Exit> {
+    let operation = if compact { COMPACT } else { DEFRAGMENT };
+    up(global, &UpArgs { target, ..UpArgs::default() }, (operation.request)(None, 0))
 }

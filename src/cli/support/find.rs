@@ -87,6 +87,16 @@ impl LoadedCluster {
         (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
 
+    /// Drops the members that `--gone` names.
+    pub(crate) fn leave_out(&mut self, gone: &[String]) -> Result<()> {
+        let members = &mut Arc::make_mut(&mut self.cluster).members;
+        members.retain(|member| !gone.iter().any(|gone| gone == member.name.as_str()));
+        if members.is_empty() {
+            return Err(usage_error("--gone names every member; leave out at least one"));
+        }
+        Ok(())
+    }
+
     /// Looks up a member. The error lists the valid names.
     pub(crate) fn member(&self, name: &MemberName) -> Result<&Member> {
         let members = &self.cluster.members;

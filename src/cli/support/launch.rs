@@ -27,7 +27,7 @@ use crate::{
         error::{refusal_error, usage_error},
     },
     engine,
-    engine::{RunCommand, RunConfig, Vault, VaultError},
+    engine::{RunCommand, RunConfig, Vault, VaultError, connector::ssh::SshConnector},
     event::{Ended, Intent, RunEvent},
     exit::Exit,
     history::{
@@ -96,9 +96,22 @@ pub(crate) fn run_plain(
     accept_new: bool,
 ) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
-    let ended = run_engine(global, loaded, config, accept_new, &mut reporter)?;
+    let connector = plain_connector(global, loaded, accept_new);
+    let connector = connector.with_replaced(config.request.replace.clone());
+    let ended = run_engine(global, loaded, config, Arc::new(connector), &mut reporter)?;
     reporter.finish(ended)?;
     Ok(ended.into())
+}
+
+/// A connector that prompts on the terminal, except with `--json`.
+pub(crate) fn plain_connector(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+    accept_new: bool,
+) -> SshConnector {
+    let prompter: Arc<dyn Prompter> =
+        if global.json { Arc::new(NoPrompter) } else { Arc::new(ask::TerminalPrompter) };
+    ssh_connector(loaded, prompter, accept_new)
 }
 
 /// Executes a run. Forwards events to the log and the reporter, and signals and user input to the
@@ -107,16 +120,13 @@ pub(crate) fn run_engine<W: Write>(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
     config: RunConfig,
-    accept_new: bool,
+    connector: Arc<SshConnector>,
     reporter: &mut Reporter<W>,
 ) -> Result<Ended> {
     let mut log = create_log(loaded, &config)?;
-    let prompter: Arc<dyn Prompter> =
-        if global.json { Arc::new(NoPrompter) } else { Arc::new(ask::TerminalPrompter) };
-    let replaced = config.request.replace.clone();
-    let connector = ssh_connector(loaded, prompter, accept_new).with_replaced(replaced);
     let must_ask = config.is_mutating() && !config.approved;
-    let run = engine::start(config, Arc::new(connector)).wrap_err("failed to start")?;
+    let restores = config.request.restore.is_some();
+    let run = engine::start(config, connector).wrap_err("failed to start")?;
     forward_signals(run.commands.clone())?;
     let mut ended = Ended::Incomplete;
     // On an error, stop the run between two changes, and report the error once it has ended.
@@ -128,7 +138,7 @@ pub(crate) fn run_engine<W: Write>(
             .and(reporter.report(&event).wrap_err("failed to write to standard output"));
         match &event.event {
             RunEvent::Ready if must_ask => {
-                result = result.and(confirm_start(global, loaded, &run.commands));
+                result = result.and(confirm_start(global, loaded, restores, &run.commands));
             }
             RunEvent::RunEnded { ended: outcome } => {
                 ended = *outcome;
@@ -167,22 +177,27 @@ pub(crate) fn create_log(loaded: &LoadedCluster, config: &RunConfig) -> Result<R
 fn confirm_start(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
+    restores: bool,
     commands: &Sender<RunCommand>,
 ) -> Result<()> {
+    let name = &loaded.cluster.name;
+    let (word, text, advice) = if restores {
+        let text = "Nothing has been changed yet. To replace all data, type the cluster's name: ";
+        (name.to_string(), text.to_owned(), format!("use --confirm {name}"))
+    } else {
+        let text = format!(
+            "Nothing has been changed yet. To see every command: quorate plan {name}\nType go to start: "
+        );
+        ("go".to_owned(), text, format!("review `quorate plan {name}`, then use --yes"))
+    };
     if global.json || !io::stdin().is_terminal() {
         return Err(refusal_error(format!(
-            "nothing was changed: there is no terminal to ask whether to start; review `quorate \
-             plan {}`, then use --yes",
-            loaded.cluster.name
+            "nothing was changed: there is no terminal to ask whether to start; {advice}"
         )));
     }
-    let text = format!(
-        "Nothing has been changed yet. To see every command: quorate plan {}\nType go to start: ",
-        loaded.cluster.name
-    );
     let commands = commands.clone();
     thread::Builder::new().name("go".to_owned()).spawn(move || {
-        let go = ask::line(&text).is_some_and(|answer| answer.trim() == "go");
+        let go = ask::line(&text).is_some_and(|answer| answer.trim() == word);
         let command = if go { RunCommand::Go } else { RunCommand::Stop { at_once: false } };
         // The send fails if the run has already ended.
         let _ = commands.send(command);

@@ -60,17 +60,23 @@ pub(super) fn data_dir(etcd: Option<&Table<'_>>) -> Result<String, FileError> {
     else {
         return Ok(DATA_DIR.to_owned());
     };
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+@".contains(c);
-    if let Some(ch) = value.chars().find(|c| !plain(*c)) {
+    if let Some(ch) = unsafe_path_char(&value) {
         return Err(error_at(line, Problem::DataDirChar { text: value, ch }));
     }
-    let whole = value.strip_prefix('/').is_some_and(|rest| {
-        rest.trim_end_matches('/').split('/').all(|part| !matches!(part, "" | "." | ".."))
-    });
-    if !whole {
+    if !is_absolute_path(&value) {
         return Err(error_at(line, Problem::DataDir(value)));
     }
     Ok(value.trim_end_matches('/').to_owned())
+}
+
+pub(super) fn unsafe_path_char(path: &str) -> Option<char> {
+    path.chars().find(|c| !c.is_ascii_alphanumeric() && !"/._-+@".contains(*c))
+}
+
+pub(super) fn is_absolute_path(path: &str) -> bool {
+    path.strip_prefix('/').is_some_and(|rest| {
+        rest.trim_end_matches('/').split('/').all(|part| !matches!(part, "" | "." | ".."))
+    })
 }
 
 pub(super) fn version(etcd: &Table<'_>) -> Result<Option<EtcdVersion>, FileError> {

@@ -5,7 +5,7 @@ use std::path::Path;
 use toml::Value;
 
 use super::VERSION;
-use crate::cluster::{Cluster, Etcd, Login, Member, etcd::Source};
+use crate::cluster::{Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source};
 
 /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
 /// from any directory.
@@ -50,6 +50,7 @@ pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
         path("data_dir", &cluster.data_dir),
     ]);
     lines.extend(release(etcd));
+    lines.extend(etcd.backup.iter().flat_map(backup));
     lines.extend(cluster.members.iter().flat_map(member));
     lines.push(String::new());
     lines.join("\n")
@@ -78,6 +79,19 @@ fn release(etcd: &Etcd) -> Vec<String> {
             if unquoted { format!("{flag} = {value}") } else { line(flag, value) }
         }));
     }
+    lines
+}
+
+fn backup(policy: &BackupPolicy) -> Vec<String> {
+    let mut lines = vec![
+        String::new(),
+        "# Each node saves snapshots on its own disk. A command in `after` can copy them elsewhere.".to_owned(),
+        "[backup]".to_owned(),
+        line("schedule", &policy.schedule),
+        format!("keep = {}", policy.keep),
+        line("dir", &policy.dir),
+    ];
+    lines.extend(policy.after.iter().map(|command| line("after", command)));
     lines
 }
 

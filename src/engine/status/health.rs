@@ -131,7 +131,13 @@ impl Status {
     /// Whether an alarm is blocking writes.
     #[must_use]
     pub fn has_alarm(&self) -> bool {
-        self.members.iter().any(|member| member.has_alarm("NOSPACE") || member.has_alarm("CORRUPT"))
+        self.is_full() || self.members.iter().any(|member| member.has_alarm("CORRUPT"))
+    }
+
+    /// Whether the database has reached its quota.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.members.iter().any(|member| member.has_alarm("NOSPACE"))
     }
 
     /// All certificates have expired: no client can connect, even if the members are up.

@@ -15,13 +15,14 @@ use crate::{
 };
 
 /// The etcd page's fields, in order: the key in a saved draft, and the key that 0.1 used.
-const ETCD_KEYS: [(&str, &str); 6] = [
+const ETCD_KEYS: [(&str, &str); 7] = [
     ("name", "Name"),
     ("folder", "Saved in"),
     ("token", "Token"),
     ("data_dir", "Data directory"),
     ("purpose", "purpose"),
     ("source", "source"),
+    ("backups", "backups"),
 ];
 
 /// A stored format: add fields, but never rename them. It holds no secrets.
@@ -38,7 +39,7 @@ pub struct Draft {
     pub user: String,
     /// The certificate folder; empty if none was given.
     pub certificates: String,
-    /// The etcd page's fields: name, folder, token, `data_dir`, purpose, source.
+    /// The etcd page's fields: name, folder, token, `data_dir`, purpose, source, backups.
     pub etcd: BTreeMap<String, String>,
 }
 

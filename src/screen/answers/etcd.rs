@@ -15,7 +15,11 @@ use super::{
     nodes,
 };
 use crate::{
-    cluster::{self, Cluster, Identity, Login, Member, file::DATA_DIR},
+    cluster::{
+        self, Cluster, Identity, Login, Member,
+        backup::{BackupPolicy, check_schedule},
+        file::DATA_DIR,
+    },
     screen::{
         Context, Dialog, Effect, Exit,
         input::form::{Field, Form},
@@ -23,7 +27,7 @@ use crate::{
     },
 };
 
-/// The cluster's name. This constant and the next five are indexes into [`State::form`].
+/// The cluster's name. This constant and the next six are indexes into [`State::form`].
 pub const NAME: usize = 0;
 /// The folder for the cluster file.
 pub const FOLDER: usize = 1;
@@ -35,10 +39,12 @@ pub const DATA: usize = 3;
 pub const PURPOSE: usize = 4;
 /// The mirror URL or local folder of the etcd release.
 pub const SOURCE: usize = 5;
+/// The backup schedule; empty for none.
+pub const BACKUPS: usize = 6;
 
 #[derive(Clone, Debug)]
 pub struct State {
-    /// Name, folder, token, data directory, purpose, source.
+    /// Name, folder, token, data directory, purpose, source, backup schedule.
     pub form: Form,
     /// Part of the default token, so that it differs from an older cluster's with the same name.
     year: Option<i16>,
@@ -53,6 +59,7 @@ impl Default for State {
             Field::new("Data directory", DATA_DIR),
             Field::new("Used for", purpose::KUBERNETES),
             Field::path("Release from", ""),
+            Field::new("Backups", &BackupPolicy::default().schedule),
         ];
         Self { form: Form::new(1, fields), year: None }
     }
@@ -69,6 +76,21 @@ impl State {
     #[must_use]
     pub fn data_dir(&self) -> &str {
         self.form.text(DATA)
+    }
+
+    /// The etcd version, its source and the backup schedule. A source folder stays as typed.
+    ///
+    /// # Errors
+    /// Returns the first validation error, as a message for the user.
+    pub fn etcd(&self) -> Result<cluster::Etcd, String> {
+        let backup = match self.form.text(BACKUPS) {
+            "" => None,
+            schedule => {
+                check_schedule(schedule).map_err(|why| format!("The schedule {why}."))?;
+                Some(BackupPolicy { schedule: schedule.to_owned(), ..BackupPolicy::default() })
+            }
+        };
+        Ok(cluster::Etcd { backup, ..purpose::etcd(self)? })
     }
 
     /// Returns the default state, keeping the year in the proposed token.
@@ -168,8 +190,8 @@ pub fn predict_ids(cx: &Context) -> Option<Identity> {
 /// Saves the cluster, or shows the first validation error.
 pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     let folder = cx.etcd.folder().to_owned();
-    let answers = cluster(cx)
-        .and_then(|cluster| Ok((cluster, purpose::etcd(&cx.etcd)?, certificates::source(cx)?)));
+    let answers =
+        cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?, certificates::source(cx)?)));
     match answers {
         Ok((cluster, etcd, source)) => {
             let answers = Box::new(Answers { cluster, etcd, folder, source });

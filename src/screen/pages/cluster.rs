@@ -18,6 +18,7 @@ use crate::{
         live::{self, Health, Status},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
+    steps::reconcile::operation::COMPACT,
 };
 
 pub use self::choices::{ClusterAction, choices, needs_repair};
@@ -196,6 +197,15 @@ impl Page for Cluster {
                     return vec![Effect::SaveArtifact(Artifact::Certificates)];
                 }
                 Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
+                Some(ClusterAction::Compact) => {
+                    return vec![Effect::Exit(Exit::Operate {
+                        operation: &COMPACT,
+                        node: cx.node,
+                    })];
+                }
+                Some(ClusterAction::Backups) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Backups))];
+                }
                 Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
                 Some(ClusterAction::Log) => cx.overlay = Some(Overlay::Log),
                 Some(ClusterAction::Drill) => {

@@ -1,4 +1,4 @@
-//! The page for etcd's settings: name, token, folder, data directory and version.
+//! The page for etcd's settings: name, token, folder, data directory, version and backups.
 
 pub(crate) mod view;
 
@@ -11,7 +11,8 @@ use crate::{
         Choice, Context, Destination, DialogKind, Effect, Exit, KeyHint, Page,
         answers::{
             etcd::{
-                FOLDER, PURPOSE, Purpose, cluster, on_field_edited, purpose, save_moving_aside,
+                BACKUPS, FOLDER, PURPOSE, Purpose, cluster, on_field_edited, purpose,
+                save_moving_aside,
             },
             nodes,
         },
@@ -62,12 +63,16 @@ impl Page for Etcd {
         if form.editing() && form.focus == PURPOSE {
             return "Type a version, such as 3.6.17.".to_owned();
         }
-        let answers = cluster(cx).and_then(|cluster| Ok((cluster, purpose::etcd(&cx.etcd)?)));
+        let answers = cluster(cx).and_then(|cluster| Ok((cluster, cx.etcd.etcd()?)));
         match answers {
             Ok(_) if form.on_button() => {
                 let folder = form.text(FOLDER).trim_end_matches('/');
                 format!("Enter saves {folder}/cluster.toml, then checks the machines.")
             }
+            Ok((_, etcd)) if form.focus == BACKUPS => etcd.backup.map_or_else(
+                || "No scheduled backups. `quorate backup` saves one on request.".to_owned(),
+                |policy| format!("Each node keeps its last {} in {}.", policy.keep, policy.dir),
+            ),
             Ok((_, etcd)) if form.focus >= PURPOSE => purpose::describe(&cx.etcd, &etcd),
             Ok((cluster, _)) => {
                 let id = Identity::predict(&cluster).cluster;

@@ -66,6 +66,9 @@ impl Review {
     /// The available choices, in display order.
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<ReviewAction> {
+        if cx.request.restore.is_some() {
+            return vec![ReviewAction::Cancel, ReviewAction::RunAll];
+        }
         let can_save = cx.can_save_plan() && !self.is_short(cx);
         let actions =
             [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
@@ -157,6 +160,10 @@ impl Page for Review {
             Command::Enter => match self.selected(cx) {
                 ReviewAction::Cancel => return cancel(cx),
                 ReviewAction::Save => return save(cx),
+                ReviewAction::RunAll if cx.request.restore.is_some() => {
+                    let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
+                    cx.dialogs.extend(name.map(Dialog::restore));
+                }
                 // Only live runs need confirmation: guided mode waits anyway, and practice machines
                 // are disposable.
                 ReviewAction::RunAll if cx.mode == RunMode::Live => {

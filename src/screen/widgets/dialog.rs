@@ -156,7 +156,16 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll, .. }
+        Dialog::Input { kind: DialogKind::Restore, name, .. } => (
+            "Replace all data?",
+            vec![
+                "All members stop, and every write after the snapshot is lost. The current data is \
+                 renamed, with the date added."
+                    .to_owned(),
+                format!("To confirm, type {name}:"),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }

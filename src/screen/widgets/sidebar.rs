@@ -11,7 +11,7 @@ use crate::{
     cluster::quorum,
     event::Step,
     screen::{Context, Model, Overlay},
-    steps::training::lesson::lesson as lesson_of,
+    steps::training::lesson::{Lesson, lesson as lesson_of},
 };
 
 pub(crate) fn title(model: &Model) -> String {
@@ -59,10 +59,20 @@ pub(crate) fn lesson(
     theme: &Theme,
     writer: &mut RowWriter<'_>,
     all: bool,
-    mut skip: usize,
+    skip: usize,
 ) {
     let all = all || cx.overlay == Some(Overlay::Why);
-    let lesson = lesson_of(cx.lesson.or(step).unwrap_or(Step::Verify));
+    sections(&lesson_of(cx.lesson.or(step).unwrap_or(Step::Verify)), theme, writer, all, skip);
+}
+
+/// Draws a lesson's sections. Without `all`, only its background and exercises.
+pub(crate) fn sections(
+    lesson: &Lesson<'_>,
+    theme: &Theme,
+    writer: &mut RowWriter<'_>,
+    all: bool,
+    mut skip: usize,
+) {
     let heading = |text: &'static str| Line::from(Span::styled(format!(" {text}"), theme.strong));
     let parts = [
         ("Why", &lesson.purpose, all),

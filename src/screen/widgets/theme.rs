@@ -51,6 +51,13 @@ impl Theme {
         Span::styled("…", self.busy)
     }
 
+    pub(crate) fn progress_bar(&self, done: u64, total: u64) -> [Span<'static>; 2] {
+        const CELLS: usize = 20;
+        let filled = (done.min(total) * CELLS as u64).checked_div(total);
+        let filled = filled.and_then(|cells| usize::try_from(cells).ok()).unwrap_or(0);
+        [Span::styled("█".repeat(filled), self.busy), "░".repeat(CELLS - filled).into()]
+    }
+
     pub(crate) fn verdict(&self, verdict: Verdict) -> Span<'static> {
         match verdict {
             Verdict::Ok => self.ok(),

@@ -24,7 +24,7 @@ pub fn has_wal(cluster: &Cluster) -> String {
 
 /// Moves `member` into a new, dated directory next to the data directory, or inside it if the data
 /// directory is a mount point.
-fn move_member_dir(cluster: &Cluster) -> String {
+pub(crate) fn move_member_dir(cluster: &Cluster) -> String {
     format!(
         "dir=$(readlink -f {dir})\n\
          aside=$dir.{date}\n\

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt::Display};
 
-use super::{Assessment, takeover};
+use super::{Assessment, restore, takeover};
 use crate::{
     cluster::{Cluster, Member, MemberName},
     event::Finding,
@@ -125,8 +125,17 @@ fn reasons(facts: &Facts, inputs: &NodeInputs, change: &Change, needs_reason: bo
 }
 
 /// The IDs of the findings from [`costs`].
-pub const COST_FINDING_IDS: [&str; 4] =
-    ["writes-pause", "clients-need-new-ca", "no-way-back", "restart-clients"];
+pub const COST_FINDING_IDS: [&str; 9] = [
+    "writes-pause",
+    "clients-need-new-ca",
+    "no-way-back",
+    "restart-clients",
+    "restore-loses-writes",
+    "snapshot-of-other-cluster",
+    "snapshot-corrupt",
+    "members-left-behind",
+    "history-discarded",
+];
 
 /// The consequences, other than restarts, that the user accepts by starting the plan.
 #[must_use]
@@ -145,9 +154,15 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Fin
     if let Some((last, old)) = last.zip(assessment.situation().version())
         && last.version.is_some_and(|new| new.minor > old.minor)
     {
-        costs.push(found("no-way-back", None, &[("version", &old), ("name", &cluster.name)]));
+        let key = if plan.has(ChangeKind::BackUp) { "no-way-back" } else { "no-way-back/denied" };
+        costs.push(found(key, None, &[("version", &old), ("name", &cluster.name)]));
     }
-    costs.extend(plan.has(ChangeKind::ContinueAlone).then(|| found("restart-clients", None, &[])));
+    let rewinds = |change: &Change| {
+        matches!(change.kind, ChangeKind::ContinueAlone | ChangeKind::Restore)
+            && !restore::bumps_revision(assessment, change)
+    };
+    costs.extend(plan.changes.iter().any(rewinds).then(|| found("restart-clients", None, &[])));
+    costs.extend(plan.has(ChangeKind::Compact).then(|| found("history-discarded", None, &[])));
     costs
 }
 

@@ -14,6 +14,7 @@ use crate::{
     plan::{ChangeKind, Plan},
     steps::{
         Facts, SurveyedNode,
+        backup::record::RestoreRecord,
         survey::facts::{Data, RunningEtcd},
     },
 };
@@ -71,7 +72,10 @@ impl ExistingCluster {
         let apart = |ids: &Vec<MemberId>| ids.iter().collect::<BTreeSet<_>>().len() == ids.len();
         let most = |ids: &Vec<MemberId>| ids.len() > cluster.members.len() / 2 && apart(ids);
         // A cluster that was restored from a snapshot has another ID than before.
-        let known = known.filter(|id| held.contains_key(id));
+        let restored = RestoreRecord::latest(cluster, surveys, known);
+        let restored = restored.filter(|record| record.is_current(cluster, surveys));
+        let known =
+            restored.map(|record| record.cluster).or(known).filter(|id| held.contains_key(id));
         let (calculated, serves) =
             (Identity::predict(cluster).cluster, |id| serving_member(surveys, id).is_some());
         let id = held
@@ -104,6 +108,10 @@ impl ExistingCluster {
     /// The member list after all changes. New members have no ID yet: it is [`MemberId::NONE`].
     #[must_use]
     pub fn members_after(&self, cluster: &Cluster, plan: &Plan) -> Option<Vec<KnownMember>> {
+        if plan.has(ChangeKind::Restore) {
+            let new = cluster.members.iter().map(|m| (m.name.clone(), m.address, MemberId::NONE));
+            return Some(predicted(&new.collect::<Vec<_>>()));
+        }
         let mut members =
             self.members.clone().or_else(|| self.members_after_recovery(cluster, plan))?;
         for change in &plan.changes {

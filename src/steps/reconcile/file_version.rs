@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Inputs, STATE_DIR};
 use crate::{
-    cluster::{Cluster, Digest, MemberName},
+    cluster::{Cluster, Digest, MemberName, backup::BackupPolicy},
     event::Step,
     steps::{NodeFiles, Script, SurveyedNode, Task},
 };
@@ -28,6 +28,10 @@ impl FileVersion {
             lines.extend(files.client.iter().flat_map(|c| [c.ca.clone(), c.cert.clone()]));
             lines.extend(files.etcd.version.map(|version| version.to_string()));
             lines.extend(files.etcd.variables().map(|(key, value)| format!("{key}={value}")));
+            if let Some(BackupPolicy { schedule, keep, dir, after }) = &files.etcd.backup {
+                lines.push(format!("backup {schedule} {keep} {dir}"));
+                lines.extend(after.clone());
+            }
         }
         Digest::of(lines.join("\n").as_bytes())
     }

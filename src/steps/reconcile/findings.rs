@@ -9,6 +9,7 @@ use std::{
 use super::{
     Assessment, ExistingCluster, Inputs, Role, file_version,
     observe::{Observer, damage},
+    restore,
 };
 use crate::{
     cluster::{Cluster, EtcdVersion, Member, MemberName, quorum},
@@ -33,9 +34,22 @@ pub fn findings(
     let nodes = || cluster.members.iter().filter_map(|m| Some((m, surveys.get(&m.name)?)));
     let mut findings: Vec<_> =
         nodes().filter_map(|(m, node)| foreign_etcd(cluster, m, node)).collect();
+    if let Some(snapshot) =
+        inputs.request.restore.as_ref().filter(|_| plan.has(ChangeKind::Restore))
+    {
+        findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
+    }
+    if !changes {
+        let timers =
+            nodes().filter_map(|(m, node)| Some((&m.name, node.facts.backup_timer.as_ref()?)));
+        findings.extend(timers.filter_map(|(node, timer)| timer.warning(node, inputs.now_unix)));
+    }
     let Some(existing) = assessment.existing.as_deref() else { return findings };
     findings
         .extend(nodes().filter_map(|(m, node)| other_data_dir(cluster, m, &node.facts, existing)));
+    if assessment.request.restore.is_some() {
+        return findings;
+    }
     findings.extend(new_ca(cluster, surveys, existing));
     if changes && file_version::is_behind(inputs, surveys) && !assessment.observed.older_file {
         findings.push(found("changed-elsewhere", None, &[]));
@@ -127,6 +141,8 @@ pub fn reason(
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
             Some(lost_quorum(inputs, assessment, surveys, None))
         }
+        Reason::RestoreInterrupted => Some(found("restore-interrupted", None, &[])),
+        _ if inputs.request.restore.is_some() => None,
         _ if existing.is_none() => no_data_left(cluster, surveys).or_else(|| {
             let member = |m: &KnownMember| format!("{} ({})", m.name, m.peer_urls.join(", "));
             let members: Vec<_> = inputs.known?.members.iter().map(member).collect();

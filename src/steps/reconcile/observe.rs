@@ -6,6 +6,7 @@ use super::{
     ExistingCluster, Inputs, KnownCluster, Role, address,
     existing::{local_member_list, responding_members},
     file_version,
+    request::Defragment,
 };
 use crate::{
     cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName},
@@ -13,11 +14,12 @@ use crate::{
     findings, plan,
     plan::{
         Certificate, InitialState, InstallSource, Lock, MemberEntry, MemberLocation, MemberReport,
-        Node, Observed, OldAddress, Request, Rule, Rules, Settings, Space, Trust, Unit,
-        placeholder_id,
+        Node, Observed, OldAddress, Request, RestoreProgress, RestoreRequest, Rule, Rules,
+        Settings, Space, Trust, Unit, placeholder_id,
     },
     steps::{
         Facts, NodeInputs, SurveyedNode,
+        backup::record::RestoreRecord,
         configure::env_file,
         members::placeholder_url,
         start::START_TASK,
@@ -56,6 +58,7 @@ impl<'a> Observer<'a> {
             nodes: members.iter().map(|member| self.node(member)).collect(),
             reports: self.reports(),
             unmounted: members.iter().position(is_unmounted),
+            restore: self.restore_progress(),
         }
     }
 
@@ -80,7 +83,52 @@ impl<'a> Observer<'a> {
             move_aside: agreed.map(|(at, _)| at).collect(),
             gone: gone.collect(),
             recover: asked.recover,
+            restore: self.restore_request(),
+            compact: asked.defragment == Some(Defragment::Compact),
+            defragment: asked.defragment.iter().flat_map(|_| 0..members.len()).collect(),
+            has_backup: false,
         }
+    }
+
+    fn restored(self) -> Option<&'a RestoreRecord> {
+        let locked = self.inputs.known.map(|known| known.cluster);
+        RestoreRecord::latest(self.inputs.cluster, self.surveys, locked)
+    }
+
+    fn serves_restored_data(self, record: &RestoreRecord) -> bool {
+        self.running().any(|etcd| etcd.quorum && etcd.cluster == record.cluster)
+    }
+
+    fn restore_progress(self) -> Option<RestoreProgress> {
+        let record = self.restored().filter(|record| record.pending.is_some())?;
+        let is_replaced = self.serves_restored_data(record)
+            || self.surveys.values().all(|node| record.is_applied(&node.facts));
+        Some(if is_replaced { RestoreProgress::Replaced } else { RestoreProgress::Mixed })
+    }
+
+    /// An interrupted restore starts over, unless clients may already be using its result.
+    fn restore_request(self) -> Option<RestoreRequest> {
+        let snapshot = self.inputs.request.restore.as_ref()?;
+        let is_in_use = self.restored().is_some_and(|record| {
+            record.pending.as_ref() == Some(&snapshot.file.digest)
+                && self.serves_restored_data(record)
+        });
+        (!is_in_use).then_some(RestoreRequest { version: snapshot.content.version })
+    }
+
+    /// Every ID that the file's cluster is known to have had, the most relevant first.
+    pub(super) fn lineage(self) -> Vec<ClusterId> {
+        let mut ids = vec![Identity::predict(self.inputs.cluster).cluster];
+        let current =
+            self.cluster().into_iter().chain(self.inputs.known.map(|known| known.cluster));
+        let earlier =
+            self.restored().into_iter().flat_map(|r| [&r.cluster].into_iter().chain(&r.replaces));
+        for id in current.chain(earlier.copied()) {
+            if !ids.contains(&id) {
+                ids.push(id);
+            }
+        }
+        ids
     }
 
     /// Resolves an argument of `--remove`. The error is a problem and its remedy.
@@ -150,7 +198,12 @@ impl<'a> Observer<'a> {
     }
 
     fn is_unconfirmed(self, calculated: ClusterId) -> bool {
-        let expected = [None, Some(calculated), self.inputs.request.adopt];
+        let expected = [
+            None,
+            Some(calculated),
+            self.inputs.request.adopt,
+            self.restored().map(|record| record.cluster),
+        ];
         // The token is chosen when a cluster is set up, and no other cluster should have it.
         let has_token = |facts| {
             env_file::value(facts, "ETCD_INITIAL_CLUSTER_TOKEN")
@@ -356,15 +409,16 @@ impl<'a> Observer<'a> {
         })?;
         let is_dispensable = facts.never_written
             || facts.running.as_ref().is_some_and(RunningEtcd::is_fresh)
-            || self.inputs.request.move_aside.contains(&member.name);
+            || self.inputs.request.move_aside.contains(&member.name)
+            || self.restored().is_some_and(|record| record.supersedes(facts))
+            || self.inputs.request.restore.is_some() && self.lineage().contains(&cluster);
         if Some(cluster) != self.cluster() && is_dispensable {
             return None;
         }
-        let answered = facts.running.as_ref().and_then(|etcd| etcd.revision);
         Some(plan::Data {
             cluster,
             member: id,
-            revision: answered.or(facts.inspection.revision),
+            revision: facts.revision(),
             version: facts.inspection.data_version,
             unused: facts.never_written,
             has_v2_keys: facts.inspection.has_v2_keys,

@@ -1,5 +1,6 @@
 //! Operations on a running cluster. Each is a request to `up`.
 
+use super::request::Defragment;
 use crate::{cluster::MemberName, steps::Request};
 
 /// An operation on a running cluster. Adding it to [`OPERATIONS`] also adds it to the menu.
@@ -24,7 +25,7 @@ impl PartialEq for Operation {
 impl Eq for Operation {}
 
 /// All operations, in menu order.
-pub const OPERATIONS: [&Operation; 3] = [&APPLY, &RESTART, &REPLACE];
+pub const OPERATIONS: [&Operation; 5] = [&APPLY, &RESTART, &REPLACE, &DEFRAGMENT, &COMPACT];
 
 /// Applies the cluster file.
 pub const APPLY: Operation = Operation {
@@ -48,6 +49,20 @@ pub const REPLACE: Operation = Operation {
     per_node: true,
     description: "once its new machine is up",
     request: |node, _| Request { replace: node.cloned(), ..Request::default() },
+};
+
+pub const DEFRAGMENT: Operation = Operation {
+    title: "Defragment",
+    per_node: false,
+    description: "frees unused space, one member at a time",
+    request: |_, _| Request { defragment: Some(Defragment::KeepHistory), ..Request::default() },
+};
+
+pub const COMPACT: Operation = Operation {
+    title: "Compact and defragment",
+    per_node: false,
+    description: "discards old revisions to free space",
+    request: |_, _| Request { defragment: Some(Defragment::Compact), ..Request::default() },
 };
 
 /// Continues from the newest surviving data. Refused while a quorum still has its data.

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::cluster::{ClusterId, MemberName};
+use crate::{
+    cluster::{ClusterId, MemberName},
+    steps::backup::snapshot::Snapshot,
+};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
@@ -18,10 +21,20 @@ pub struct Request {
     pub restart_unix: Option<i64>,
     /// If too few members have their data, the cluster continues with the newest that is left.
     pub recover: bool,
+    /// Replace all data with this snapshot.
+    pub restore: Option<Snapshot>,
+    pub defragment: Option<Defragment>,
     /// Members whose machines are off for good: names or IDs.
     pub gone: Vec<String>,
     /// Apply this file although another copy of it has changed the cluster since.
     pub accept_older_file: bool,
     /// `reset` removes the packages too.
     pub remove_packages: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Defragment {
+    KeepHistory,
+    /// Discard old revisions first.
+    Compact,
 }

@@ -10,6 +10,7 @@ use crate::{
     plan::ChangeKind,
     steps::{
         Facts, NodeContext, Script, Task,
+        backup::{defragment, restore, save},
         certificates::{CA, CERT, CLIENT_CA, KEY, probe_content},
         configure::{data_dir, env_file},
         install::tarball,
@@ -24,8 +25,11 @@ use crate::{
 /// The script has its own timeouts, which grow with the database.
 const TIMEOUT: Duration = Duration::from_hours(1);
 
-/// Maps the prefix of a failed rehearsal's or switch's last line to a finding ID.
-const FAILURE_PREFIXES: [(&str, &str); 5] = [
+/// Maps the prefix of a failed script's last line to a finding ID.
+const FAILURE_PREFIXES: [(&str, &str); 8] = [
+    (save::FAILURE, "backup-failed"),
+    (restore::FAILURE, "not-restored"),
+    (defragment::FAILURE, "not-defragmented"),
     ("rehearsal failed: ", "rehearsal-failed"),
     ("not restarted: ", "not-restarted"),
     ("rolled back: ", "rolled-back"),

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Assessment, FileVersion, Role, address::needs_restart_at_new_address, tasks::step_of};
+use super::{
+    Assessment, FileVersion, Role, address::needs_restart_at_new_address, restore, tasks::step_of,
+};
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, MemberName},
     event::Step,
     plan::{Action, CaStage, Change, ChangeKind, Round},
     steps::{
         SurveyedNode, Task,
+        backup::record::RestoreRecord,
         members::{self, Host},
     },
 };
@@ -27,6 +30,10 @@ pub struct Stage {
     pub request: Option<Task>,
     /// The file version to record on the node when the change ends.
     pub file: Option<FileVersion>,
+    /// Set if the change restores data.
+    pub restore: Option<RestoreRecord>,
+    /// When the run started.
+    pub run_unix: Option<i64>,
 }
 
 impl Stage {
@@ -41,6 +48,8 @@ impl Stage {
             version,
             request: None,
             file: None,
+            restore: None,
+            run_unix: None,
         }
     }
 
@@ -57,22 +66,28 @@ pub fn stages(
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     round: &Round,
 ) -> Option<BTreeMap<MemberName, Stage>> {
-    let (existing, change) = (assessment.existing.as_ref()?, &round.change);
-    let members = surveys.iter().filter(|(name, _)| matches!(existing.role(name), Role::Member(_)));
+    let (existing, change) = (assessment.existing.as_ref(), &round.change);
+    if existing.is_none() && change.kind != ChangeKind::Restore {
+        return None;
+    }
+    let members = surveys
+        .iter()
+        .filter(|(name, _)| existing.is_some_and(|e| matches!(e.role(name), Role::Member(_))));
     let tls = members.filter_map(|(_, node)| node.facts.tls.as_ref());
     let tls = tls.filter(|_| change.ca_stage != CaStage::OnlyNew);
     let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
-    let is_last = change.kind.rounds().last() == Some(&round.actions);
+    let is_last =
+        change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
     let stage = |actions| Stage {
         old_cas: old_cas.iter().copied().collect(),
         file: is_last.then(|| assessment.file.clone()),
+        restore: restore::record(cluster, assessment, surveys, change),
+        run_unix: Some(assessment.now_unix),
         ..Stage::new(change, actions)
     };
     if round.actions.iter().any(|action| action.is_request()) {
         let (host, task) = request(cluster, assessment, surveys, change)?;
-        return Some(
-            [(host, Stage { request: Some(task), ..stage(round.actions.to_vec()) })].into(),
-        );
+        return Some([(host, Stage { request: task, ..stage(round.actions.to_vec()) })].into());
     }
     let part = |index: &usize| {
         let actions =
@@ -88,7 +103,7 @@ fn request(
     assessment: &Assessment,
     surveys: &BTreeMap<MemberName, SurveyedNode>,
     change: &Change,
-) -> Option<(MemberName, Task)> {
+) -> Option<(MemberName, Option<Task>)> {
     let existing = assessment.existing.as_ref()?;
     let listed = |id| existing.members.iter().flatten().find(|known| known.id == id);
     let id_of = |name: &MemberName| match existing.role(name) {
@@ -138,7 +153,9 @@ fn request(
             members::update_peer_url(&host, id, &id.to_string(), &members::placeholder_url(id))
         }
         ChangeKind::Disarm => members::disarm(&host),
+        // This request names no member, so the node builds the task like any other.
+        ChangeKind::Compact => return Some((host.member.name.clone(), None)),
         _ => return None,
     };
-    Some((host.member.name.clone(), task))
+    Some((host.member.name.clone(), Some(task)))
 }

@@ -6,10 +6,12 @@ use crate::{
     event::Step,
     plan::{Action, CaStage, Certificate, Change, ChangeKind},
     steps::{
-        Facts, NodeContext, NodeFiles, NodeInputs, Script, Task, certificates,
+        Facts, NodeContext, NodeFiles, NodeInputs, Script, Task,
+        backup::{defragment, restore, save, schedule},
+        certificates,
         certificates::{CA, CERT, CLIENT_CA, KEY},
         configure,
-        configure::{env_file, etcdctl_profile},
+        configure::{data_dir, env_file, etcdctl_profile},
         install,
         install::tarball,
         start,
@@ -20,8 +22,12 @@ use crate::{
 pub(super) fn step_of(action: Action) -> Step {
     match action {
         Action::WriteCaFiles | Action::WriteCertificates | Action::RollBack => Step::Certificates,
-        Action::Download | Action::Install => Step::Install,
-        Action::Start | Action::StartAlone | Action::Switch | Action::Enable => Step::Start,
+        Action::Download | Action::Install | Action::InstallTools => Step::Install,
+        Action::Start
+        | Action::StartAlone
+        | Action::Switch
+        | Action::Enable
+        | Action::FinishRestore => Step::Start,
         _ if action.is_request() => Step::Members,
         _ => Step::Configure,
     }
@@ -74,7 +80,23 @@ fn action_tasks(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Ta
                 .chain([tarball::create_user()])
                 .collect()
         }
-        Action::Install => install::tasks(node),
+        Action::InstallTools if stage.version.is_some() => {
+            action_tasks(Action::Download, stage, node)
+        }
+        Action::Install | Action::InstallTools => install::tasks(node),
+        Action::ScheduleBackups => schedule::task(node).into_iter().collect(),
+        Action::SaveSnapshot => vec![save::before_upgrade(node)],
+        Action::StageRestore => {
+            let restores = stage.restore.iter().zip(&node.inputs.request.restore);
+            let tasks = restores.map(|(record, snapshot)| restore::stage(node, record, snapshot));
+            [data_dir::create(node.cluster)].into_iter().chain(tasks).collect()
+        }
+        Action::ReplaceData => {
+            stage.restore.iter().map(|r| restore::replace_data(node, r)).collect()
+        }
+        Action::FinishRestore => stage.restore.iter().map(|r| restore::finish(node, r)).collect(),
+        Action::Compact => defragment::compact(node).into_iter().collect(),
+        Action::Defragment => stage.run_unix.iter().map(|at| defragment::task(node, *at)).collect(),
         Action::MoveAside => configure::move_foreign_data(node).into_iter().collect(),
         Action::SetPermissions => configure::permissions(node).into(),
         Action::ConfigureEtcdctl => vec![etcdctl_profile::task(node)],
@@ -91,7 +113,7 @@ fn action_tasks(action: Action, stage: &Stage, node: &NodeContext<'_>) -> Vec<Ta
         Action::Start => {
             start::tasks(node).into_iter().chain(restart_member::finish(node.facts)).collect()
         }
-        Action::StartAlone => vec![start::force_new_cluster(node)],
+        Action::StartAlone => vec![start::force_new_cluster(node, stage.restore.as_ref())],
         Action::Switch => vec![start::reload_units(), restart_member::task(stage, node)],
         // A switch has reloaded the unit already.
         Action::Enable if stage.kind.switches() => vec![start::enable_etcd()],

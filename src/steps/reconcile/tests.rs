@@ -169,7 +169,7 @@ impl World {
 
     fn inputs<'a>(&'a self, digest: &'a Digest) -> Inputs<'a> {
         let Self { cluster, request, known, .. } = self;
-        Inputs { cluster, request, known: known.as_ref(), digest, rules: Rules::ALL }
+        Inputs { cluster, request, known: known.as_ref(), digest, rules: Rules::ALL, now_unix: 0 }
     }
 
     fn assess(&mut self) -> Assessment {

@@ -140,7 +140,8 @@ impl<'a> PlanText<'a> {
         plan: Plan,
     ) -> Self {
         let cluster = self.cluster;
-        if self.existing.is_none() || plan.has(ChangeKind::SetUp) {
+        if self.existing.is_none() && !plan.has(ChangeKind::Restore) || plan.has(ChangeKind::SetUp)
+        {
             return self;
         }
         let node_tasks = |(name, stage): (MemberName, reconcile::Stage)| {

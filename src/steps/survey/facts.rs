@@ -14,6 +14,7 @@ use crate::{
     event::{TaskId, observation::KnownMember},
     plan::{Access, Certificate, Trust},
     steps::{
+        backup::{record::RestoreRecord, status::TimerState},
         configure::env_file,
         preflight::obstacles::{LocalUnit, Obstacles},
         reconcile::FileVersion,
@@ -93,6 +94,10 @@ pub struct Facts {
     pub interrupted: bool,
     /// The cluster file with which this node was last changed.
     pub applied: Option<FileVersion>,
+    /// The last restore or recovery that replaced this node's data.
+    pub restored: Option<RestoreRecord>,
+    /// `None`: the node makes no scheduled backups.
+    pub backup_timer: Option<TimerState>,
     pub process: Option<Process>,
     pub inspection: Inspection,
     /// The tasks of a member that are not done, with the output of their probes. `None`: not probed.
@@ -306,6 +311,8 @@ impl Facts {
             ("state", ["there"]) => self.has_state_dir = true,
             ("state", _) => self.interrupted = true,
             ("applied", _) => self.applied = FileVersion::parse(rest),
+            ("restored", _) => self.restored = serde_json::from_str(rest).ok(),
+            ("backup", _) => self.backup_timer = TimerState::parse(rest),
             ("elsewhere", [log, dir @ ..]) => {
                 let dir = PathBuf::from(dir.join(" "));
                 self.elsewhere = Some(OtherDataDir { dir, data: Data::from_wal(log) });
@@ -374,6 +381,12 @@ impl Facts {
             Some(Data::Member(member, cluster)) => Some((member, cluster)),
             _ => None,
         })
+    }
+
+    /// The revision of the node's data, from the running etcd or else from its database.
+    #[must_use]
+    pub fn revision(&self) -> Option<u64> {
+        self.running.as_ref().and_then(|etcd| etcd.revision).or(self.inspection.revision)
     }
 
     /// Whether the survey found a file at `path`. An env file without settings does not count.

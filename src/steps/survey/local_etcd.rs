@@ -39,11 +39,21 @@ fn script(facts: &Facts, calls: &str) -> Script {
 /// Builds a script that queries the node's etcd, using that process's URLs and certificates.
 #[must_use]
 pub fn query_local(facts: &Facts, process: &Process) -> Script {
+    let (url, flags) = (local_url(facts, process), connection_flags(facts, process));
+    script(facts, &format!("is_local {} && ask {LOCAL_LABEL} \"$etcdctl\" {flags}\n", quote(&url)))
+}
+
+fn local_url(facts: &Facts, process: &Process) -> String {
     let urls = process.setting("ETCD_LISTEN_CLIENT_URLS");
     let listens = |url: &&str| !facts.is_stranded() || Address::in_url(url).is_none();
     let url =
         urls.and_then(|urls| urls.split(',').find(listens)).unwrap_or("http://localhost:2379");
-    let url = url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]");
+    url.replace("//0.0.0.0", "//127.0.0.1").replace("[::]", "[::1]")
+}
+
+/// The flags with which etcdctl reaches `process` from its own node.
+pub(crate) fn connection_flags(facts: &Facts, process: &Process) -> String {
+    let url = local_url(facts, process);
     let pair = |cert, key| process.setting(cert).zip(process.setting(key));
     // Clients may have a CA of their own.
     let pair = pair("ETCD_CLIENT_CERT_FILE", "ETCD_CLIENT_KEY_FILE")
@@ -55,11 +65,7 @@ pub fn query_local(facts: &Facts, process: &Process) -> Script {
         }
         None => "--insecure-skip-tls-verify".to_owned(),
     };
-    let url = quote(&url);
-    script(
-        facts,
-        &format!("is_local {url} && ask {LOCAL_LABEL} \"$etcdctl\" --endpoints {url} {tls}\n"),
-    )
+    format!("--endpoints {} {tls}", quote(&url))
 }
 
 /// Builds a script that queries `addresses` in parallel, since any of them may be down. An SSH

@@ -30,7 +30,13 @@ pub fn owner(hex: &str) -> Option<(MemberId, ClusterId)> {
 #[must_use]
 pub fn has_client_writes(bytes: &[u8]) -> Option<bool> {
     let mut log = Records(bytes);
-    if log.by_ref().filter(|(kind, _)| *kind == ENTRY).any(|(_, entry)| is_client_write(entry)) {
+    let shows_writes = |(kind, data)| match kind {
+        ENTRY => is_client_write(data),
+        // A restored member has all its keys in a snapshot `{1: index}`, and none in its log.
+        SNAPSHOT => number_field(&decode_message(data), 1).is_some_and(|index| index > 0),
+        _ => false,
+    };
+    if log.by_ref().any(shows_writes) {
         return Some(true);
     }
     // WAL files are preallocated, so zeros follow the last record.
@@ -40,6 +46,7 @@ pub fn has_client_writes(bytes: &[u8]) -> Option<bool> {
 /// Record types (etcd `server/storage/wal/wal.go`).
 const METADATA: u64 = 1;
 const ENTRY: u64 = 2;
+const SNAPSHOT: u64 = 5;
 
 /// Iterates over WAL records, stopping at the first incomplete one. Each frame is an 8-byte
 /// little-endian length, whose top byte encodes the padding, and a protobuf record `{1: type, 3:

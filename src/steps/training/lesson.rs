@@ -76,6 +76,12 @@ pub fn lesson(step: Step) -> Lesson<'static> {
     })
 }
 
+/// The lesson on backups and restores, which belong to no step.
+#[must_use]
+pub fn backups() -> Lesson<'static> {
+    parse(include_str!("../../../assets/lessons/backups.md"))
+}
+
 /// The glossary: ten terms and their meanings.
 #[must_use]
 pub fn glossary() -> &'static [(&'static str, &'static str)] {

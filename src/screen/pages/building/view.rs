@@ -13,16 +13,13 @@ use crate::screen::{
     widgets::{row_writer::RowWriter, text, theme::Theme},
 };
 
-/// Width of the progress bar, in cells.
-const BAR_WIDTH: usize = 20;
-
 pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
-    let filled = usize::from(page.percent.min(100)) * BAR_WIDTH / 100;
+    let [done, rest] = theme.progress_bar(page.percent.into(), 100);
     writer.line(Line::from(vec![
         "   Building the machines   ".into(),
-        Span::styled("█".repeat(filled), theme.busy),
-        "░".repeat(BAR_WIDTH - filled).into(),
+        done,
+        rest,
         format!(" {:>3} %", page.percent).into(),
         page.time_left(cx).map(format_estimate).unwrap_or_default().into(),
     ]));

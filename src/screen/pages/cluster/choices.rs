@@ -5,6 +5,7 @@ use crate::{
     event::{Finding, Intent, RunState, Severity, StepOutcome, state::NodeState, words::number},
     pki::inspect::SOON,
     screen::{Context, live},
+    steps::reconcile::operation::COMPACT,
 };
 
 /// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.
@@ -16,6 +17,10 @@ pub enum ClusterAction {
     Renew,
     /// Make the cluster match its file.
     Repair,
+    /// Free space in a database that is full.
+    Compact,
+    /// Save, rehearse or restore a backup.
+    Backups,
     /// Open a shell on a member that is down.
     Shell,
     /// Show why etcd stopped.
@@ -46,6 +51,8 @@ impl ClusterAction {
         match self {
             Self::Renew => "Renew certificates".to_owned(),
             Self::Repair => repair_title(cx),
+            Self::Compact => COMPACT.title.to_owned(),
+            Self::Backups => "Backups".to_owned(),
             Self::Shell => format!("Shell on {}", node()),
             Self::Log => "Show its log".to_owned(),
             Self::Drill => "Drill: stop the leader".to_owned(),
@@ -66,6 +73,8 @@ impl ClusterAction {
             Self::Renew => "then shows the plan",
             Self::Repair if can_start(cx) => "touches nothing else",
             Self::Repair => "shows the plan first",
+            Self::Compact => COMPACT.description,
+            Self::Backups => "save one, or restore one",
             Self::Shell => "with a checklist above the shell",
             Self::CheckAgain => "checks everything on every machine",
             Self::Change => "restart, replace, or apply the file",
@@ -77,7 +86,8 @@ impl ClusterAction {
     pub(super) fn enter_label(self) -> &'static str {
         match self {
             Self::Renew => "renew",
-            Self::Repair => "see the plan",
+            Self::Repair | Self::Compact => "see the plan",
+            Self::Backups => "backups",
             Self::Shell => "shell",
             Self::Log => "log",
             Self::Drill => "drill",
@@ -141,6 +151,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     }
     choices.extend((can_connect && !is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.extend(cx.capabilities.rerun.then_some(ClusterAction::Change));
+    choices.extend(cx.capabilities.backups.then_some(ClusterAction::Backups));
     choices.push(ClusterAction::Leave);
     choices
 }
@@ -152,14 +163,21 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let choices = [
         (can_renew, ClusterAction::Renew),
+        (can_compact(cx), ClusterAction::Compact),
         (cx.capabilities.rerun && !can_renew, ClusterAction::Repair),
         (cx.capabilities.shell, ClusterAction::Shell),
         (log, ClusterAction::Log),
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),
+        (cx.capabilities.backups, ClusterAction::Backups),
         (true, ClusterAction::Leave),
     ];
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
+}
+
+/// Whether the database is full, which compaction may fix.
+pub(super) fn can_compact(cx: &Context) -> bool {
+    cx.capabilities.rerun && live::status(cx).is_some_and(live::Status::is_full)
 }
 
 pub(super) fn choices_per_row(cx: &Context) -> usize {

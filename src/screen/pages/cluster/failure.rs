@@ -4,7 +4,7 @@ pub(super) mod view;
 
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
+    event::{Ended, Finding, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
     screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, PageId, ReplaySource,
         RunCommand,
@@ -14,10 +14,14 @@ use crate::{
             keymap::Command,
         },
         live,
-        pages::cluster::needs_repair,
+        pages::cluster::{choices::can_compact, needs_repair},
     },
-    steps::reconcile::operation::RECOVER,
+    steps::reconcile::operation::{COMPACT, RECOVER},
 };
+
+/// The findings that a restore resolves.
+const RESTORE_FINDING_IDS: [&str; 4] =
+    ["lost-quorum", "no-data-left", "known-cluster", "restore-interrupted"];
 
 /// The selected problem and choice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,6 +41,10 @@ pub enum FailureAction {
     Repair,
     /// Review a plan that recovers from the newest surviving data.
     Recover,
+    /// Review a plan that frees space in a full database.
+    Compact,
+    /// Choose a backup to restore.
+    Restore,
     /// Retry the failed nodes.
     Retry,
     /// Use the nth remedy offered by another node, and retry the failed one.
@@ -71,6 +79,9 @@ impl FailurePanel {
         let mut actions = Vec::new();
         // After a refused run, a repair would be refused for the same reason.
         let refused = cx.run.ended == Some(Ended::Refused);
+        if can_compact(cx) {
+            actions.push(FailureAction::Compact);
+        }
         if cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired() {
             actions.push(FailureAction::Renew);
         } else if cx.capabilities.rerun
@@ -81,6 +92,10 @@ impl FailurePanel {
         if refused && cx.capabilities.rerun && cx.run.findings.iter().any(|f| f.id == "lost-quorum")
         {
             actions.push(FailureAction::Recover);
+        }
+        let needs_data = |f: &Finding| RESTORE_FINDING_IDS.contains(&f.id.as_str());
+        if cx.capabilities.backups && cx.run.findings.iter().any(needs_data) {
+            actions.push(FailureAction::Restore);
         }
         if !cx.engine_exited && cx.run.ended.is_none() || cx.capabilities.rerun {
             actions.push(FailureAction::Retry);
@@ -118,6 +133,10 @@ impl FailurePanel {
             Some(FailureAction::Recover) => {
                 vec![Effect::Exit(Exit::Operate { operation: &RECOVER, node: cx.node })]
             }
+            Some(FailureAction::Compact) => {
+                vec![Effect::Exit(Exit::Operate { operation: &COMPACT, node: cx.node })]
+            }
+            Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
             Some(FailureAction::Shell) => {

@@ -299,7 +299,7 @@ pub(super) fn next_steps(cx: &Context) -> Vec<String> {
         format!("  quorate kubernetes {}", cx.cluster_arg()),
         String::new(),
     ]);
-    lines.push("Make your first backup now:".to_owned());
-    lines.push("  etcdctl snapshot save first.db".to_owned());
+    lines.push("Save a backup, and prove that it restores:".to_owned());
+    lines.push(format!("  quorate backup {} --rehearse", cx.cluster_arg()));
     lines
 }

@@ -25,13 +25,14 @@ const FIELD_WIDTH: usize = 22;
 /// Width of the version field, in cells.
 const VERSION_WIDTH: usize = 10;
 /// A description of each field, in order.
-const DESCRIPTIONS: [&str; 6] = [
+const DESCRIPTIONS: [&str; 7] = [
     "what you call the cluster",
     "the folder for cluster.toml",
     "unique to this cluster",
     "on its own disk if possible",
     "",
     "if empty, upstream; or a URL or folder",
+    "hourly, 03:30, …; if empty, none",
 ];
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {

@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     event::{Step, TaskId},
     plan::{Lock, MemberEntry, MemberReport, Node, Settings},
-    steps::start::START_TASK,
+    steps::{backup::record::RestoreRecord, start::START_TASK},
 };
 
 type Fields = BTreeMap<&'static str, String>;
@@ -23,7 +23,7 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file
-        has_member_list target_version corrupt access space unmounted; nodes reports);
+        has_member_list target_version corrupt access space unmounted restore; nodes reports);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
@@ -66,6 +66,19 @@ fn drifts(w: &mut World, task: &str) {
     w.node(1).drift = Some([(TaskId::new(Step::Start, task), Vec::new())].into());
 }
 
+/// Leaves the record of an unfinished restore, whose result has the ID `cluster`.
+fn interrupt_restore(w: &mut World, cluster: ClusterId) {
+    w.node(1).restored = Some(RestoreRecord {
+        serial: 1,
+        token: w.cluster.token.clone(),
+        cluster,
+        replaces: vec![w.id],
+        revision: 1,
+        pending: Some(Digest::of(b"")),
+        superseded: [].into(),
+    });
+}
+
 fn silent(w: &mut World) {
     w.node(1).running = None;
 }
@@ -79,7 +92,7 @@ fn case(field: &'static str, change: fn(&mut World), value: impl std::fmt::Debug
 
 #[rustfmt::skip]
 fn cases() -> Vec<Case> {
-    use plan::{InitialState, OldAddress, MemberLocation, InstallSource, Space, Unit};
+    use plan::{InitialState, OldAddress, MemberLocation, InstallSource, RestoreProgress, Space, Unit};
     const NONE: Option<()> = None;
     const V: EtcdVersion = EtcdVersion::new(3, 6, 17);
     vec![
@@ -96,6 +109,8 @@ fn cases() -> Vec<Case> {
         case("Observed.space", |w| w.etcd(2).is_full = true, Space::StaleAlarm),
         case("Observed.space", |w| (w.etcd(2).is_full, w.etcd(2).db_bytes) = (true, 2 << 30), Space::Full),
         case("Observed.unmounted", |w| w.unmount(2), Some(1)),
+        case("Observed.restore", |w| interrupt_restore(w, w.id), Some(RestoreProgress::Replaced)),
+        case("Observed.restore", |w| interrupt_restore(w, ClusterId(9)), Some(RestoreProgress::Mixed)),
         case("Observed.nodes", |w| w.unmount(2), 4),
         case("Observed.nodes", |w| w.power_off(2), 4),
         case("Observed.reports", |w| w.stop([2]), 4),

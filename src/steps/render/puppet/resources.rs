@@ -6,6 +6,7 @@ use crate::{
     event::Step,
     steps::{
         LocalFile, NodeContext, Task,
+        backup::schedule,
         certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
         configure::{data_dir, env_file, etcdctl_profile},
         install::{apt, drop_in, tarball},
@@ -41,6 +42,7 @@ pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
         service(),
         mark_joined(node),
     ]);
+    resources.extend(schedule::task(node).as_ref().map(schedule_backups));
     resources
 }
 
@@ -126,6 +128,13 @@ fn mark_joined(node: &NodeContext<'_>) -> Resource {
     Resource::new("exec", "Keep etcd from starting without its data")
         .with_text("command", "joined", &(await_wal + &env_file::mark_joined(node.member)))
         .with("onlyif", &is_new)
+}
+
+/// Runs only once, so that Puppet never undoes a schedule that `quorate up` has changed since.
+fn schedule_backups(task: &Task) -> Resource {
+    Resource::new("exec", &task.title)
+        .with_text("command", &task.id.to_string(), &task.change.text)
+        .with("creates", schedule::TIMER)
 }
 
 fn task(task: &Task) -> Resource {

@@ -13,7 +13,7 @@ use crate::{
         pages::cluster::view,
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::reconcile::operation::RECOVER,
+    steps::reconcile::operation::{COMPACT, RECOVER},
 };
 
 /// Maximum lines of evidence on the page; the log has all of it.
@@ -107,6 +107,8 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
     let (title, text) = match action {
         FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
         FailureAction::Recover => (RECOVER.title.to_owned(), RECOVER.description),
+        FailureAction::Compact => (COMPACT.title.to_owned(), COMPACT.description),
+        FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
         FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
         FailureAction::Retry => {
             let text = "once you have fixed it";

@@ -1,0 +1,114 @@
+//! Reads a few keys from etcd's database, so that a snapshot can be judged without etcd's tools.
+//!
+//! The format is bbolt's (`internal/common/{meta,page}.go`): a B+tree of buckets, each a B+tree of
+//! keys. Every function returns `None` for a malformed file.
+
+use std::{fs::File, os::unix::fs::FileExt};
+
+const MAGIC: u64 = 0xED0C_DAED;
+/// The size of a page's header, of each element after it, and of a bucket's header.
+const HEADER_BYTES: u64 = 16;
+const BRANCH_PAGE: u64 = 1;
+const LEAF_PAGE: u64 = 2;
+/// These limits stop a crafted file. Only small buckets are read in full.
+const MAX_PAGES: usize = 64;
+const MAX_ENTRIES: usize = 1000;
+const MAX_VALUE_BYTES: u64 = 8192;
+
+pub(super) struct Database<'a> {
+    file: &'a File,
+    page_bytes: u64,
+    root: Bucket,
+    /// The size that the database says it has.
+    pub(super) bytes: u64,
+}
+
+/// The file offset of a bucket's root page.
+#[derive(Clone, Copy)]
+pub(super) struct Bucket(u64);
+
+pub(super) struct Entry {
+    pub(super) key: Vec<u8>,
+    value_offset: u64,
+    value_bytes: u64,
+}
+
+impl<'a> Database<'a> {
+    /// Uses the newer of the two meta pages.
+    pub(super) fn open(file: &'a File) -> Option<Self> {
+        let page_bytes = number(file, 24, 4).filter(|_| number(file, 16, 4) == Some(MAGIC))?;
+        let meta = [0, page_bytes].into_iter().max_by_key(|page| number(file, page + 64, 8))?;
+        let offset = |field: u64| number(file, meta + field, 8)?.checked_mul(page_bytes);
+        Some(Self { file, page_bytes, root: Bucket(offset(32)?), bytes: offset(56)? })
+    }
+
+    pub(super) fn bucket(&self, name: &str) -> Option<Bucket> {
+        let offset = self.find(self.root, name)?.value_offset;
+        match number(self.file, offset, 8)? {
+            // A small bucket's page follows its header.
+            0 => Some(Bucket(offset + HEADER_BYTES)),
+            page => page.checked_mul(self.page_bytes).map(Bucket),
+        }
+    }
+
+    pub(super) fn get(&self, bucket: &str, key: &str) -> Option<Vec<u8>> {
+        self.value(&self.find(self.bucket(bucket)?, key)?)
+    }
+
+    fn find(&self, bucket: Bucket, key: &str) -> Option<Entry> {
+        self.entries(bucket)?.into_iter().find(|entry| entry.key == key.as_bytes())
+    }
+
+    pub(super) fn value(&self, entry: &Entry) -> Option<Vec<u8>> {
+        read(self.file, entry.value_offset, entry.value_bytes)
+    }
+
+    pub(super) fn entries(&self, bucket: Bucket) -> Option<Vec<Entry>> {
+        self.last_entries(bucket, MAX_ENTRIES)
+    }
+
+    /// Up to `limit` entries, in descending order of their keys.
+    pub(super) fn last_entries(&self, Bucket(root): Bucket, limit: usize) -> Option<Vec<Entry>> {
+        let (mut pages, mut entries) = (vec![root], Vec::new());
+        for _ in 0..MAX_PAGES {
+            let Some(page) = pages.pop().filter(|_| entries.len() < limit) else {
+                return Some(entries);
+            };
+            let kind = number(self.file, page.checked_add(8)?, 2)?;
+            let elements = (1..=number(self.file, page + 10, 2)?).map(|n| page + n * HEADER_BYTES);
+            match kind {
+                BRANCH_PAGE => {
+                    for element in elements {
+                        pages
+                            .push(number(self.file, element + 8, 8)?.checked_mul(self.page_bytes)?);
+                    }
+                }
+                LEAF_PAGE => {
+                    for element in elements.rev().take(limit - entries.len()) {
+                        entries.push(self.leaf_entry(element)?);
+                    }
+                }
+                _ => return None,
+            }
+        }
+        None
+    }
+
+    fn leaf_entry(&self, element: u64) -> Option<Entry> {
+        let field = |index: u64| number(self.file, element + 4 * index, 4);
+        let (key_offset, key_bytes) = (element + field(1)?, field(2)?);
+        let key = read(self.file, key_offset, key_bytes)?;
+        Some(Entry { key, value_offset: key_offset + key_bytes, value_bytes: field(3)? })
+    }
+}
+
+fn read(file: &File, offset: u64, len: u64) -> Option<Vec<u8>> {
+    let mut bytes = vec![0; usize::try_from(len).ok().filter(|_| len <= MAX_VALUE_BYTES)?];
+    file.read_exact_at(&mut bytes, offset).ok()?;
+    Some(bytes)
+}
+
+/// Reads a little-endian number of `len` bytes.
+fn number(file: &File, offset: u64, len: u64) -> Option<u64> {
+    Some(read(file, offset, len)?.iter().rev().fold(0, |sum, byte| sum << 8 | u64::from(*byte)))
+}

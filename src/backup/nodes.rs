@@ -1,0 +1,91 @@
+//! Connections to a cluster's nodes, outside of a run.
+
+use std::{sync::Arc, thread};
+
+use super::error::BackupError;
+use crate::{
+    cluster::{Cluster, ClusterId, Etcd, Member},
+    engine::{Connector, exec::root_call, observe},
+    ssh::{Cancel, Host, HostError, ScriptOutput},
+    steps::{Facts, Script, verify::is_denial},
+};
+
+#[derive(Clone)]
+pub struct Nodes {
+    pub cluster: Arc<Cluster>,
+    pub etcd: Arc<Etcd>,
+    /// The ID in `cluster.lock`.
+    pub locked: Option<ClusterId>,
+    pub connector: Arc<dyn Connector>,
+}
+
+pub(super) struct Node<'a> {
+    pub(super) member: &'a Member,
+    pub(super) host: Box<dyn Host>,
+}
+
+impl Nodes {
+    pub(super) fn connect<'a>(&self, member: &'a Member) -> Result<Node<'a>, BackupError> {
+        match self.connector.connect(member, &Cancel::default()) {
+            Ok(connection) => Ok(Node { member, host: connection.host }),
+            Err(failure) => Err(BackupError::node(&member.name, &failure.reason)),
+        }
+    }
+
+    /// Logs in to all nodes in parallel, and returns their results in the order of the cluster file.
+    pub(super) fn each<'a, T: Send>(
+        &'a self,
+        work: impl Fn(Node<'a>) -> Result<T, BackupError> + Sync,
+    ) -> Vec<Result<T, BackupError>> {
+        let work = &work;
+        thread::scope(|scope| {
+            let spawn = |member| (member, scope.spawn(move || work(self.connect(member)?)));
+            let threads: Vec<_> = self.cluster.members.iter().map(spawn).collect();
+            let results = threads.into_iter().map(|(member, thread)| {
+                thread
+                    .join()
+                    .unwrap_or_else(|_| Err(BackupError::node(&member.name, &"internal error")))
+            });
+            results.collect()
+        })
+    }
+
+    /// Surveys the nodes that can be reached. Fails only if there is none.
+    pub(super) fn survey(&self) -> Result<Vec<(Node<'_>, Facts)>, BackupError> {
+        let mut results = self.each(|mut node| {
+            let facts = observe::survey(node.host.as_mut(), &self.cluster, node.member, &self.etcd);
+            let facts = facts.map_err(|error| node.error(&error))?;
+            let facts = facts.map_err(|error| node.error(&format!("the survey {error}")))?;
+            Ok((node, facts))
+        });
+        if results.iter().any(Result::is_ok) {
+            results.retain(Result::is_ok);
+        }
+        results.into_iter().collect()
+    }
+}
+
+impl Node<'_> {
+    pub(super) fn error(&self, reason: &dyn ToString) -> BackupError {
+        BackupError::node(&self.member.name, reason)
+    }
+
+    /// Returns the standard output of a script that succeeds.
+    pub(super) fn run(&mut self, script: &Script) -> Result<String, BackupError> {
+        let outputs = self.host.run(&[root_call(script)], &mut |_, _, _| {});
+        self.check(outputs.and_then(|mut outputs| outputs.pop().ok_or(HostError::Cancelled)))
+    }
+
+    pub(super) fn check(
+        &self,
+        output: Result<ScriptOutput, HostError>,
+    ) -> Result<String, BackupError> {
+        let output = output.map_err(|error| self.error(&error))?;
+        match output.stderr.lines().last() {
+            _ if output.status == 0 => Ok(output.stdout),
+            Some(line) if is_denial(line) => Err(BackupError::Denied(self.member.name.clone())),
+            Some(line) => Err(self.error(&line)),
+            None => Err(self.error(&format!("the script failed with status {}", output.status))),
+        }
+    }
+}

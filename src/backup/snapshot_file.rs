@@ -1,0 +1,148 @@
+//! Verifies a snapshot file, and reads the state that it stores.
+
+use std::{
+    fs::{self, File},
+    io::{self, BufReader},
+    os::unix::fs::FileExt,
+    path::Path,
+};
+
+use serde::Deserialize;
+
+use super::{
+    bolt::Database,
+    checksum::{CHECKSUM_BYTES, Verifier},
+    error::BackupError,
+    store::Metadata,
+};
+use crate::{
+    cluster::{Digest, MemberId},
+    sanitize,
+    steps::{
+        LocalFile,
+        backup::snapshot::{Alarm, Snapshot, SnapshotContent, SnapshotMember},
+    },
+};
+
+/// The first bytes of files that users pass instead of a snapshot, with advice.
+const OTHER_FORMATS: [(&[u8], &str); 6] = [
+    (b"\x1f\x8b", "is compressed with gzip; unpack it first"),
+    (b"\x28\xb5\x2f\xfd", "is compressed with zstd; unpack it first"),
+    (b"\xfd7zXZ", "is compressed with xz; unpack it first"),
+    (b"PK\x03\x04", "is a zip archive; unpack it first"),
+    (b"age-encryption", "is encrypted with age; decrypt it first"),
+    (b"{", "is JSON; name the .db file beside it"),
+];
+
+/// Verifies any snapshot that `etcdctl snapshot save` made.
+///
+/// # Errors
+/// If the file is unreadable, damaged, or not a snapshot.
+pub fn open(path: &Path) -> Result<Snapshot, BackupError> {
+    let invalid = |problem: String| BackupError::Invalid { path: path.to_owned(), problem };
+    let stat = fs::metadata(path).map_err(BackupError::io(path))?;
+    if !stat.is_file() {
+        return Err(invalid(
+            "is not a file; name a snapshot, as `quorate backup --list` shows them".to_owned(),
+        ));
+    }
+    let file = File::open(path).map_err(BackupError::io(path))?;
+    database(&file, stat.len()).map_err(invalid)?;
+    let mut verifier = Verifier::default();
+    io::copy(&mut BufReader::with_capacity(1 << 18, &file), &mut verifier)
+        .map_err(BackupError::io(path))?;
+    let (digest, content) = inspect(&file, stat.len(), verifier).map_err(invalid)?;
+    let metadata = Metadata::read(path).filter(|metadata| metadata.sha256 == digest);
+    Ok(Snapshot {
+        file: LocalFile {
+            path: path.to_owned(),
+            name: "the snapshot".to_owned(),
+            bytes: usize::try_from(stat.len()).map_err(|_| invalid("is too large".to_owned()))?,
+            digest,
+        },
+        content,
+        cluster: metadata.as_ref().and_then(|metadata| metadata.cluster_id),
+        taken_unix: metadata.map(|metadata| metadata.taken_unix),
+    })
+}
+
+/// Judges a file whose bytes have passed through `verifier`. The error follows the file's name.
+pub(super) fn inspect(
+    file: &File,
+    bytes: u64,
+    verifier: Verifier,
+) -> Result<(Digest, SnapshotContent), String> {
+    let database = database(file, bytes)?;
+    let digest =
+        verifier.finish().ok_or("is damaged: it does not match its SHA-256; use another backup")?;
+    Ok((digest, content(&database).ok_or("has no readable etcd database; use another backup")?))
+}
+
+/// The checks that need no pass over the whole file.
+fn database(file: &File, bytes: u64) -> Result<Database<'_>, String> {
+    let Some(database) = Database::open(file) else {
+        let mut head = [0; 16];
+        let _ = file.read_at(&mut head, 0);
+        let advice = OTHER_FORMATS
+            .iter()
+            .find(|(magic, _)| head.starts_with(magic))
+            .map(|(_, advice)| *advice);
+        return Err(advice.unwrap_or("is not an etcd snapshot; use a file from `quorate backup` or `etcdctl snapshot save`").to_owned());
+    };
+    let expected = database.bytes.saturating_add(CHECKSUM_BYTES as u64);
+    if bytes >= database.bytes && bytes.is_multiple_of(512) {
+        return Err("has no checksum, like a copy of member/snap/db; use `quorate backup`, which also works while etcd is stopped".to_owned());
+    }
+    if bytes < expected {
+        return Err(format!(
+            "is truncated: it has {bytes} of {expected} bytes; copy it again, or use another backup"
+        ));
+    }
+    Ok(database)
+}
+
+/// An entry of the bucket `members`.
+#[derive(Deserialize)]
+struct StoredMember {
+    id: u64,
+    #[serde(default)]
+    name: String,
+    #[serde(rename = "peerURLs")]
+    peer_urls: Option<Vec<String>>,
+}
+
+/// The buckets are defined in etcd's `server/storage/schema/bucket.go`.
+fn content(database: &Database<'_>) -> Option<SnapshotContent> {
+    let last_key = database.last_entries(database.bucket("key")?, 1)?.pop().map(|entry| entry.key);
+    // Compaction removes the last key if that was a deletion.
+    let revisions = last_key.into_iter().chain(database.get("meta", "finishedCompactRev"));
+    let revision =
+        revisions.filter_map(|key| Some(u64::from_be_bytes(*key.first_chunk()?))).fold(1, u64::max);
+    let version = database.get("cluster", "clusterVersion");
+    let clean = |text: &String| sanitize::line(text.as_bytes());
+    let mut members = Vec::new();
+    for entry in database.entries(database.bucket("members")?)? {
+        let member: StoredMember = serde_json::from_slice(&database.value(&entry)?).ok()?;
+        let peer_urls = member.peer_urls.iter().flatten().map(clean).collect();
+        members.push(SnapshotMember {
+            id: MemberId(member.id),
+            name: clean(&member.name),
+            peer_urls,
+        });
+    }
+    members.sort_by(|a, b| a.name.cmp(&b.name));
+    // Each key is a protobuf message that ends with the alarm's type.
+    let alarms = database.entries(database.bucket("alarm")?)?.into_iter().filter_map(|entry| {
+        match entry.key.last() {
+            Some(1) => Some(Alarm::NoSpace),
+            Some(2) => Some(Alarm::Corrupt),
+            _ => None,
+        }
+    });
+    Some(SnapshotContent {
+        revision,
+        version: version.and_then(|bytes| String::from_utf8(bytes).ok()?.parse().ok()),
+        members,
+        alarms: alarms.collect(),
+    })
+}

@@ -1,0 +1,104 @@
+//! `quorate backup`: saves a snapshot on this computer, or lists the backups.
+
+use std::{
+    io::{self, Write},
+    path::PathBuf,
+};
+
+use clap::Args;
+use color_eyre::eyre::{Result, WrapErr};
+use serde_json::json;
+
+use crate::{
+    backup::{self, Backup},
+    cli::{
+        args::{GlobalArgs, Target},
+        support::{
+            backups::{self, rehearse, with_progress_bar},
+            launch::{load_cluster, plain_connector},
+        },
+    },
+    exit::Exit,
+    plain::lines::Paint,
+    screen::widgets::text::bytes,
+    steps::backup::status::{BackupStatus, age},
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct BackupArgs {
+    #[command(flatten)]
+    pub target: Target,
+    /// The folder on this computer [default: backups/ beside the cluster file]
+    #[arg(long, value_name = "DIR")]
+    pub into: Option<PathBuf>,
+    /// List the backups on this computer and on the nodes, instead of saving one
+    #[arg(long, conflicts_with = "rehearse")]
+    pub list: bool,
+    /// Also restore the backup into an isolated scratch etcd on a node, and read it back
+    #[arg(long)]
+    pub rehearse: bool,
+    /// Accept the host keys of new machines, but never a changed key
+    #[arg(long)]
+    pub accept_new_host_keys: bool,
+}
+
+pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
+    let loaded = load_cluster(global, &args.target)?;
+    let connector = plain_connector(global, &loaded, args.accept_new_host_keys);
+    let nodes = backups::nodes(&loaded, connector.into())?;
+    let dir = args.into.clone().unwrap_or_else(|| backup::default_dir(&loaded.file));
+    if args.list {
+        return print_list(global, &backup::list(&nodes, &dir));
+    }
+    let backup =
+        with_progress_bar(global, "Saving", |progress| backup::take(&nodes, &dir, progress))
+            .wrap_err_with(|| format!("failed to back up {}", loaded.cluster.name))?;
+    let rehearsal = args
+        .rehearse
+        .then(|| rehearse(global, &nodes, &backup::open(&backup.path)?))
+        .transpose()?;
+    let (mut out, paint) = (io::stdout(), Paint(global.output_options().color));
+    let Backup { path, metadata } = &backup;
+    if global.json {
+        writeln!(
+            out,
+            "{:#}",
+            json!({ "backup": serde_json::to_value(&backup)?, "rehearsal": rehearsal })
+        )?;
+    } else if global.quiet {
+        writeln!(out, "{}", path.display())?;
+    } else {
+        writeln!(out, "{} Saved {}", paint.green("✓"), path.display())?;
+        writeln!(out, "  {}, {}", bytes(metadata.bytes), backup.summary())?;
+        if let Some(rehearsal) = &rehearsal {
+            writeln!(out, "{} {}", paint.green("✓"), rehearsal.summary())?;
+        }
+    }
+    for warning in backup.warnings() {
+        writeln!(io::stderr(), "{} {warning}", paint.yellow("!"))?;
+    }
+    Ok(Exit::Success)
+}
+
+fn print_list(global: &GlobalArgs, status: &BackupStatus) -> Result<Exit> {
+    let (mut out, now) = (io::stdout(), jiff::Timestamp::now().as_second());
+    if global.json {
+        writeln!(out, "{:#}", json!(status.backups))?;
+    } else if status.backups.is_empty() {
+        writeln!(out, "No backup found. `quorate backup` saves one.")?;
+    } else {
+        writeln!(out, "{:>8}  {:>7}  FILE", "AGE", "SIZE")?;
+        for backup in &status.backups {
+            let note = if backup.doubtful { "  (may be stale or damaged)" } else { "" };
+            let age = age(now.saturating_sub(backup.taken_unix));
+            writeln!(out, "{age:>8}  {:>7}  {}{note}", bytes(backup.bytes), backup.location())?;
+        }
+    }
+    for (node, reason) in &status.unreachable {
+        writeln!(io::stderr(), "! {node} could not be asked: {reason}")?;
+    }
+    for warning in &status.warnings {
+        writeln!(io::stderr(), "! {}", warning.says)?;
+    }
+    Ok(Exit::Success)
+}

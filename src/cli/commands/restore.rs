@@ -1,0 +1,118 @@
+//! `quorate restore`: verifies a snapshot, and replaces the data of all members with it.
+
+use std::{
+    io::{self, Write},
+    path::PathBuf,
+    sync::Arc,
+};
+
+use clap::Args;
+use color_eyre::eyre::Result;
+
+use crate::{
+    backup::{self, Nodes},
+    cli::{
+        args::{GlobalArgs, Target},
+        error::refusal_error,
+        support::{
+            backups::{self, rehearse, with_progress_bar},
+            find::LoadedCluster,
+            launch::{load_cluster, plain_connector, run_config, run_engine},
+            user_files::parse_path,
+        },
+    },
+    cluster::{ClusterId, MemberName},
+    event::Intent,
+    exit::Exit,
+    plain::{Reporter, lines::Paint},
+    steps::Request,
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct RestoreArgs {
+    /// A snapshot on this computer, or NODE:/PATH for one on a node
+    pub file: String,
+    #[command(flatten)]
+    pub target: Target,
+    /// Confirm with the cluster's name, instead of being asked for it
+    #[arg(long, value_name = "NAME")]
+    pub confirm: Option<String>,
+    /// Only restore the snapshot into an isolated scratch etcd on a node, and read it back
+    #[arg(long, conflicts_with = "confirm")]
+    pub rehearse: bool,
+    /// Restore without this member, whose machine is off; can be repeated
+    #[arg(long, value_name = "NODE")]
+    pub gone: Vec<MemberName>,
+    /// Move aside another cluster's data on this node; can be repeated
+    #[arg(long, value_name = "NODE")]
+    pub move_aside: Vec<MemberName>,
+    /// Replace the existing cluster with this ID, which was not set up from the cluster file
+    #[arg(long, value_name = "ID")]
+    pub adopt: Option<ClusterId>,
+    /// Apply this file even though another copy of it has changed the cluster since
+    #[arg(long)]
+    pub accept_older_file: bool,
+    /// Accept the host keys of new machines, but never a changed key
+    #[arg(long)]
+    pub accept_new_host_keys: bool,
+}
+
+pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
+    let mut loaded = load_cluster(global, &args.target)?;
+    let name = &loaded.cluster.name;
+    if let Some(answer) = args.confirm.as_ref().filter(|answer| *answer != name.as_str()) {
+        return Err(refusal_error(format!("{answer:?} is not {name}; nothing was changed")));
+    }
+    for node in args.gone.iter().chain(&args.move_aside) {
+        loaded.member(node)?;
+    }
+    let connector = Arc::new(plain_connector(global, &loaded, args.accept_new_host_keys));
+    let nodes = backups::nodes(&loaded, Arc::clone(&connector))?;
+    let path = local_copy(global, &loaded, &nodes, &args.file)?;
+    let snapshot = backup::open(&path).map_err(|error| refusal_error(error.to_string()))?;
+    if args.rehearse {
+        let rehearsal = rehearse(global, &nodes, &snapshot)?;
+        let line = if global.json {
+            serde_json::to_string_pretty(&rehearsal)?
+        } else {
+            format!("{} {}", Paint(global.output_options().color).green("✓"), rehearsal.summary())
+        };
+        writeln!(io::stdout(), "{line}")?;
+        return Ok(Exit::Success);
+    }
+    let request = Request {
+        restore: Some(snapshot),
+        gone: args.gone.iter().map(ToString::to_string).collect(),
+        move_aside: args.move_aside.iter().cloned().collect(),
+        adopt: args.adopt,
+        accept_older_file: args.accept_older_file,
+        ..Request::default()
+    };
+    loaded.leave_out(&request.gone)?;
+    let mut config = run_config(&loaded, Intent::Up)?;
+    (config.approved, config.request) = (args.confirm.is_some(), Arc::new(request));
+    let mut reporter = Reporter::new(io::stdout(), global.output_options());
+    let ended = run_engine(global, &loaded, config, connector, &mut reporter)?;
+    reporter.finish(ended)?;
+    Ok(ended.into())
+}
+
+/// Returns the snapshot's path on this computer. One on a node is copied here first.
+fn local_copy(
+    global: &GlobalArgs,
+    loaded: &LoadedCluster,
+    nodes: &Nodes,
+    file: &str,
+) -> Result<PathBuf> {
+    let local = parse_path(file);
+    let remote = file.split_once(':').filter(|(_, path)| path.starts_with('/') && !local.exists());
+    let Some((Ok(node), path)) = remote.map(|(node, path)| (node.parse(), path)) else {
+        return Ok(local);
+    };
+    let (member, dir) = (loaded.member(&node)?, backup::default_dir(&loaded.file));
+    with_progress_bar(global, "Copying", |progress| {
+        backup::fetch(nodes, member, path, &dir, progress)
+    })
+    .map(|backup| backup.path)
+    .map_err(|error| refusal_error(format!("failed to copy {file}: {error}")))
+}

@@ -1,0 +1,55 @@
+//! Scheduled backups: the `[backup]` table of the cluster file.
+
+/// Where a node keeps its backups, unless the cluster file names another directory.
+pub const DEFAULT_DIR: &str = "/var/backups/etcd";
+
+/// When and how each node backs up its member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BackupPolicy {
+    /// A calendar event as in systemd.time(7), such as `daily` or `*-*-* 00/6:00`.
+    pub schedule: String,
+    /// How many scheduled backups each node keeps. At least 1.
+    pub keep: u32,
+    /// An absolute path on the nodes.
+    pub dir: String,
+    /// A shell command that gets each finished backup's path as `$1`.
+    pub after: Option<String>,
+}
+
+impl Default for BackupPolicy {
+    fn default() -> Self {
+        Self { schedule: "daily".to_owned(), keep: 7, dir: DEFAULT_DIR.to_owned(), after: None }
+    }
+}
+
+/// Catches cron syntax and plain English early. systemd has the last word, on the nodes.
+pub(crate) fn check_schedule(text: &str) -> Result<(), String> {
+    const SHORTHANDS: [&str; 9] = [
+        "minutely",
+        "hourly",
+        "daily",
+        "weekly",
+        "monthly",
+        "quarterly",
+        "semiannually",
+        "yearly",
+        "annually",
+    ];
+    const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+    let is_safe = text.chars().all(|c| c.is_ascii_alphanumeric() || " *-:/,.~_+".contains(c));
+    let is_date_or_time = |word: &str| word.contains([':', '-']);
+    let is_plausible = match text.to_ascii_lowercase().split_whitespace().collect::<Vec<_>>()[..] {
+        [word] if SHORTHANDS.contains(&word) => true,
+        [word, zone] if SHORTHANDS.contains(&word) => zone.starts_with(char::is_alphabetic),
+        [first, ref rest @ ..] => {
+            (is_date_or_time(first) || WEEKDAYS.iter().any(|day| first.starts_with(day)))
+                && rest.iter().rev().skip(1).all(|word| is_date_or_time(word))
+        }
+        [] => false,
+    };
+    if is_safe && is_plausible {
+        return Ok(());
+    }
+    Err("is not a systemd calendar event; use one such as \"daily\", \"03:30\", or \"00/6:00\" for every six hours".to_owned())
+}

@@ -1,0 +1,93 @@
+//! `[backup]`: the schedule, the retention and the command for the off-site copy.
+
+use std::path::Path;
+
+use super::{
+    error::{FileError, Problem, error_at},
+    etcd::{is_absolute_path, unsafe_path_char},
+    table::{Located, Table},
+};
+use crate::cluster::backup::{BackupPolicy, check_schedule};
+
+pub(super) fn policy(root: &Table<'_>, data_dir: &Path) -> Result<Option<BackupPolicy>, FileError> {
+    let Some(table) = root.table("backup", "in [backup]")? else { return Ok(None) };
+    table.reject_unknown_keys(&["schedule", "keep", "dir", "after"])?;
+    let mut policy = BackupPolicy::default();
+    if let Some(Located { value: text, line }) = table.text("schedule")? {
+        if let Err(why) = check_schedule(&text) {
+            return Err(error_at(line, Problem::Word { what: "the schedule", text, why }));
+        }
+        text.trim().clone_into(&mut policy.schedule);
+    }
+    if let Some(Located { value, line }) = table.integer("keep")? {
+        let (found, wanted) = ("out of range", "1 or more, such as 7");
+        let problem = Problem::WrongType { key: "keep", place: "in [backup]", found, wanted };
+        let keep = u32::try_from(value).ok().filter(|keep| *keep > 0);
+        policy.keep = keep.ok_or(error_at(line, problem))?;
+    }
+    if let Some(Located { value: text, line }) = table.text("dir")? {
+        if let Some(why) = dir_problem(&text, data_dir) {
+            return Err(error_at(line, Problem::Path { text, why }));
+        }
+        text.trim_end_matches('/').clone_into(&mut policy.dir);
+    }
+    let after = table.text("after")?.map(|after| after.value.trim().replace("\r\n", "\n"));
+    policy.after = after.filter(|command| !command.is_empty());
+    Ok(Some(policy))
+}
+
+fn dir_problem(dir: &str, data_dir: &Path) -> Option<&'static str> {
+    if !is_absolute_path(dir) {
+        Some("is not absolute; name a directory on the nodes, such as \"/var/backups/etcd\"")
+    } else if unsafe_path_char(dir).is_some() {
+        Some("has a special character; use letters, digits and '/', '.', '_', '-'")
+    } else if Path::new(dir).starts_with(data_dir) {
+        Some("is in etcd's data directory, and would be lost with it; use another directory")
+    } else {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::file::{read_all, write_all};
+
+    fn parse(lines: &str) -> Result<Option<BackupPolicy>, String> {
+        let text = format!("{}\n{lines}\n", include_str!("../../../assets/cluster.toml"));
+        let (read, etcd) = read_all(&text, Path::new("/lab"), None).map_err(|e| e.to_string())?;
+        let written = write_all(&read.cluster, &etcd);
+        assert_eq!(read_all(&written, Path::new("/lab"), None).unwrap().1, etcd);
+        Ok(etcd.backup)
+    }
+
+    #[test]
+    fn only_a_backup_table_schedules_backups() {
+        assert_eq!(parse(""), Ok(None));
+        assert_eq!(parse("[backup]"), Ok(Some(BackupPolicy::default())));
+        for schedule in ["hourly", "03:30", "Mon..Fri *-*-* 00/6:00 Europe/Berlin", "daily UTC"] {
+            let lines =
+                format!("[backup]\nschedule = '{schedule}'\nkeep = 2\nafter = 'cp \"$1\" /x'");
+            assert_eq!(parse(&lines).unwrap().unwrap().schedule, schedule);
+        }
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        for (line, expected) in [
+            ("schedule = '0 3 * * *'", "not a systemd calendar event"),
+            ("schedule = '0-5 3 * * *'", "not a systemd calendar event"),
+            ("schedule = 'every 6 hours'", "not a systemd calendar event"),
+            ("schedule = 'daily 03:00'", "not a systemd calendar event"),
+            ("schedule = \"03:00\\nUnit=x\"", "not a systemd calendar event"),
+            ("keep = 0", "1 or more"),
+            ("dir = 'backups'", "is not absolute"),
+            ("dir = '/a b'", "special character"),
+            ("dir = '/var/lib/etcd/backups'", "in etcd's data directory"),
+            ("shedule = 'daily'", "did you mean"),
+        ] {
+            let error = parse(&format!("[backup]\n{line}")).unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+}

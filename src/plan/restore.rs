@@ -1,0 +1,64 @@
+//! Plans a restore from a snapshot, which replaces the cluster in any state.
+
+use super::{
+    change::{Change, ChangeKind},
+    observed::{Access, InstallSource, NodeIndex},
+    reason::Reason,
+    situation::Situation,
+    state,
+};
+
+pub(super) fn change(situation: Situation<'_>) -> Result<Change, Reason> {
+    check(situation)?;
+    let nodes = (0..situation.observed.nodes.len()).collect();
+    Ok(Change::for_nodes(ChangeKind::Restore, nodes)
+        .with_version(situation.observed.target_version))
+}
+
+pub(super) fn check(situation: Situation<'_>) -> Result<(), Reason> {
+    if let Some(index) = situation.observed.nodes.iter().position(Option::is_none) {
+        return Err(Reason::NeededForRestore(index));
+    }
+    if let Some((node, cluster)) = state::foreign_data(situation) {
+        return Err(Reason::ForeignData { node, cluster });
+    }
+    let mut nodes = situation.nodes();
+    if let Some((index, _)) = nodes.find(|(_, node)| node.install_source == InstallSource::Foreign)
+    {
+        return Err(Reason::NotTakenOver(index));
+    }
+    if situation.observed.access == Some(Access::Denied) {
+        return Err(Reason::AccessDenied);
+    }
+    check_versions(situation)
+}
+
+/// etcd reads snapshots of its own minor version, the previous one, and any older one from 3.4 on.
+/// A node whose version is unknown is checked again once its package is installed.
+fn check_versions(situation: Situation<'_>) -> Result<(), Reason> {
+    let Some(snapshot) = situation.request.restore.and_then(|request| request.version) else {
+        return Ok(());
+    };
+    for (node, state) in situation.nodes() {
+        let wanted = situation.observed.target_version;
+        if let Some(version) = wanted.or(state.installed_version).or(state.candidate_version)
+            && version
+                .minor
+                .checked_sub(snapshot.minor)
+                .is_none_or(|newer| newer > 1 && snapshot.minor < 4)
+        {
+            return Err(Reason::SnapshotVersion { node, version, snapshot });
+        }
+    }
+    Ok(())
+}
+
+/// The change that completes a restore once the restored cluster serves.
+pub(super) fn finish(situation: Situation<'_>) -> Option<Change> {
+    situation.observed.restore?;
+    let serving = situation
+        .nodes()
+        .filter(|(_, node)| node.data.is_some_and(|data| situation.is_healthy(data.member)));
+    let nodes: Vec<NodeIndex> = serving.map(|(index, _)| index).collect();
+    (!nodes.is_empty()).then(|| Change::for_nodes(ChangeKind::FinishRestore, nodes))
+}

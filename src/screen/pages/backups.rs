@@ -1,0 +1,158 @@
+//! The Backups page: saves a backup, lists the existing ones, and rehearses or restores one.
+
+mod view;
+
+use std::sync::Arc;
+
+use ratatui::buffer::Buffer;
+
+use crate::{
+    screen::{
+        BottomPane, Context, Destination, Effect, Exit, Page, PageId,
+        backups::{self, BackupJob, BackupReport},
+        input::{key_hints::KeyHint, keymap::Command},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+    steps::{Request, backup::status::BackupEntry, training::lesson},
+};
+
+#[derive(Debug, Default)]
+pub struct Backups {
+    /// The selected backup; `None` selects *Back up now*. A new listing never changes it to another.
+    selected: Option<BackupEntry>,
+    action: BackupAction,
+    job: Option<RunningJob>,
+    /// The result of the last job.
+    result: Option<Result<String, String>>,
+}
+
+/// What Enter does with the selected backup.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum BackupAction {
+    #[default]
+    Rehearse,
+    Restore,
+}
+
+#[derive(Debug)]
+struct RunningJob {
+    label: &'static str,
+    /// The bytes transferred so far, and the total.
+    progress: Option<(u64, u64)>,
+}
+
+fn entries(cx: &Context) -> &[BackupEntry] {
+    backups::listing(cx).map_or(&[], |(status, _)| &status.backups)
+}
+
+impl Backups {
+    pub(crate) fn on_report(&mut self, cx: &mut Context, report: BackupReport) -> Vec<Effect> {
+        match report {
+            BackupReport::Listed { status, now_unix } => {
+                self.selected.take_if(|selected| !status.backups.contains(selected));
+                backups::on_listed(cx, status, now_unix);
+            }
+            BackupReport::Progress { bytes, total } => {
+                if let Some(job) = &mut self.job {
+                    job.progress = Some((bytes, total));
+                }
+            }
+            BackupReport::Finished(result) => {
+                (self.job, self.result) = (None, Some(result));
+                return vec![Effect::Backup(BackupJob::List)];
+            }
+            BackupReport::Opened(snapshot) => {
+                cx.request = Arc::new(Request { restore: Some(snapshot), ..Request::default() });
+                return vec![Effect::Exit(Exit::Restore)];
+            }
+        }
+        Vec::new()
+    }
+
+    fn selected_index(&self, cx: &Context) -> Option<usize> {
+        entries(cx).iter().position(|entry| Some(entry) == self.selected.as_ref())
+    }
+
+    fn start_job(&mut self) -> Vec<Effect> {
+        let (label, job) = match (self.selected.clone(), self.action) {
+            (None, _) => ("Saving", BackupJob::Take),
+            (Some(entry), BackupAction::Rehearse) => ("Rehearsing", BackupJob::Rehearse(entry)),
+            (Some(entry), BackupAction::Restore) => ("Verifying", BackupJob::Open(entry)),
+        };
+        (self.job, self.result) = (Some(RunningJob { label, progress: None }), None);
+        vec![Effect::Backup(job)]
+    }
+}
+
+impl Page for Backups {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        let mut key_hints = Vec::new();
+        if self.job.is_none() {
+            let label = match (&self.selected, self.action) {
+                (None, _) => "back up",
+                (_, BackupAction::Rehearse) => "rehearse",
+                (_, BackupAction::Restore) => "see the plan",
+            };
+            key_hints.push(KeyHint::new(&[Command::Enter], label));
+            key_hints.push(KeyHint::arrows_up_down("choose"));
+            if self.selected.is_some() {
+                key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "action"));
+            }
+            key_hints.push(KeyHint::new(&[Command::Back], "back"));
+        }
+        key_hints.push(KeyHint::new(&[Command::Why], "why"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
+        key_hints
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        match (&self.selected, self.action) {
+            _ if self.job.is_some() => "This does not change the cluster.",
+            (None, _) => "Clients can keep writing during a backup.",
+            (_, BackupAction::Rehearse) => {
+                "Restores it into a scratch etcd on one node. The cluster is not touched."
+            }
+            (_, BackupAction::Restore) => "Shows what a restore would lose, and asks first.",
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let index = self.selected_index(cx);
+        let entry = |index: usize| entries(cx).get(index).cloned();
+        match command {
+            Command::Up => self.selected = index.and_then(|index| entry(index.checked_sub(1)?)),
+            Command::Down => {
+                self.selected = entry(index.map_or(0, |index| index + 1)).or(self.selected.take());
+            }
+            Command::Left => self.action = BackupAction::Rehearse,
+            Command::Right => self.action = BackupAction::Restore,
+            Command::Enter => return self.start_job(),
+            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
+            Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            _ => {}
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        *self = Self::default();
+        vec![Effect::Backup(BackupJob::List)]
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        lesson::backups().title.to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        sidebar::sections(&lesson::backups(), theme, writer, true, skip);
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        None
+    }
+}

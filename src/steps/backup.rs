@@ -1,0 +1,10 @@
+//! The nodes' part in backups, restores and defragmentation.
+
+pub mod defragment;
+pub mod record;
+pub mod restore;
+pub mod save;
+pub mod schedule;
+mod shell;
+pub mod snapshot;
+pub mod status;

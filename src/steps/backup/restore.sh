@@ -1,0 +1,17 @@
+# restore_into FILE ITS_REVISION: creates $staged, which is on the same disk as the data.
+restore_into() {
+  bump=$((revision - $2))
+  [ "$bump" -gt 0 ] || bump=1000000000
+  set -- "$1"
+  # Clients with a cache notice a restore only if their revision is compacted.
+  if snapshot_tool restore --help 2>&1 | grep -q bump-revision; then
+    set -- "$1" --bump-revision "$bump" --mark-compacted
+  fi
+  rm -rf "$staged"
+  require_space "$data" "$(stat -c %s "$1")"
+  output=$(snapshot_tool restore "$@" --data-dir "$staged" --name "$name" --initial-cluster-token "$token" \
+    --initial-cluster "$initial_cluster" --initial-advertise-peer-urls "$peer_url" 2>&1) ||
+    { rm -rf "$staged"; fail "$(error_in "$output")"; }
+  { chown -R etcd:etcd "$staged" && find "$staged" -exec sync {} + && mkdir "$staged/$token"; } ||
+    fail "$staged cannot be written"
+}

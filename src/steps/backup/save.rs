@@ -1,0 +1,89 @@
+//! Scripts that save a snapshot, and that list and read the backups on a node.
+
+use super::shell;
+use crate::{
+    cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
+    event::Step,
+    steps::{
+        Facts, NodeContext, Script, Task,
+        task::{move_aside::TIMESTAMP, script::quote},
+    },
+};
+
+/// Precedes the reason in the output of a failed script.
+pub(crate) const FAILURE: &str = "no backup: ";
+
+/// The start of a backup's path. It names the member, because nodes may share the directory.
+pub(super) fn prefix(node: &NodeContext<'_>) -> String {
+    format!("{}/{}_{}_", shell::backup_dir(&node.inputs.etcd), node.cluster.name, node.member.name)
+}
+
+/// The path of a new backup. The node's shell fills in the time.
+pub(super) fn path(node: &NodeContext<'_>, occasion: &str) -> String {
+    format!("{}{TIMESTAMP}_{occasion}.db", prefix(node))
+}
+
+/// Saves a snapshot on the node. The scripts contain no time, so that a reviewed plan stays valid.
+#[must_use]
+pub fn before_upgrade(node: &NodeContext<'_>) -> Task {
+    let probe = format!(
+        "find {}*_before-upgrade.db -newerct '-5 seconds' 2>/dev/null | grep -q . ||\n\
+         \x20 {{ echo 'there is no current backup'; exit 1; }}\n",
+        prefix(node)
+    );
+    let change = format!(
+        "{}lock_database\nfile={}\nkeep_backup save_snapshot \"$file\"\ntouch \"$file\"\n",
+        shell::for_member(node, FAILURE),
+        path(node, "before-upgrade"),
+    );
+    let change = Script::new(change).with_timeout(shell::timeout(node.facts.db_bytes));
+    Task::new(Step::Configure, "backup", "Save a snapshot", Script::new(probe), change)
+}
+
+/// Writes a snapshot to standard output.
+#[must_use]
+pub fn stream(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
+    let save = if facts.running.is_some() {
+        include_str!("stream.sh")
+    } else {
+        "copy_database \"$file\"\ncat \"$file\"\n"
+    };
+    with_scratch_file(cluster, etcd, facts, save)
+}
+
+/// Prints the revision of a member that serves no clients. etcd may hold the lock on the original.
+#[must_use]
+pub fn read_revision(cluster: &Cluster, etcd: &Etcd, facts: &Facts) -> Script {
+    with_scratch_file(cluster, etcd, facts, "cp \"$db\" \"$file\" && revision_of \"$file\"\n")
+}
+
+fn with_scratch_file(cluster: &Cluster, etcd: &Etcd, facts: &Facts, commands: &str) -> Script {
+    let text = format!(
+        "{}dir={}\n{}{commands}",
+        shell::for_process(cluster, facts, ""),
+        shell::backup_dir(etcd),
+        include_str!("scratch_file.sh"),
+    );
+    Script::new(text).with_timeout(shell::timeout(facts.db_bytes))
+}
+
+/// Prints a backup's modification time, size and path on each line.
+#[must_use]
+pub fn list(cluster: &Cluster, etcd: &Etcd) -> Script {
+    Script::new(format!(
+        "stat -c '%Y %s %n' {}/{name}_*.db {DEFAULT_DIR}/{name}_*.db 2>/dev/null | sort -ru\n",
+        shell::backup_dir(etcd),
+        name = cluster.name,
+    ))
+}
+
+/// Prints one file in the format of [`list`].
+#[must_use]
+pub fn describe_file(path: &str) -> Script {
+    Script::new(format!("stat -L -c '%Y %s %n' -- {}\n", quote(path)))
+}
+
+#[must_use]
+pub fn read_file(path: &str) -> Script {
+    Script::new(format!("cat -- {}\n", quote(path)))
+}

@@ -1,0 +1,63 @@
+//! Shell functions for the scripts that work with a member's database.
+
+use std::time::Duration;
+
+use crate::{
+    cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
+    steps::{
+        Facts, NodeContext,
+        certificates::{CA, client_pair},
+        configure::data_dir,
+        install::tarball,
+        preflight::MIN_FREE_KIB,
+        survey::local_etcd,
+        task::script::quote,
+    },
+};
+
+/// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
+pub(super) fn timeout(db_bytes: Option<u64>) -> Duration {
+    db_bytes.map_or(Duration::from_hours(4), |bytes| Duration::from_secs(900 + 2 * (bytes >> 20)))
+}
+
+pub(super) fn backup_dir(etcd: &Etcd) -> &str {
+    etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
+}
+
+/// The functions for a member with quorate's files. `fail` prints `failure` before its reason.
+pub(super) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
+    with_tools_in(node, &tarball::path(node.release(), ""), failure)
+}
+
+pub(super) fn with_tools_in(node: &NodeContext<'_>, tools: &str, failure: &str) -> String {
+    let [cert, key] = client_pair(&node.inputs.etcd);
+    let url = node.member.address.client_url();
+    let flags = format!("--endpoints '{url}' --cacert {CA} --cert {cert} --key {key}");
+    functions(&data_dir::quoted_path(node.cluster), tools, &flags, failure)
+}
+
+/// The functions for any etcd, with the paths and certificates of its running process.
+pub(super) fn for_process(cluster: &Cluster, facts: &Facts, failure: &str) -> String {
+    let elsewhere = facts.elsewhere.as_ref().filter(|_| facts.data.is_none());
+    let data = elsewhere.map_or(&cluster.data_dir, |other| &other.dir).to_string_lossy();
+    let process = facts.process.as_ref();
+    let installed = tarball::path(facts.upstream, "");
+    let tools = process.and_then(|process| process.executable.rsplit_once('/'));
+    let flags = process.map(|process| local_etcd::connection_flags(facts, process));
+    functions(
+        &quote(&data),
+        tools.map_or(&installed, |(dir, _)| dir),
+        &flags.unwrap_or_default(),
+        failure,
+    )
+}
+
+fn functions(data: &str, tools: &str, flags: &str, failure: &str) -> String {
+    format!(
+        "data={data} tools={tools} reserve_kib={MIN_FREE_KIB}\n\
+         own_ctl() {{ tool etcdctl {flags} \"$@\"; }}\n\
+         fail() {{ echo \"{failure}$*\" >&2; exit 1; }}\n{}",
+        include_str!("shell.sh"),
+        tools = quote(tools.trim_end_matches('/')),
+    )
+}

@@ -1,0 +1,65 @@
+db=$data/member/snap/db
+
+# etcdctl rejects a flag that is also set in the environment.
+tool() { env -i PATH="$tools:$PATH" ETCDCTL_API=3 "$@"; }
+
+# The offline commands moved to etcdutl in 3.5.
+snapshot_tool() {
+  if [ -x "$tools/etcdutl" ]; then tool etcdutl snapshot "$@"; else tool etcdctl snapshot "$@"; fi
+}
+
+error_in() { printf '%s\n' "$1" | grep -m 1 '^Error\|^panic' || printf '%s\n' "$1" | tail -n 1; }
+
+# A snapshot and a defragmentation at the same time can freeze the member.
+lock_database() {
+  exec 8>/run/quorate-database.lock
+  flock -w 600 8 || fail 'another backup or defragmentation has been running for 10 minutes'
+}
+
+# require_space DIR BYTES: on etcd's own disk, room for its WAL has to remain.
+require_space() {
+  needed=$(($2 / 1024 + 1024))
+  [ "$(stat -L -c %d "$1")" != "$(stat -L -c %d "$data" 2>/dev/null)" ] || needed=$((needed + reserve_kib))
+  free=$(df -Pk "$1" | awk 'END { print $4 }')
+  [ "$free" -ge "$needed" ] || fail "$1 has $((free / 1024)) MB free, but $((needed / 1024)) MB are needed"
+}
+
+# require_backup_space DIR: on its own disk, etcd may need room for a second database.
+require_backup_space() {
+  bytes=$(stat -c %s "$db" 2>/dev/null) || fail "$db does not exist"
+  [ "$(stat -L -c %d "$1")" != "$(stat -L -c %d "$data")" ] || bytes=$((2 * bytes))
+  require_space "$1" "$bytes"
+}
+
+# A snapshot is the database, followed by its SHA-256.
+checksum_in() { tail -c 32 "$1" | od -An -v -tx1 | tr -d ' \n'; }
+
+save_snapshot() {
+  output=$(own_ctl --command-timeout 4h snapshot save "$1" 2>&1) || fail "$(error_in "$output")"
+}
+
+# copy_database FILE: makes a snapshot for a member that serves no clients.
+copy_database() {
+  cp "$db" "$1" || fail "$db cannot be copied"
+  cmp -s "$db" "$1" || fail 'the database changed while it was copied'
+  sum=$(sha256sum <"$1" | cut -c 1-64 | tr a-f A-F)
+  echo "$sum" | basenc --base16 -d >>"$1" || fail "$1 cannot be written"
+}
+
+# keep_backup save_snapshot|copy_database FILE: the file gets its name only once it is verified.
+keep_backup() {
+  mkdir -p "${2%/*}" || fail "${2%/*} cannot be created"
+  partial=${2%/*}/.partial-$(uname -n)
+  rm -f "$partial" "$partial.part"
+  require_backup_space "${2%/*}"
+  (
+    trap 'rm -f "$partial" "$partial.part"' EXIT
+    "$1" "$partial"
+    [ "$(head -c -32 "$partial" | sha256sum | cut -c 1-64)" = "$(checksum_in "$partial")" ] ||
+      fail 'the snapshot does not match its checksum'
+    chmod 0600 "$partial" && sync "$partial" && mv -f "$partial" "$2" && sync "${2%/*}"
+  ) || exit 1
+  echo "Saved $2"
+}
+
+revision_of() { snapshot_tool status "$1" -w json 2>/dev/null | sed -n 's/^{"hash.*"revision":\([0-9]*\).*/\1/p'; }
