@@ -15,13 +15,13 @@ use std::{
     thread,
 };
 
-use model::history;
+use model::history::{self, Ending};
 use quorate::plan::{Rule, Rules};
 
 const HISTORIES: Range<u64> = 0..4_000;
 
 /// The first seed whose history fails.
-fn first_failing_seed(rules: Rules, script: &[&str], seeds: Range<u64>) -> Option<u64> {
+fn first_failing_seed(script: &[&str], ending: Ending, seeds: Range<u64>) -> Option<u64> {
     let next = AtomicU64::new(seeds.start);
     let end = AtomicU64::new(seeds.end);
     let run = || {
@@ -30,7 +30,7 @@ fn first_failing_seed(rules: Rules, script: &[&str], seeds: Range<u64>) -> Optio
             if seed >= end.load(Ordering::Relaxed) {
                 break;
             }
-            if history::run(seed, script, rules, false).is_err() {
+            if history::run(seed, script, ending, Rules::ALL, false).is_err() {
                 end.fetch_min(seed, Ordering::Relaxed);
             }
         }
@@ -56,9 +56,9 @@ fn sample(full: Range<u64>) -> Range<u64> {
     if env::var_os("QUORATE_FULL_SIMULATION").is_some() { full } else { 0..full.end / 20 }
 }
 
-fn assert_histories_pass(script: &[&str], seeds: Range<u64>) {
-    let report = first_failing_seed(Rules::ALL, script, seeds).map(|seed| {
-        let failure = history::run(seed, script, Rules::ALL, true).unwrap_err();
+fn assert_histories_pass(script: &[&str], ending: Ending, seeds: Range<u64>) {
+    let report = first_failing_seed(script, ending, seeds).map(|seed| {
+        let failure = history::run(seed, script, ending, Rules::ALL, true).unwrap_err();
         format!("QUORATE_SEED={seed}: {}\n{}", failure.message, failure.trace.join("\n"))
     });
     assert!(report.is_none(), "{}", report.unwrap_or_default());
@@ -66,7 +66,22 @@ fn assert_histories_pass(script: &[&str], seeds: Range<u64>) {
 
 #[test]
 fn every_history_ends_well() {
-    assert_histories_pass(&[], sample(HISTORIES));
+    assert_histories_pass(&[], Ending::Up, sample(HISTORIES));
+}
+
+#[test]
+fn a_restore_finishes_from_any_state_and_after_any_interruption() {
+    assert_histories_pass(&[], Ending::Restore, sample(0..1_000));
+}
+
+#[test]
+fn a_defragmentation_frees_a_full_database_and_keeps_the_quorum() {
+    assert_histories_pass(&[], Ending::Defragment, sample(0..300));
+}
+
+#[test]
+fn recover_continues_after_most_disks_are_lost() {
+    assert_histories_pass(&["is emptied"; 3], Ending::Up, sample(0..300));
 }
 
 /// Random histories rarely combine these events.
@@ -82,7 +97,7 @@ fn difficult_histories_end_well() {
         &["adds a member", "grows", "not mounted"],
     ];
     for script in scripts {
-        assert_histories_pass(script, sample(0..100));
+        assert_histories_pass(script, Ending::Up, sample(0..100));
     }
 }
 
@@ -124,7 +139,7 @@ fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
 fn without_any_one_rule_a_history_ends_badly() {
     for rule in Rule::ALL {
         let (script, pinned) = counterexample(*rule);
-        let fails = |seed, rules| history::run(seed, script, rules, false).is_err();
+        let fails = |seed, rules| history::run(seed, script, Ending::Up, rules, false).is_err();
         let shows_it =
             |seed: &u64| fails(*seed, Rules::ALL.without(*rule)) && !fails(*seed, Rules::ALL);
         let seed = [pinned].into_iter().chain(0..20_000).find(shows_it);

@@ -13,9 +13,11 @@ use super::{
         check_add, check_join, check_move_aside, check_quorum, check_remove, check_restart,
         check_start, check_upgrade, healthy,
     },
+    defragment,
     events::{boot, fail_member},
     names::{PLACEHOLDERS, cluster_id, host, members_of, release_of},
     operator::{Operator, RunOutcome, View},
+    restore,
     world::{Address, Files, MachineIndex, Settings, Unit, World},
 };
 
@@ -39,14 +41,14 @@ impl RoundRunner<'_> {
             format!("  {kind:?}{nodes:?} up to {last:?}, {:?}", change.ca_stage)
         });
         // The planner must be right by itself. The guard in the script is for what happens later.
-        if actions.contains(&Action::Switch) {
+        if actions.iter().copied().any(interrupts) {
             for (node, _) in &parts {
                 check_restart(world, *node);
             }
         }
         let mut result = Ok(());
         for action in *actions {
-            if *action == Action::Switch {
+            if interrupts(*action) {
                 fail_member(world, 20);
             }
             for (node, stage) in parts.clone() {
@@ -80,7 +82,14 @@ impl RoundRunner<'_> {
         node: MachineIndex,
         stage: &Stage,
     ) -> Result<bool, RunOutcome> {
-        if matches!(action, Action::SetPermissions | Action::ConfigureEtcdctl | Action::Download) {
+        if matches!(
+            action,
+            Action::SetPermissions
+                | Action::ConfigureEtcdctl
+                | Action::Download
+                | Action::InstallTools
+                | Action::ScheduleBackups
+        ) {
             return Ok(true);
         }
         let before = affects_etcd(action).then(|| (world.lost, world.leader().is_some()));
@@ -135,10 +144,17 @@ impl RoundRunner<'_> {
             }
             Action::MarkJoined => self.mark_joined(world, node),
             Action::Start => return self.start(world, node, stage),
+            Action::SaveSnapshot => return machine.is_active() && !machine.hangs,
+            Action::StageRestore => machine.staged = stage.restore.as_ref().map(|new| new.cluster),
+            Action::ReplaceData => return restore::replace_data(world, operator, node, stage),
+            Action::FinishRestore => restore::finish(world, node, stage),
+            Action::Defragment => {
+                return others_answer(world, node) && defragment::run(world, node);
+            }
             Action::StartAlone => {
                 world.start(node);
                 if world.machines[node].is_running() && world.machines[node].leader.is_none() {
-                    world.start_alone(node);
+                    restore::continue_alone(world, node, stage);
                 }
                 return world.machines[node].is_running();
             }
@@ -166,6 +182,10 @@ impl RoundRunner<'_> {
         let id = change.about.and_then(|id| u32::try_from(id.0).ok());
         Some(match action {
             Action::Disarm => world.exceeded_quota.take().is_some(),
+            Action::Compact => {
+                world.compacted |= world.leader().is_some();
+                world.compacted
+            }
             Action::Remove => {
                 check_remove(world, id?, self.operator);
                 world.remove(id?).is_ok()
@@ -282,6 +302,11 @@ impl RoundRunner<'_> {
         world.machines[node].replaced.take_if(|_| serves || can_roll_back);
         serves
     }
+}
+
+/// Whether a serving member stops answering for a moment.
+fn interrupts(action: Action) -> bool {
+    matches!(action, Action::Switch | Action::Defragment)
 }
 
 fn affects_etcd(action: Action) -> bool {

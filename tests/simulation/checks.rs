@@ -93,6 +93,9 @@ pub(crate) fn check_add(world: &mut World, is_voter: bool) {
 
 pub(crate) fn check_move_aside(world: &mut World, node: MachineIndex) {
     let Some(data) = world.log(node).copied() else { return };
+    if world.restores.supersedes(&data) {
+        return;
+    }
     // A setup that broke off before any write, and whose file has changed since.
     let is_abandoned =
         healthy(world).map_or(world.acknowledged == 0, |(_, log)| log.cluster != data.cluster);

@@ -3,10 +3,12 @@
 use quorate::plan::{Reason, Rules};
 
 use super::{
+    defragment,
     events::{apply_event, boot, mount},
     expected::{can_serve, needs_manual_repair},
     operator::{Operator, RunOutcome},
     random::Random,
+    restore,
     world::{Log, Machine, Settings, World},
 };
 
@@ -16,13 +18,27 @@ pub(crate) struct Failure {
 }
 
 /// Each `up` can run into one more disk that is damaged.
-const MAX_RETRIES: usize = 6;
+pub(crate) const MAX_RETRIES: usize = 6;
+
+/// What the operator runs after the last event.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    Up,
+    Restore,
+    Defragment,
+}
 
 /// `script` names the events; without any, they are random too.
 ///
 /// # Errors
 /// A violated invariant, with the trace if one was requested.
-pub(crate) fn run(seed: u64, script: &[&str], rules: Rules, tell: bool) -> Result<(), Failure> {
+pub(crate) fn run(
+    seed: u64,
+    script: &[&str],
+    ending: Ending,
+    rules: Rules,
+    tell: bool,
+) -> Result<(), Failure> {
     let mut random = Random::new(seed);
     let members = [1, 2, 3, 3, 3, 4, 5, 5][random.below(8)];
     let mut world = World::new(random, members + 2);
@@ -43,6 +59,9 @@ pub(crate) fn run(seed: u64, script: &[&str], rules: Rules, tell: bool) -> Resul
             let node = world.random.below(world.machines.len());
             world.machines[node].backup = world.machines[node].disk;
         }
+        if ending == Ending::Restore && (event == 0 || world.random.one_in(2)) {
+            restore::back_up(&mut world);
+        }
         apply_event(&mut world, &mut operator, script.get(event).copied());
         if world.needs_manual_repair || world.random.one_in(2) {
             up(&mut world, &mut operator, 3);
@@ -51,8 +70,14 @@ pub(crate) fn run(seed: u64, script: &[&str], rules: Rules, tell: bool) -> Resul
             break;
         }
     }
-    if world.failure.is_none() && !world.needs_manual_repair {
-        heal_and_converge(&mut world, &mut operator);
+    if world.failure.is_none() && ending == Ending::Restore {
+        restore::history(&mut world, &mut operator);
+    } else if world.failure.is_none() && !world.needs_manual_repair {
+        let ended = heal_and_converge(&mut world, &mut operator);
+        if ending == Ending::Defragment && ended == RunOutcome::NoChanges && world.failure.is_none()
+        {
+            defragment::history(&mut world, &mut operator);
+        }
     }
     world.record_state();
     let story = world.trace.take().unwrap_or_default();
@@ -84,28 +109,16 @@ pub(crate) fn up(world: &mut World, operator: &mut Operator, crashes: usize) -> 
 
 /// Every machine comes back, and every question is answered: if a quorum still has its data, `up` must
 /// end at "No changes".
-fn heal_and_converge(world: &mut World, operator: &mut Operator) {
-    world.faults_disabled = true;
+fn heal_and_converge(world: &mut World, operator: &mut Operator) -> RunOutcome {
     operator.settings_version += u8::from(world.exceeded_quota.is_some());
-    if World::is_invalid(operator.settings_version) {
-        operator.settings_version += 1;
-    }
+    end_faults(world, operator);
     if operator.lock.is_some() {
         start_survivors(world, operator);
     }
     if world.failure.is_some() {
-        return;
+        return RunOutcome::Crashed;
     }
-    for node in 0..world.machines.len() {
-        let machine = &mut world.machines[node];
-        (machine.reachable, machine.cut_links, machine.hangs) = (true, 0, false);
-        if !machine.powered_on {
-            machine.powered_on = true;
-            boot(world, node);
-        }
-        mount(world, node);
-    }
-    world.settle();
+    heal(world, operator);
     let possible = can_serve(world, operator, |_| true);
     world.record(|| format!("the end, a quorum has its data: {possible}"));
     let mut ended = RunOutcome::Crashed;
@@ -120,12 +133,37 @@ fn heal_and_converge(world: &mut World, operator: &mut Operator) {
     let possible = possible && can_serve(world, operator, |_| true);
     if ended == RunOutcome::Refused(Reason::QuorumDataLost) && !possible && world.failure.is_none()
     {
-        return recover(world, operator);
-    }
-
-    if possible && ended != RunOutcome::NoChanges && !needs_manual_repair(world, operator, ended) {
+        recover(world, operator);
+    } else if possible
+        && ended != RunOutcome::NoChanges
+        && !needs_manual_repair(world, operator, ended)
+    {
         world.fail("17: not repaired, although a quorum has its data");
     }
+    ended
+}
+
+/// No new fault happens from now on, and the operator corrects the settings.
+fn end_faults(world: &mut World, operator: &mut Operator) {
+    world.faults_disabled = true;
+    if World::is_invalid(operator.settings_version) {
+        operator.settings_version += 1;
+    }
+}
+
+/// Every machine, link and disk comes back.
+pub(crate) fn heal(world: &mut World, operator: &mut Operator) {
+    end_faults(world, operator);
+    for node in 0..world.machines.len() {
+        let machine = &mut world.machines[node];
+        (machine.reachable, machine.cut_links, machine.hangs) = (true, 0, false);
+        if !machine.powered_on {
+            machine.powered_on = true;
+            boot(world, node);
+        }
+        mount(world, node);
+    }
+    world.settle();
 }
 
 /// Too few members have their data, but one is enough to go on with.

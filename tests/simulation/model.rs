@@ -2,6 +2,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod checks;
+pub(crate) mod defragment;
 pub(crate) mod etcd;
 pub(crate) mod events;
 pub(crate) mod expected;
@@ -10,5 +11,6 @@ pub(crate) mod members;
 pub(crate) mod names;
 pub(crate) mod operator;
 pub(crate) mod random;
+pub(crate) mod restore;
 pub(crate) mod survey;
 pub(crate) mod world;

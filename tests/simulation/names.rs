@@ -59,14 +59,22 @@ pub(crate) fn cluster(file: &[Address]) -> Cluster {
     Cluster { members: members.collect(), ..SAMPLE.clone() }
 }
 
-/// The ID of a cluster that began with these peer URLs, given as bits.
+thread_local!(static CLUSTER_IDS: RefCell<BTreeMap<u32, ClusterId>> = RefCell::default());
+
+/// The ID of a cluster that began with these peer URLs, given as bits, or that was restored.
 pub(crate) fn cluster_id(urls: u32) -> ClusterId {
-    thread_local!(static IDS: RefCell<BTreeMap<u32, ClusterId>> = RefCell::default());
     let predict = || {
         let file: Vec<_> = (0..32).filter(|address| urls & 1 << address != 0).collect();
         Identity::predict(&cluster(&file)).cluster
     };
-    IDS.with_borrow_mut(|ids| *ids.entry(urls).or_insert_with(predict))
+    CLUSTER_IDS.with_borrow_mut(|ids| *ids.entry(urls).or_insert_with(predict))
+}
+
+/// Assigns a number to a history's nth restored cluster. Its high bits are no machine's address.
+pub(crate) fn restored_cluster(nth: usize, id: ClusterId) -> u32 {
+    let number = u32::MAX - u32::try_from(nth).unwrap();
+    CLUSTER_IDS.with_borrow_mut(|ids| ids.insert(number, id));
+    number
 }
 
 pub(crate) fn member_id(id: u32) -> MemberId {

@@ -17,6 +17,7 @@ use super::{
     events::time_out,
     members::Members,
     names::{self, member_name, members_of, release_of},
+    restore,
     world::{Address, Unit, World},
 };
 
@@ -113,7 +114,9 @@ impl Operator {
 
     pub(crate) fn up(&mut self, world: &mut World, crash: Crash) -> RunOutcome {
         let replace = self.replace.map(|id| member_name(id).parse().unwrap());
-        self.request = Request { replace, recover: self.request.recover, ..Request::default() };
+        let Request { recover, restore, defragment, .. } = std::mem::take(&mut self.request);
+        self.request = Request { replace, recover, restore, defragment, ..Request::default() };
+        world.now_unix += 1;
         (world.crash, world.disturbed) = (crash, false);
         world.settle();
         let served = serving_voters(world);
@@ -135,6 +138,9 @@ impl Operator {
         let (mut view, plan) = self.review(world, cluster);
         if let Some(reason) = plan.refusal() {
             return Err(RunOutcome::Refused(reason));
+        }
+        if plan.has(ChangeKind::Restore) {
+            restore::check_start(world, self);
         }
         if plan.has(ChangeKind::SetUp) {
             return self.set_up(world, cluster, &view, &plan);
@@ -208,7 +214,8 @@ impl Operator {
         world.settle();
         let mut surveys = self.survey(world, cluster);
         let (known, digest) = (self.known.as_ref(), &self.digest());
-        let inputs = Inputs { cluster, request: &self.request, known, digest, rules: self.rules };
+        let (request, rules, now_unix) = (&self.request, self.rules, world.now_unix);
+        let inputs = Inputs { cluster, request, known, digest, rules, now_unix };
         View { assessment: Assessment::new(inputs, &mut surveys), surveys }
     }
 
@@ -251,6 +258,11 @@ impl Operator {
         match reason {
             Reason::ConfirmCluster(id) if world.is_ours(id) => request.adopt.replace(id).is_none(),
             Reason::Damaged(node) => request.move_aside.insert(cluster.members[node].name.clone()),
+            Reason::ForeignData { node, cluster: id }
+                if request.restore.is_some() && world.is_ours(id) =>
+            {
+                request.move_aside.insert(cluster.members[node].name.clone())
+            }
             // The user looks at the data first.
             Reason::UnknownRevision(node) if world.is_superseded(self.file[node]) => {
                 request.move_aside.insert(cluster.members[node].name.clone())
@@ -277,7 +289,10 @@ impl Operator {
             Reason::IncompatibleVersion(cluster) => {
                 self.release = self.release.clamp(release_of(cluster), release_of(cluster) + 1);
             }
-            Reason::NeedsVersion { cluster, .. } => self.release = release_of(cluster),
+            Reason::NeedsVersion { cluster: version, .. }
+            | Reason::SnapshotVersion { snapshot: version, .. } => {
+                self.release = release_of(version)
+            }
             Reason::QuorumHasData => self.request.recover = false,
             _ => {}
         }

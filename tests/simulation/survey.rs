@@ -43,7 +43,7 @@ impl Operator {
         etcd.version = Some(RELEASES[self.release]);
         etcd.settings
             .insert("quota-backend-bytes".into(), quota_bytes(self.settings_version).to_string());
-        let etcd = Arc::new(etcd);
+        let (etcd, request) = (Arc::new(etcd), Arc::new(self.request.clone()));
         let (mut reached, mut unreachable) = (Vec::new(), Vec::new());
         for (member, address) in cluster.members.iter().zip(&self.file) {
             match world.machine(*address).filter(|node| world.is_surveyed(*node)) {
@@ -62,7 +62,8 @@ impl Operator {
                 let others = others.filter(|other| world.can_query(node, *other));
                 facts.remote_members = others.filter_map(|other| status(world, other)).collect();
             }
-            let inputs = NodeInputs { etcd: Arc::clone(&etcd), ..NodeInputs::default() };
+            let request = Arc::clone(&request);
+            let inputs = NodeInputs { etcd: Arc::clone(&etcd), request, ..NodeInputs::default() };
             all.insert(name, SurveyedNode { facts, inputs });
         }
         all
@@ -169,6 +170,7 @@ fn files_and_unit(world: &World, node: MachineIndex, etcd: &Etcd) -> Facts {
         unmounted: in_fstab.then(|| "/var/lib/etcd".to_owned()),
         interrupted: machine.replaced.is_some(),
         applied: machine.applied.map(|note| world.file_versions[note].clone()),
+        restored: machine.restored.map(|index| world.restores.records[index].clone()),
         ..Facts::default()
     }
 }
@@ -208,6 +210,7 @@ fn status(world: &World, node: MachineIndex) -> Option<RunningEtcd> {
     let log = world.log(node).filter(|_| machine.ready && responds(world, node))?;
     let learns = log.members.get(log.member).is_some_and(|own| own.learner);
     let quorum = machine.leader.is_some() && !learns;
+    let has_shrunk = world.compacted && machine.defragmented_at.is_some();
     Some(RunningEtcd {
         cluster: cluster_id(log.cluster),
         id: member_id(log.member),
@@ -217,7 +220,7 @@ fn status(world: &World, node: MachineIndex) -> Option<RunningEtcd> {
         leader: machine.leader.and_then(|leader| Some(member_id(world.log(leader)?.member))),
         quorum,
         revision: Some(log.revision.into()),
-        db_bytes: world.exceeded_quota.map_or(0, quota_bytes),
+        db_bytes: world.exceeded_quota.filter(|_| !has_shrunk).map_or(0, quota_bytes),
         is_full: world.exceeded_quota.is_some(),
         is_corrupt: false,
         access: Access::Open,

@@ -2,7 +2,9 @@
 
 use quorate::{cluster::ClusterId, steps::reconcile::FileVersion};
 
-use super::{members::Members, names::cluster_id, operator::Crash, random::Random};
+use super::{
+    members::Members, names::cluster_id, operator::Crash, random::Random, restore::Restores,
+};
 
 pub(crate) type Address = u8;
 /// A cluster that is not the operator's.
@@ -47,6 +49,11 @@ pub(crate) struct World {
     pub(crate) uses_fstab: bool,
     /// Every note about the applied cluster file that a node ever got.
     pub(crate) file_versions: Vec<FileVersion>,
+    pub(crate) restores: Restores,
+    /// Old revisions are gone, so a defragmentation frees space.
+    pub(crate) compacted: bool,
+    /// The Unix time at which the current run started.
+    pub(crate) now_unix: i64,
     /// The first violated invariant.
     pub(crate) failure: Option<&'static str>,
     pub(crate) trace: Option<Vec<String>>,
@@ -99,6 +106,12 @@ pub(crate) struct Machine {
     pub(crate) applied: Option<usize>,
     /// The cluster file with which quorate last changed it.
     pub(crate) file: u64,
+    /// An index into [`Restores::records`].
+    pub(crate) restored: Option<usize>,
+    /// The cluster for which restored data waits beside the data in use.
+    pub(crate) staged: Option<ClusterId>,
+    /// The start of the last run that defragmented the member.
+    pub(crate) defragmented_at: Option<i64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -213,6 +226,9 @@ impl World {
             crash: None,
             timeout: None,
             file_versions: Vec::new(),
+            restores: Restores::default(),
+            compacted: false,
+            now_unix: 0,
             machines: machines.collect(),
             acknowledged: 0,
             lost: 0,

@@ -1,0 +1,47 @@
+//! Models the defragmentation of a database that its history has filled.
+
+use quorate::steps::reconcile::request::Defragment;
+
+use super::{
+    checks::check_restart,
+    history::{MAX_RETRIES, heal, up},
+    operator::{Operator, RunOutcome},
+    world::{MachineIndex, World},
+};
+
+/// Fills a healthy cluster, runs `defrag --compact` while things go wrong, and then again until it
+/// is finished.
+pub(crate) fn history(world: &mut World, operator: &mut Operator) {
+    (world.exceeded_quota, world.faults_disabled) = (Some(operator.settings_version), false);
+    operator.request.defragment = Some(Defragment::Compact);
+    let mut ended = up(world, operator, 3);
+    heal(world, operator);
+    for _ in 0..MAX_RETRIES {
+        if ended == RunOutcome::NoChanges || world.failure.is_some() {
+            break;
+        }
+        ended = up(world, operator, usize::MAX);
+    }
+    let mut nodes = operator.file.iter().filter_map(|address| world.machine(*address));
+    let is_complete = nodes.all(|node| world.machines[node].defragmented_at.is_some());
+    if ended != RunOutcome::NoChanges || !is_complete || world.exceeded_quota.is_some() {
+        world.fail("28: the database is still full after a defragmentation");
+    }
+}
+
+/// `defragment.sh`, after its quorum check. False if the member has not caught up.
+pub(crate) fn run(world: &mut World, node: MachineIndex) -> bool {
+    let Some(leader) = world.leader().filter(|leader| world.follows(node, *leader)) else {
+        return false;
+    };
+    check_restart(world, node);
+    world.machines[node].defragmented_at = Some(world.now_unix);
+    let waits = |other: MachineIndex| {
+        world.follows(other, leader)
+            && world.machines[other].defragmented_at != Some(world.now_unix)
+    };
+    if node == leader && world.quiet && (0..world.machines.len()).any(waits) {
+        world.fail("29: the leader is not defragmented last");
+    }
+    true
+}
