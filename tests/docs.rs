@@ -150,7 +150,10 @@ fn every_toml_file_in_the_documents_is_read() {
     let (narrations, clusters): (Vec<_>, Vec<_>) =
         found.chain([text("assets/cluster.toml")]).partition(|text| text.contains("[[chapter]]"));
     assert!(clusters.len() > 1 && !narrations.is_empty());
-    for text in &clusters {
+    for part in &clusters {
+        // A block with only a table is an addition to a cluster file.
+        let rest = if part.starts_with('[') { text("assets/cluster.toml") } else { String::new() };
+        let text = &(rest + part);
         if let Err(error) = file::read(text, Path::new("/here"), Some(Path::new("/home/me"))) {
             panic!("{error} in\n{text}");
         }

@@ -19,6 +19,13 @@ mod simulation;
 mod practice {
     pub(crate) mod suite;
 
+    pub(crate) mod backup {
+        pub(crate) mod defragment;
+        pub(crate) mod restore;
+        pub(crate) mod save;
+        pub(crate) mod schedule;
+    }
+
     pub(crate) mod health {
         pub(crate) mod check;
         pub(crate) mod latency;
@@ -66,6 +73,7 @@ mod practice {
 
     pub(crate) mod support {
         pub(crate) mod background;
+        pub(crate) mod backup;
         pub(crate) mod client;
         pub(crate) mod firewall;
         pub(crate) mod fixture;

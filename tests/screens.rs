@@ -4,6 +4,8 @@
 
 #[path = "screens/access.rs"]
 mod access;
+#[path = "screens/backups.rs"]
+mod backups;
 #[path = "screens/by_hand.rs"]
 mod by_hand;
 #[path = "screens/certificates.rs"]

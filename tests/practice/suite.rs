@@ -30,10 +30,20 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 
 /// Groups with long tests come first, so that all labs finish at about the same time.
 pub(crate) fn tests() -> Vec<Test> {
-    [reconcile(), campaign::rounds(), faults(), tui(), setup(), safety(), health(), baseline()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        reconcile(),
+        backup(),
+        campaign::rounds(),
+        faults(),
+        tui(),
+        setup(),
+        safety(),
+        health(),
+        baseline(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 fn reconcile() -> Vec<Test> {
@@ -98,6 +108,20 @@ fn faults() -> Vec<Test> {
         upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3),
         upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3),
         upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
+    }
+}
+
+fn backup() -> Vec<Test> {
+    tests! { backup:
+        restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
+        restore::fresh_disks_get_every_key_with_the_package => cluster(3),
+        restore::fresh_disks_get_every_key_with_a_release => bare(3),
+        restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
+        restore::every_obstacle_is_refused_before_a_member_stops => cluster(3),
+        restore::recover_saves_a_backup_and_invalidates_caches => bare(5),
+        save::a_backup_is_private_and_works_without_a_quorum => cluster(3),
+        schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3),
+        defragment::a_database_full_of_history_takes_writes_again => cluster(3),
     }
 }
 

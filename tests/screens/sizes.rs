@@ -11,6 +11,7 @@ use quorate::{
 use super::{
     AGREES, FOREIGN_DATA, HEALTHY, NO_PACKAGES,
     access::{access, password},
+    backups::backups,
     certificates,
     changes::changes,
     draw,
@@ -37,7 +38,8 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::ByHand => Some(PageId::Cluster),
         PageId::Cluster => Some(PageId::Drill),
         PageId::Drill => Some(PageId::Changes),
-        PageId::Changes => None,
+        PageId::Changes => Some(PageId::Backups),
+        PageId::Backups => None,
     }
 }
 
@@ -58,6 +60,7 @@ fn page_states(page: PageId) -> Vec<Model> {
             ]
         }
         PageId::Etcd => vec![etcd()],
+        PageId::Backups => vec![backups()],
         PageId::Review => {
             vec![
                 review_diffs(),

@@ -70,7 +70,7 @@ pub(crate) fn lines(block: &str) -> Vec<Line> {
             [
                 "quorate",
                 "up" | "check" | "members" | "replace" | "recover" | "restart" | "reset" | "shell"
-                | "practice",
+                | "practice" | "backup" | "restore" | "defrag" | "status",
                 ..,
             ] => Needs::Machines,
             ["quorate", "plan", ..] if has("--live") => Needs::Machines,

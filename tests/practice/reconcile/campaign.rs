@@ -9,11 +9,10 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use serde_json::Value;
-
 use crate::{
     practice::support::{
         background::{BackgroundRun, REHEARSAL, SWITCH, TaskStart},
+        backup::Backup,
         firewall::Firewall,
         fixture::{Fixture, bare, cluster},
         lab::{Lab, NODES},
@@ -34,7 +33,14 @@ enum Change {
     NewCa,
     Add,
     Remove(&'static str),
+    Restore,
+    Defragment,
 }
+
+/// Seeds from this one on choose a restore or a defragmentation, and lower ones a change to the file.
+const FIRST_MAINTENANCE_SEED: u64 = 1000;
+/// Each of these has another change.
+const DEFAULT_SEEDS: [u64; 5] = [38, 39, 40, 1000, 1001];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
@@ -64,19 +70,26 @@ struct Round {
 }
 
 pub(crate) fn rounds() -> Vec<Test> {
-    let number = |name, default: u64| env::var(name).map_or(default, |n| n.parse().expect(name));
-    // The three rounds from this seed on differ in both change and fault.
-    let first = number("QUORATE_CAMPAIGN_SEED", 38);
+    let number = |name| env::var(name).ok().map(|n| n.parse::<u64>().expect(name));
+    let seeds = match (number("QUORATE_CAMPAIGN_SEED"), number("QUORATE_CAMPAIGN_ROUNDS")) {
+        (None, None) => DEFAULT_SEEDS.to_vec(),
+        (first, rounds) => {
+            let first = first.unwrap_or(DEFAULT_SEEDS[0]);
+            (first..first + rounds.unwrap_or(3)).collect()
+        }
+    };
     let test = |round: Round| Test {
         name: format!("reconcile::campaign::seed_{}", round.seed),
         fixture: round.fixture(),
         body: Box::new(move |lab| round.play(lab)),
     };
-    (first..first + number("QUORATE_CAMPAIGN_ROUNDS", 3)).map(Round::new).map(test).collect()
+    seeds.into_iter().map(Round::new).map(test).collect()
 }
 
 fn is_milestone(start: &TaskStart) -> bool {
-    [REHEARSAL, SWITCH].contains(&start.task.as_str()) || start.task.starts_with("members.")
+    let maintenance = ["configure.restore", "configure.replace-data", "configure.defragment"];
+    [REHEARSAL, SWITCH].iter().chain(&maintenance).any(|task| *task == start.task)
+        || start.task.starts_with("members.")
 }
 
 impl Round {
@@ -84,6 +97,10 @@ impl Round {
         let mut random = Random::new(seed);
         let members = if random.one_in(6) { 5 } else { 3 };
         let (change, members, milestones) = match random.below(6) {
+            _ if seed >= FIRST_MAINTENANCE_SEED && seed.is_multiple_of(2) => {
+                (Change::Restore, members, 4 * members)
+            }
+            _ if seed >= FIRST_MAINTENANCE_SEED => (Change::Defragment, members, members),
             0 => (Change::Setting, members, 2 * members),
             1 => (Change::BadSetting, members, 2),
             2 => (Change::Upgrade, members, 2 * members),
@@ -124,7 +141,8 @@ impl Round {
         };
         let voters = cluster.nodes.clone();
         unit_log::install(&cluster, &voters);
-        let (new_ca, mut options) = (cluster.new_ca(), Vec::new());
+        let backup = (self.change == Change::Restore).then(|| Backup::take(&cluster, &[]));
+        let (new_ca, mut command) = (cluster.new_ca(), vec!["up"]);
         match self.change {
             Change::Setting => cluster.settings = SETTING,
             Change::BadSetting => cluster.settings = PORT_IN_USE,
@@ -133,12 +151,15 @@ impl Round {
             Change::Add => cluster.nodes.push(NODES[self.members]),
             Change::Remove(node) => {
                 cluster.nodes = cluster.others(node);
-                options = vec!["--remove", node];
+                command.extend(["--remove", node]);
             }
+            Change::Restore => command = backup.iter().flat_map(Backup::restore_command).collect(),
+            Change::Defragment => command = vec!["defrag", "--compact"],
         }
-        let client = cluster.client();
+        // A restore stops all members and discards writes on purpose, so its client starts afterwards.
+        let client = backup.is_none().then(|| cluster.client());
 
-        let mut up = BackgroundRun::up(lab, cluster.save(), &options);
+        let mut up = BackgroundRun::start(lab, &command, cluster.save());
         up.wait_until(|tasks| tasks.iter().filter(|t| is_milestone(t)).count() >= self.milestones);
         let hit = up.wait_for(self.delay);
         let outage = self.inject(lab, &mut up, &mut story);
@@ -147,21 +168,26 @@ impl Round {
         for start in up.tasks.iter().filter(|start| is_milestone(start)) {
             story.lines.push((start.at, format!("{}: task {}", start.node, start.task)));
         }
-        let code = self.follow_advice(&mut cluster, &first, &options, &mut story);
+        let code = self.follow_advice(&mut cluster, &first, &command, &mut story);
 
         let log = UnitLog::read(&cluster, &voters);
         for entry in &log.entries {
             story.lines.push((entry.at, format!("{}: {:?}", entry.node, entry.transition)));
         }
-        if let Some(stop) = log.unsafe_stop(outage.as_ref(), &up.tasks) {
+        if let Some(stop) = log.unsafe_stop(outage.as_ref(), &up.tasks).filter(|_| backup.is_none())
+        {
             panic!("the quorum needed {} at {:.1} s", stop.node, story.seconds(stop.at));
         }
         assert_eq!(code, 0, "following the advice finishes the change");
         self.assert_applied(&cluster, &log);
+        if let Some(backup) = &backup {
+            backup.assert_restored(&cluster);
+        }
+        let client = client.unwrap_or_else(|| cluster.client());
         story.add("all members restart");
         cluster.restart_all();
         cluster.assert_healthy(client);
-        assert_hashes_agree(&cluster);
+        cluster.assert_hashes_agree();
         let moment = if hit { "during" } else { "after" };
         println!(
             "seed {}: {:?} {moment} {:?}, exit {}",
@@ -202,12 +228,12 @@ impl Round {
         Some(Outage { node, time })
     }
 
-    /// Corrects a bad file, and runs `up` with the printed options. Returns the last exit code.
+    /// Corrects a bad file, and runs the command again with the printed options. Returns the last exit code.
     fn follow_advice(
         &self,
         cluster: &mut Scenario<'_>,
         first: &RunOutput,
-        options: &[&str],
+        command: &[&str],
         story: &mut Story,
     ) -> i32 {
         let was_killed = self.fault == Fault::QuorateKilled && first.code == 128 + 9;
@@ -222,7 +248,7 @@ impl Round {
         }
         let advised = advised_options(first);
         let advised: Vec<_> = advised.iter().flatten().map(String::as_str).collect();
-        let runs = cluster.up_as_advised(&[options, &advised].concat());
+        let runs = cluster.run_as_advised(&[command, &advised].concat());
         for run in &runs {
             story.add_run(run);
         }
@@ -233,7 +259,11 @@ impl Round {
     fn assert_applied(&self, cluster: &Scenario<'_>, log: &UnitLog) {
         cluster.await_serving(&cluster.nodes);
         match self.change {
-            Change::Add | Change::Remove(_) => return,
+            Change::Add | Change::Remove(_) | Change::Restore => return,
+            Change::Defragment => {
+                let history = r#"{"key":"aw==","revision":2}"#;
+                return assert_eq!(cluster.post(cluster.nodes[0], "kv/range", history), None);
+            }
             Change::BadSetting => return assert_eq!(cluster.running_with("METRICS_URLS"), 0),
             Change::Setting => assert_eq!(cluster.running_with(VARIABLE), self.members),
             Change::Upgrade => cluster.assert_version(cluster.version.expect("a version")),
@@ -244,20 +274,6 @@ impl Round {
         }
         assert!(log.has_restart_of_all(), "the record misses a restart");
     }
-}
-
-fn assert_hashes_agree(cluster: &Scenario<'_>) {
-    let status = cluster.status(cluster.nodes[0]);
-    let revision = status["header"]["revision"].as_str().expect("a revision");
-    // After a consistent read, each member has applied that revision.
-    cluster.await_serving(&cluster.nodes);
-    let hash = |output: &String| {
-        let json: Value = serde_json::from_str(output).expect("JSON");
-        json[0]["HashKV"]["hash"].as_u64().expect("a hash")
-    };
-    let script = format!("etcdctl endpoint hashkv --rev {revision} -w json\n");
-    let hashes: Vec<_> = cluster.on(&cluster.nodes, &script).iter().map(hash).collect();
-    assert!(hashes.iter().all(|hash| *hash == hashes[0]), "the hashes differ: {hashes:?}");
 }
 
 /// The timeline of a round, printed if the round fails.
@@ -275,7 +291,7 @@ impl Story {
     }
 
     fn add_run(&mut self, run: &RunOutput) {
-        self.add(&format!("quorate up has exited with {}:\n{}", run.code, run.output()));
+        self.add(&format!("quorate has exited with {}:\n{}", run.code, run.output()));
     }
 
     fn seconds(&self, at: SystemTime) -> f32 {

@@ -138,14 +138,14 @@ pub(crate) fn the_data_of_a_single_etcd_is_never_left_behind_silently(lab: &Lab)
     );
     cluster.refuses(&["up"]).assert_prints("/var/lib/etcd/default");
     lab.run_on(N1, "systemctl stop etcd\n");
-    let runs = cluster.up_as_advised(&[]);
+    let runs = cluster.run_as_advised(&["up"]);
     runs[0].assert_prints("/var/lib/etcd/default").assert_prints("empty");
     runs.last().expect("a run").assert_exit(0);
     lab.run_on(N1, "grep -rq --include=db precious /var/lib/etcd*\n");
 }
 
 fn up_as_advised(cluster: &Scenario<'_>) -> RunOutput {
-    cluster.up_as_advised(&[]).pop().expect("a run")
+    cluster.run_as_advised(&["up"]).pop().expect("a run")
 }
 
 fn take_over(lab: &Lab, cluster: &mut Scenario<'_>) {

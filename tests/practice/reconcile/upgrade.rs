@@ -45,6 +45,7 @@ pub(crate) fn the_package_is_replaced_despite_its_own_folder_or_a_mounted_disk(l
     let client = cluster.client();
     cluster.version = Some(PREVIOUS);
     cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["backup", "--list"]).assert_prints("_before-upgrade.db");
     lab.run_on(N3, "mountpoint /var/lib/etcd && test -s /srv/disk/member/snap/db\n");
     cluster.restart_all();
     cluster.assert_version(PREVIOUS);

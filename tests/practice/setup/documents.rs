@@ -8,6 +8,7 @@ use crate::{
 /// On these machines instead of the ones in the text, and without questions.
 pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
     let (file, mut number, mut ran) = (lab.file(), String::new(), 0);
+    let backup = lab.quorate(&["backup", &file, "--quiet"]);
     for block in documents().iter().flat_map(|document| blocks(document, "sh")) {
         // A plan is reviewed before there is a cluster.
         if block.contains("--plan ") {
@@ -22,7 +23,8 @@ pub(crate) fn every_command_in_the_documents_runs(lab: &Lab) {
             for at in 1..words.len() {
                 words[at] = match (words[at - 1], words[at]) {
                     ("--plan", _) => &number,
-                    ("--confirm", name) => name,
+                    ("--confirm", _) => "practice",
+                    ("restore", _) => backup.stdout.trim_end(),
                     (_, "practice" | "icc-etcd" | "icc-etcd/") => &file,
                     (_, word) if word.ends_with("/cluster.toml") => &file,
                     (_, word) => word,

@@ -1,4 +1,4 @@
-//! An `up --plain` in the background, followed through its run log.
+//! A run of quorate in the background, followed through its run log.
 
 use std::{
     fs::{self, File},
@@ -28,7 +28,7 @@ pub(crate) struct TaskStart {
     pub(crate) at: SystemTime,
 }
 
-/// A running `quorate up`. Killed when dropped.
+/// A running `up`, `restore` or `defrag`. Killed when dropped.
 pub(crate) struct BackgroundRun {
     child: Child,
     state: TempDir,
@@ -46,9 +46,14 @@ impl Drop for BackgroundRun {
 
 impl BackgroundRun {
     pub(crate) fn up(lab: &Lab, file: &str, options: &[&str]) -> Self {
+        Self::start(lab, &[&["up"], options].concat(), file)
+    }
+
+    /// Runs `command` with the cluster file as its last argument.
+    pub(crate) fn start(lab: &Lab, command: &[&str], file: &str) -> Self {
         let state = TempDir::new().expect("a directory");
         let output = File::create(state.path().join("output")).expect("a file");
-        let mut command = lab.program(&[&["up", file, "--plain", "--yes"], options].concat());
+        let mut command = lab.program(&[command, &[file, "--plain", "--yes"]].concat());
         command.env("QUORATE_STATE", state.path());
         command.stderr(output.try_clone().expect("a file")).stdout(output);
         let spawned_at = SystemTime::now();

@@ -46,6 +46,8 @@ pub(crate) struct Scenario<'a> {
     pub(crate) nodes: Vec<&'static str>,
     pub(crate) version: Option<&'static str>,
     pub(crate) settings: &'static str,
+    /// The lines of `[backup]`.
+    pub(crate) backup: Option<String>,
     pub(crate) certificates: PathBuf,
     lab: &'a Lab,
     file: Members,
@@ -72,10 +74,15 @@ impl<'a> Scenario<'a> {
             nodes: lab.nodes()[..members].to_vec(),
             version: None,
             settings: "",
+            backup: None,
             certificates: lab.dir().to_owned(),
             lab,
             file: Members::first(lab, members),
         }
+    }
+
+    pub(crate) fn lab(&self) -> &'a Lab {
+        self.lab
     }
 
     /// Writes the cluster file, and returns its path.
@@ -84,7 +91,9 @@ impl<'a> Scenario<'a> {
             let source = releases().join(format!("v{version}"));
             format!("version = \"{version}\"\nsource = \"{}\"\n", source.display())
         });
-        let lines = format!("{}[etcd.settings]\n{}\n", release.unwrap_or_default(), self.settings);
+        let backup = self.backup.as_ref().map(|lines| format!("[backup]\n{lines}\n"));
+        let (release, backup) = (release.unwrap_or_default(), backup.unwrap_or_default());
+        let lines = format!("{release}[etcd.settings]\n{}\n{backup}", self.settings);
         let nodes: Vec<_> = self.nodes.iter().map(|&node| node.to_owned()).collect();
         self.file.write(self.lab, &nodes, &lines);
         self.file.use_certificates(self.lab, &self.certificates);
@@ -111,9 +120,9 @@ impl<'a> Scenario<'a> {
         run
     }
 
-    /// Reruns `up` with the options that it suggests, until it suggests no more. Returns all runs.
-    pub(crate) fn up_as_advised(&self, options: &[&str]) -> Vec<RunOutput> {
-        let mut args: Vec<_> = ["up"].iter().chain(options).map(|&word| word.to_owned()).collect();
+    /// Reruns a command with the options that it suggests, until it suggests no more. Returns all runs.
+    pub(crate) fn run_as_advised(&self, command: &[&str]) -> Vec<RunOutput> {
+        let mut args: Vec<_> = command.iter().map(|&word| word.to_owned()).collect();
         let mut runs = Vec::new();
         loop {
             let run = self.run(&args.iter().map(String::as_str).collect::<Vec<_>>());
@@ -158,6 +167,24 @@ impl<'a> Scenario<'a> {
         assert!(members.iter().all(|member| member["isLearner"] != true), "{list}");
         client.await_writes();
         client.finish(self.lab, self.nodes[0]);
+    }
+
+    pub(crate) fn assert_hashes_agree(&self) {
+        let revision = self.revision();
+        // After a consistent read, each member has applied that revision.
+        self.await_serving(&self.nodes);
+        let hash = |output: &String| {
+            let json: Value = serde_json::from_str(output).expect("JSON");
+            json[0]["HashKV"]["hash"].as_u64().expect("a hash")
+        };
+        let script = format!("etcdctl endpoint hashkv --rev {revision} -w json\n");
+        let hashes: Vec<_> = self.on(&self.nodes, &script).iter().map(hash).collect();
+        assert!(hashes.iter().all(|hash| *hash == hashes[0]), "the hashes differ: {hashes:?}");
+    }
+
+    pub(crate) fn revision(&self) -> u64 {
+        let status = self.status(self.nodes[0]);
+        status["header"]["revision"].as_str().and_then(|n| n.parse().ok()).expect("a revision")
     }
 
     /// Waits until each node serves a linearizable read, which may take an election.
