@@ -146,3 +146,69 @@ fn content(database: &Database<'_>) -> Option<SnapshotContent> {
         alarms: alarms.collect(),
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// From etcd 3.4.23, with three members. `NAME.json` beside it is version 1 of the metadata.
+    const SAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stored-backup/practice.db");
+
+    fn open_bytes(bytes: &[u8]) -> Result<Snapshot, String> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, bytes).unwrap();
+        open(file.path()).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn a_stored_backup_opens_and_agrees_with_its_metadata() {
+        let (snapshot, stored) =
+            (open(SAMPLE.as_ref()).unwrap(), Metadata::read(SAMPLE.as_ref()).unwrap());
+        assert_eq!(snapshot.content, stored.content);
+        assert_eq!(
+            (snapshot.cluster, snapshot.taken_unix),
+            (stored.cluster_id, Some(stored.taken_unix))
+        );
+        let names: Vec<_> = snapshot.content.members.iter().map(|m| m.name.as_str()).collect();
+        assert_eq!(names, ["icc-etcd-1", "icc-etcd-2", "icc-etcd-3"]);
+    }
+
+    #[test]
+    fn other_files_are_named() {
+        let good = fs::read(SAMPLE).unwrap();
+        for (bytes, expected) in [
+            (&b""[..], "is not an etcd snapshot"),
+            (b"\x1f\x8b\x08", "gzip"),
+            (b"age-encryption.org/v1", "decrypt it"),
+            (&good[..good.len() - CHECKSUM_BYTES], "has no checksum"),
+            (&good[..good.len() - 1], "is truncated"),
+            (&good[..8192], "is truncated"),
+        ] {
+            let error = open_bytes(bytes).unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn any_flipped_bit_is_refused(index: prop::sample::Index, bit in 0..8) {
+            let mut bytes = fs::read(SAMPLE).unwrap();
+            *index.get_mut::<u8>(&mut bytes) ^= 1_u8 << bit;
+            prop_assert!(open_bytes(&bytes).is_err());
+        }
+
+        /// Anyone can append a matching checksum.
+        #[test]
+        fn a_crafted_database_causes_no_panic(edits in prop::collection::vec((0..5_usize, 0..96_usize, any::<u8>()), 1..12)) {
+            let mut bytes = fs::read(SAMPLE).unwrap();
+            bytes.truncate(bytes.len() - CHECKSUM_BYTES);
+            for (page, offset, value) in edits {
+                bytes[page * 4096 + offset] = value;
+            }
+            bytes.extend(openssl::sha::sha256(&bytes));
+            drop(open_bytes(&bytes));
+        }
+    }
+}

@@ -94,6 +94,11 @@ impl RunState {
         self.nodes.iter().filter(move |n| n.by_hand.contains(&step) || n.tasks.iter().any(changed))
     }
 
+    /// Whether the run restores a snapshot, which `up` cannot continue.
+    pub(crate) fn is_restore(&self) -> bool {
+        self.findings.iter().any(|finding| finding.id == "restore-loses-writes")
+    }
+
     /// The leader, if all queried members report the same one.
     #[must_use]
     pub fn leader(&self) -> Option<MemberId> {

@@ -66,7 +66,7 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
         RunEvent::Seen { what: Observation::Changes { changes } } => {
             let numbered = changes.iter().zip(1..);
             let numbered = numbered.map(|(change, n)| format!("  {n:>2}. {change}"));
-            let heading = "The cluster changes, one member at a time:".to_owned();
+            let heading = format!("{}:", crate::event::words::plan_heading(state.is_restore()));
             std::iter::once(heading).chain(numbered).collect()
         }
         RunEvent::StepEnded { step: Step::Preflight, outcome: StepOutcome::Unchanged, .. }

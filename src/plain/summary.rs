@@ -276,7 +276,11 @@ fn describe_unfinished(
         let _ = writeln!(out, "  changed   {}", describe_changes(state));
     }
     let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
-    let _ = write!(out, "  continue  quorate {verb} {}", started.cluster);
+    let _ = if state.is_restore() {
+        write!(out, "  continue  the same `quorate restore` again")
+    } else {
+        write!(out, "  continue  quorate {verb} {}", started.cluster)
+    };
     out
 }
 

@@ -170,3 +170,30 @@ fn a_stopped_member_starts_before_any_other_restarts() {
     assert_eq!(whys[0], "Bring back icc-etcd-4, which has its data");
     assert_eq!(whys[1..], [2, 3, 5, 1].map(|n| format!("Restart icc-etcd-{n}")));
 }
+
+fn kinds(observed: &Observed, request: &Request) -> (Vec<ChangeKind>, Option<Reason>) {
+    let plan = plan(Situation { observed, request, rules: Rules::ALL });
+    (plan.changes.iter().map(|change| change.kind).collect(), plan.blocker)
+}
+
+#[test]
+fn the_alarm_stays_while_a_defragmented_database_is_still_full() {
+    let full = Observed { space: Space::Full, ..healthy() };
+    let request = Request { compact: true, defragment: vec![3], ..Request::default() };
+    let planned = [ChangeKind::Compact, ChangeKind::Defragment, ChangeKind::Disarm];
+    assert_eq!(kinds(&full, &request), (planned.into(), None));
+    assert_eq!(kinds(&full, &Request::default()), (Vec::new(), Some(Reason::NoSpace)));
+}
+
+#[test]
+fn a_snapshot_needs_an_etcd_that_can_read_it() {
+    for (snapshot, target, is_readable) in
+        [(4, 7, true), (3, 4, true), (3, 5, false), (6, 5, false)]
+    {
+        let version = |minor| Some(EtcdVersion::new(3, minor, 0));
+        let observed = Observed { target_version: version(target), ..healthy() };
+        let restore = Some(RestoreRequest { version: version(snapshot) });
+        let (_, blocker) = kinds(&observed, &Request { restore, ..Request::default() });
+        assert_eq!(blocker.is_none(), is_readable, "3.{snapshot} on 3.{target}: {blocker:?}");
+    }
+}

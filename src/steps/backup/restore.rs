@@ -95,7 +95,7 @@ fn exchange(node: &NodeContext<'_>, record: &RestoreRecord) -> String {
         token = record.token,
         data = data_dir::quoted_path(node.cluster),
         write_record = record.write_script(),
-        await_exit = restart_guard::await_old_process(node.facts),
+        await_exit = restart_guard::await_old_process_without_peers(),
         move_aside = data_dir::move_member_dir(node.cluster),
     )
 }

@@ -190,6 +190,7 @@ pub fn summary(
     }
     let groups = groups.iter().map(|((_, label), nodes)| format!("{label}: {}", nodes.join(", ")));
     let done = finished.iter().map(|change| format!("done: {}", names.describe_change(change)));
+    let is_restore = failed.is_some_and(|change| change.kind == ChangeKind::Restore);
     let failed = failed.map(|change| format!("not done: {}", names.describe_change(change)));
     let state = if assessment.known.is_some() {
         "has a quorum"
@@ -197,8 +198,6 @@ pub fn summary(
         "did not answer a consistent read"
     };
     let values: [(&str, &dyn Display); 2] = [("state", &state), ("name", &cluster.name)];
-    Finding {
-        evidence: groups.chain(done).chain(failed).collect(),
-        ..found("unfinished", None, &values)
-    }
+    let key = if is_restore { "unfinished/restore" } else { "unfinished" };
+    Finding { evidence: groups.chain(done).chain(failed).collect(), ..found(key, None, &values) }
 }

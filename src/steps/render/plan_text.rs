@@ -335,7 +335,8 @@ impl<'a> PlanText<'a> {
         let restarts = changes.plan.changes.iter().filter(|change| change.kind.switches()).count();
         let costs = changes.costs.iter().map(|cost| format!("{} {}\n", cost.says, cost.remedy));
         format!(
-            "\nThe cluster changes, one member at a time:\n{}\nRestarts of running members: {restarts}.\n{}",
+            "\n{}:\n{}\nRestarts of running members: {restarts}.\n{}",
+            crate::event::words::plan_heading(changes.plan.has(ChangeKind::Restore)),
             lines.collect::<String>(),
             costs.collect::<String>(),
         )

@@ -26,7 +26,15 @@ const STRANDED_STOP_TIMEOUT_SECS: u64 = 3;
 ///
 /// Kills the process after a timeout, because systemd would wait 90 s.
 pub(crate) fn await_old_process(facts: &Facts) -> String {
-    let timeout = if facts.is_stranded() { STRANDED_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS };
+    kill_after(if facts.is_stranded() { STRANDED_STOP_TIMEOUT_SECS } else { STOP_TIMEOUT_SECS })
+}
+
+/// Like [`await_old_process`], while all members stop. A leader would spend seconds looking for a successor.
+pub(crate) fn await_old_process_without_peers() -> String {
+    kill_after(STRANDED_STOP_TIMEOUT_SECS)
+}
+
+fn kill_after(timeout: impl std::fmt::Display) -> String {
     format!(
         "\
 # An etcd that has lost its address may wait for answers to it. What it has acknowledged is on its disk.

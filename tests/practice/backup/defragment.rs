@@ -23,8 +23,6 @@ pub(crate) fn a_database_full_of_history_takes_writes_again(lab: &Lab) {
     let before = keys();
     cluster.run(&["check"]).assert_exit(1).assert_prints("quorate defrag practice --compact");
     cluster.run(&["backup"]).assert_exit(0).assert_prints("NOSPACE");
-    // The history still takes the space.
-    cluster.run(&["defrag"]).assert_exit(1).assert_prints("--compact");
     cluster.run(&["defrag", "--compact"]).assert_exit(0).assert_prints("Old revisions");
     assert_eq!(keys(), before);
     let sizes = cluster.on(&cluster.nodes, "stat -c %s /var/lib/etcd/member/snap/db\n");

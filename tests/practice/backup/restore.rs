@@ -1,6 +1,6 @@
 //! `quorate restore`, and the restore with which `recover` protects clients.
 
-use std::{env, fs, path::Path, process::Command};
+use std::{env, fs, path::Path, process::Command, time::Duration};
 
 use tempfile::TempDir;
 
@@ -59,18 +59,15 @@ fn restore_on_fresh_disks(cluster: &Scenario<'_>) -> (RunOutput, u64) {
 pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let backup = Backup::take(&cluster, &[]);
-    let tasks = [
-        "configure.restore",
-        "configure.replace-data",
-        "configure.settings",
-        "start.started",
-        "start.restored",
-    ];
-    for (task, nodes) in tasks.into_iter().flat_map(|task| [(task, 1), (task, 3)]) {
+    let tasks = ["configure.restore", "configure.replace-data", "start.started", "start.restored"];
+    let at_starts = tasks.into_iter().flat_map(|task| [(task, 1, 0), (task, 3, 0)]);
+    let inside_tasks = [("configure.replace-data", 3, 100), ("start.started", 3, 300)];
+    for (task, nodes, delay_ms) in at_starts.chain(inside_tasks) {
         let mut run = BackgroundRun::start(lab, &backup.restore_command(), cluster.save());
         let is_due =
             run.wait_until(|tasks| tasks.iter().filter(|t| t.task == task).count() >= nodes);
-        assert!(is_due, "{task} has not started on {nodes} nodes:\n{}", run.output());
+        let is_running = is_due && run.wait_for(Duration::from_millis(delay_ms));
+        assert!(is_running, "the restore ended before {task}:\n{}", run.output());
         run.kill();
         cluster.run(&backup.restore_command()).assert_exit(0);
         backup.assert_restored(&cluster);
@@ -124,7 +121,8 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
     let unconfirmed = refuses(&good, &[]);
     unconfirmed.assert_prints("writes to be lost").assert_prints("--confirm practice");
     assert!(!unconfirmed.output().contains("another cluster"), "{}", unconfirmed.output());
-    refuses(&lab.try_run_on(N1, OTHER_SNAPSHOT).stdout, &[])
+    // The path skips quorate's wrapper for etcdctl, which would ask the cluster.
+    refuses(&lab.try_run_on(N1, &format!("PATH=/usr/bin\n{OTHER_SNAPSHOT}")).stdout, &[])
         .assert_prints("The snapshot is from another cluster")
         .assert_prints("other (http://localhost:2380)");
 
