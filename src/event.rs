@@ -43,7 +43,7 @@ pub struct Stamped {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
 pub enum RunEvent {
-    /// Always the first event.
+    /// Always a run's first event. Later runs in the same log keep the first one's clock and `at`.
     RunStarted(RunStarted),
     /// An SSH connection attempt started.
     Connecting {

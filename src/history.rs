@@ -3,6 +3,7 @@
 pub mod chapters;
 pub mod cluster_lock;
 pub mod draft;
+pub mod exercises;
 pub mod find;
 pub mod known;
 pub mod last;
@@ -11,4 +12,5 @@ pub mod narration;
 pub mod paths;
 pub mod run_log;
 pub mod run_log_reader;
+pub mod runs;
 pub mod timeline;

@@ -52,6 +52,9 @@ impl<W: Write> Reporter<W> {
     /// # Errors
     /// If writing to the output fails.
     pub fn report(&mut self, event: &Stamped) -> io::Result<()> {
+        if matches!(event.event, RunEvent::RunStarted(_)) {
+            self.state = RunState::default();
+        }
         self.state.apply(event.ms, &event.event);
         if self.options.json {
             serde_json::to_writer(&mut self.out, event)?;

@@ -40,8 +40,8 @@ use crate::{
     event::{Ended, Stamped},
     history::run_log_reader::RunLogReader,
     screen::{
-        Appearance, Artifact, Effect, Exit, Model, Msg, ReplaySource, RunCommand, view,
-        widgets::exit_summary,
+        Appearance, Artifact, Effect, Exit, Model, Msg, ReplaySource, RunCommand, live::Exercise,
+        view, widgets::exit_summary,
     },
     steps::training::faults::InjectedFault,
 };
@@ -49,8 +49,17 @@ use crate::{
 /// Saves an artifact to disk, and returns its path. The error is a lower-case clause.
 pub type ArtifactSaver = dyn Fn(&Artifact) -> Result<String, String> + Send + Sync;
 
-/// Injects a fault into practice machines. The error is a lower-case clause.
-pub type FaultInjector = dyn Fn(InjectedFault, &[MemberName]) -> Result<(), String> + Send + Sync;
+/// Breaks practice machines, and checks their repair.
+pub trait FaultService: Send + Sync {
+    /// Injects the exercise's fault, and records it in the run's log.
+    ///
+    /// # Errors
+    /// If the fault cannot be injected. The message is a lower-case clause.
+    fn inject(&self, exercise: &Exercise) -> Result<(), String>;
+
+    /// Runs the fault's checks on `node`. Returns nothing if the node cannot be reached.
+    fn probe(&self, fault: InjectedFault, node: &MemberName) -> Vec<bool>;
+}
 
 /// The screen's connection to a run.
 pub struct RunLink {
@@ -65,7 +74,7 @@ pub struct RunLink {
     /// Asks the members for their status; without it, the page is never refreshed.
     pub poll_status: Option<Arc<dyn Fn() -> Status + Send + Sync>>,
     /// Breaks practice machines; `None` hides that command.
-    pub inject_fault: Option<Arc<FaultInjector>>,
+    pub faults: Option<Arc<dyn FaultService>>,
     /// Recorded runs; `None` hides the replay and the report.
     pub archive: Option<Arc<dyn Archive>>,
 }
@@ -78,7 +87,7 @@ impl RunLink {
         commands: Sender<RunCommand>,
         questions: Receiver<Question>,
     ) -> Self {
-        let (save_artifact, shell_opener, poll_status, inject_fault, archive) =
+        let (save_artifact, shell_opener, poll_status, faults, archive) =
             (None, None, None, None, None);
         Self {
             events,
@@ -87,7 +96,7 @@ impl RunLink {
             save_artifact,
             shell_opener,
             poll_status,
-            inject_fault,
+            faults,
             archive,
         }
     }
@@ -136,17 +145,9 @@ pub fn run_screen_with(
     link: RunLink,
     view: impl FnMut(&Model, &mut Frame<'_>),
 ) -> io::Result<Outcome> {
-    let RunLink {
-        events,
-        commands,
-        questions,
-        save_artifact,
-        shell_opener,
-        poll_status,
-        inject_fault,
-        archive,
-    } = link;
-    model.capabilities.inject_faults = inject_fault.is_some();
+    let RunLink { events, commands, questions, save_artifact, shell_opener, .. } = link;
+    let RunLink { poll_status, faults, archive, .. } = link;
+    model.capabilities.inject_faults = faults.is_some();
     model.capabilities.refresh = poll_status.is_some();
     model.capabilities.save = save_artifact.is_some();
     model.capabilities.shell = shell_opener.is_some();
@@ -174,11 +175,7 @@ pub fn run_screen_with(
                 Err(error) => tracing::error!("failed to open a shell on {node}: {error}"),
             }
         }
-        Effect::ResizeShell { rows, columns } => {
-            if let Some(shell) = &shell {
-                shell.resize(rows, columns);
-            }
-        }
+        Effect::ResizeShell { rows, columns } => shell.iter().for_each(|s| s.resize(rows, columns)),
         Effect::ShellInput(bytes) => {
             if let Some(shell) = &shell {
                 shell.send_keys(bytes);
@@ -193,10 +190,17 @@ pub fn run_screen_with(
                 });
             }
         }
-        Effect::InjectFault { fault, nodes } => {
-            if let Some(inject_fault) = inject_fault.clone() {
+        Effect::InjectFault(exercise) => {
+            if let Some(faults) = faults.clone() {
                 spawn_job("damage", messages, move || {
-                    Some(Msg::FaultInjected(inject_fault(fault, &nodes)))
+                    Some(Msg::FaultInjected(faults.inject(&exercise)))
+                });
+            }
+        }
+        Effect::ProbeFault { fault, node } => {
+            if let Some(faults) = faults.clone() {
+                spawn_job("probe", messages, move || {
+                    Some(Msg::FaultProbed { passed: faults.probe(fault, &node), node })
                 });
             }
         }

@@ -184,7 +184,7 @@ fn redacted_names_appear_nowhere() {
             assert!(found.is_empty(), "{found:?} in\n{text}");
         }
     }
-    let (_, report) = quorate(&["report", HEALTHY, "--anonymous"]);
+    let (_, report) = quorate(&["report", HEALTHY, "--anonymous", "--commands"]);
     assert!(names.iter().all(|old| !report.contains(old.as_str())), "{report}");
 }
 
@@ -275,11 +275,14 @@ fn a_report_says_what_was_done_by_whom_and_what_went_wrong() {
         assert!(report.contains(words), "{words} in\n{report}");
     }
     // A step done by hand surveys the node again. The report still shows the initial state.
-    let (_, report) = quorate(&["report", "demo"]);
-    assert!(report.contains("| icc-etcd-1 | Debian 12 | not available |"), "{report}");
+    let (_, report) = quorate(&["report", "demo", "--commands"]);
+    assert!(report.contains("| icc-etcd-1 | Debian 12 | not installed |"), "{report}");
     let (_, report) = quorate(&["report", HEALTHY]);
     assert!(report.contains("## Problems\n\nNone."), "{report}");
-    assert!(report.contains("systemctl mask etcd"), "{report}");
+    assert!(report.lines().count() < 100 && !report.contains("systemctl mask"), "{report}");
+    let (_, full) = quorate(&["report", HEALTHY, "--commands"]);
+    let position = |text: &str| full.find(text).unwrap_or_else(|| panic!("{text} in\n{full}"));
+    assert!(position("## Questions") < position("systemctl mask etcd"));
 }
 
 /// If the log has the token, the report can be verified, even after notes were added to it.
@@ -308,4 +311,50 @@ fn a_report_is_verified_by_its_token() {
     std::fs::write(file, nameless).expect("written");
     let (code, output) = quorate(&["report", "--verify", file]);
     assert_eq!(code, Some(0), "without names it still belongs together: {output}");
+}
+
+#[test]
+fn a_repair_has_its_members_step_in_the_transcript_and_the_report() {
+    let log = "tests/stored-by-7119d78/repair.ndjson";
+    let (_dir, transcript) = exported(log, "a.md", &[]);
+    for text in [read(&transcript), quorate(&["report", log, "--commands"]).1] {
+        assert!(text.contains("member remove") && text.contains("member add"), "{text}");
+    }
+    let (_, report) = quorate(&["report", log]);
+    assert!(report.contains("| Preflight | Members |"), "{report}");
+    assert!(report.contains("old entry; Add icc-etcd-3 as a learner"), "{report}");
+}
+
+#[test]
+fn the_duration_of_a_run_ends_with_its_verdict() {
+    let (_dir, transcript) = exported("tests/screens/drill.ndjson", "a.md", &[]);
+    let text = read(&transcript);
+    let seconds = text.split_once("Done in ").and_then(|(_, rest)| rest.split_once(" s"));
+    assert!(seconds.and_then(|(s, _)| s.parse::<f64>().ok()).is_some_and(|s| s < 9.0), "{text}");
+}
+
+#[test]
+fn the_report_keeps_the_work_of_earlier_days() {
+    let state = tempfile::tempdir().expect("a folder");
+    let runs = state.path().join("runs/practice");
+    std::fs::create_dir_all(&runs).expect("a folder");
+    let by_hand = read(&root().join("tests/screens/by-hand.ndjson"));
+    // The next day's run finds everything in place.
+    let later =
+        by_hand.replace(r#","by":"person""#, "").replace(r#""there":[]"#, r#""there":["x"]"#);
+    std::fs::write(runs.join("20261201T100000Z.ndjson"), &by_hand).expect("written");
+    let last = runs.join("20261202T100000Z.ndjson");
+    std::fs::write(&last, later).expect("written");
+    let report = |query: &str| {
+        let mut command = Command::new(cargo_bin("quorate"));
+        let done = command.args(["report", query]).env("QUORATE_STATE", state.path()).output();
+        String::from_utf8_lossy(&done.expect("quorate starts").stdout).into_owned()
+    };
+    for (query, runs, by_hand) in
+        [("last", 2, true), ("2026-12-01", 1, true), (last.to_str().expect("a name"), 1, false)]
+    {
+        let report = report(query);
+        assert!(report.contains(&format!("| runs | {runs}, ")), "{query}: {report}");
+        assert_eq!(report.contains("by hand, done"), by_hand, "{query}: {report}");
+    }
 }

@@ -14,6 +14,8 @@ mod changes;
 mod damage;
 #[path = "screens/drill.rs"]
 mod drill;
+#[path = "screens/exercises.rs"]
+mod exercises;
 #[path = "screens/failure.rs"]
 mod failure;
 #[path = "screens/life.rs"]

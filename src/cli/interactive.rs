@@ -1,6 +1,7 @@
 //! Runs in the TUI, with the same engine, log and exit codes as plain output.
 
 pub(super) mod building;
+mod faults;
 mod services;
 pub(super) mod wizard;
 
@@ -19,7 +20,7 @@ use openssl::x509::X509;
 use self::services::Archive;
 use super::support::{
     find::LoadedCluster,
-    launch::{create_log, open_vault, set_start_time},
+    launch::{claim_cluster, create_log, open_vault, set_start_time},
     machines::ssh_connector,
 };
 use crate::{
@@ -27,10 +28,11 @@ use crate::{
     engine::{Run, RunCommand, RunConfig, connector::ssh::SshConnector},
     event::{Ended, Intent, Stamped},
     exit::Exit,
-    history::run_log::RunLog,
+    history::{exercises, run_log::RunLog, runs},
     pki::{Authority, describe::issuer},
     screen,
-    screen::{Capabilities, Context, Model, OpenedFrom, RunMode},
+    screen::{Capabilities, Context, Model, OpenedFrom, RunMode, live},
+    steps::Request,
     tui,
 };
 
@@ -54,7 +56,7 @@ pub(super) enum NextAction {
 /// The wizard page that started a run, and its SSH login. `None` for `quorate up`.
 pub(super) type Origin<'a> = Option<(OpenedFrom, Option<&'a SharedLogin>)>;
 
-/// Shows one run after another until the user leaves.
+/// Shows one run after another until the user leaves. All of them share one log.
 pub(super) fn run_loop(
     terminal: &mut tui::Session,
     loaded: &LoadedCluster,
@@ -63,16 +65,24 @@ pub(super) fn run_loop(
     origin: Origin<'_>,
 ) -> Result<NextAction> {
     let mut next = RunConfig { keep_open: true, ..config.clone() };
+    let mut log = None;
     loop {
-        let (exit, ended) = run_once(terminal, loaded, next.clone(), accept_new, origin)?;
+        let (exit, ended) = run_once(terminal, loaded, next.clone(), accept_new, origin, &mut log)?;
         match (exit, ended) {
-            // After a reset, return to the review of the original run.
+            // After a reset, review the setup.
             (screen::Exit::Rerun, Some(Ended::Well)) if next.intent == Intent::Reset => {
-                (next.intent, next.approved) = (config.intent, config.approved);
+                let approved =
+                    config.approved && config.intent == Intent::Up && !next.request.remove_packages;
+                (next.intent, next.approved) = (Intent::Up, approved);
+                next.request = Arc::clone(&config.request);
             }
             (screen::Exit::Rerun, _) => {}
-            (screen::Exit::UndoAll, _) => {
+            (exit @ (screen::Exit::UndoAll | screen::Exit::StartOver), _) => {
                 (next.intent, next.approved, next.reviewed) = (Intent::Reset, true, None);
+                if exit == screen::Exit::StartOver {
+                    next.request =
+                        Arc::new(Request { remove_packages: true, ..Request::default() });
+                }
             }
             (screen::Exit::Check, _) => next.intent = Intent::Check,
             (exit @ (screen::Exit::Repair | screen::Exit::Operate { .. }), _) => {
@@ -103,10 +113,14 @@ fn run_once(
     mut config: RunConfig,
     accept_new: bool,
     origin: Origin<'_>,
+    shared_log: &mut Option<RunLog>,
 ) -> Result<(screen::Exit, Option<Ended>)> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
-    let log = create_log(loaded, &config)?;
+    let _lock = claim_cluster(loaded, &config)?;
+    let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?;
+    let has_faults = config.practice && config.intent != Intent::Reset;
+    let exercise = has_faults.then(|| exercises::in_progress(runs::newest_first(log.path())));
     let (prompter, questions) = tui::prompter();
     let connector = if let Some(login) = origin.and_then(|(_, login)| login) {
         login.relay.set(Some(Arc::new(prompter)));
@@ -125,9 +139,9 @@ fn run_once(
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
     let health = services::health_reader(cluster, vault, &connector);
-    let inject_fault = config.practice.then(|| services::fault_injector(loaded, &connector));
     let (intent, request) = (config.intent, Arc::clone(&config.request));
-    let run = engine::start(config, connector).wrap_err("failed to start")?;
+    let run = engine::start(config, connector.clone()).wrap_err("failed to start")?;
+    let faults = has_faults.then(|| faults::service(loaded, connector, run.commands.clone()));
     let save_artifact = services::artifact_saver(loaded, log.path());
     let archive = Archive { log: log.path().to_owned() };
     let commands = run.commands.clone();
@@ -138,6 +152,7 @@ fn run_once(
         signer,
         mode,
         request,
+        live: live::State::resume(exercise.flatten()),
         practice_dir: loaded.custom_practice_dir(),
         appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
@@ -155,7 +170,7 @@ fn run_once(
         save_artifact: Some(save_artifact),
         shell_opener: Some(shell_opener),
         poll_status: Some(health),
-        inject_fault,
+        faults,
         archive: Some(Arc::new(archive)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
@@ -169,7 +184,7 @@ fn run_once(
     let _ = commands.send(RunCommand::Leave);
     drop(commands);
     match log_thread.join() {
-        Ok(written) => written?,
+        Ok(log) => *shared_log = Some(log?),
         Err(_) => return Err(Report::msg("internal error in the log; please report it")),
     }
     Ok((outcome.exit, outcome.ended))
@@ -179,7 +194,7 @@ fn run_once(
 fn spawn_log_writer(
     run: Run,
     mut log: RunLog,
-) -> io::Result<(Receiver<Stamped>, JoinHandle<Result<()>>)> {
+) -> io::Result<(Receiver<Stamped>, JoinHandle<Result<RunLog>>)> {
     let (events, receiver) = channel();
     let log_thread = thread::Builder::new().name("log".to_owned()).spawn(move || {
         let mut written = Ok(());
@@ -191,7 +206,8 @@ fn spawn_log_writer(
             let _ = events.send(stamped);
         }
         run.join();
-        written.wrap_err_with(|| format!("failed to write {}", log.path().display()))
+        written.wrap_err_with(|| format!("failed to write {}", log.path().display()))?;
+        Ok(log)
     })?;
     Ok((receiver, log_thread))
 }

@@ -2,10 +2,10 @@
 
 use crate::{
     cluster::MemberName,
-    event::{Finding, Hint, Looked, Remedy, Step, TaskId},
+    event::{Finding, Hint, Looked, Remedy, RunEvent, Step, TaskId},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum RunCommand {
     /// Run all steps.
     Go,
@@ -50,6 +50,8 @@ pub enum RunCommand {
     Bookmark(String),
     /// Record a change of view, for replay.
     RecordView(Looked),
+    /// Log what the front end did or saw after the verdict: an injected fault, or a poll.
+    Record(Vec<RunEvent>),
     Drill(DrillStep),
     /// Stop after the current change, and end the run.
     Leave,

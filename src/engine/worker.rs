@@ -338,6 +338,8 @@ impl Worker {
     }
 
     fn apply(&mut self, task: &Task) -> Result<JobResult, HostError> {
+        // A drill can follow a check, which has locked nothing.
+        self.lock.required |= task.id.step == Step::Drill;
         if let Some(conflict) = self.ensure_locked()? {
             return Ok(conflict);
         }

@@ -107,8 +107,10 @@ impl RunState {
         self.ms = self.ms.max(ms);
         match event {
             RunEvent::RunStarted(started) => {
-                self.nodes = started.members.iter().cloned().map(NodeState::new).collect();
-                self.started = Some(started.clone());
+                // A log can continue with another run, such as the repair after a fault.
+                let nodes = started.members.iter().cloned().map(NodeState::new).collect();
+                let started = Some(started.clone());
+                *self = Self { started, nodes, ms: self.ms, ..Self::default() };
             }
             RunEvent::Numbered { plan, text, files } => {
                 self.plan = Some(plan.clone());

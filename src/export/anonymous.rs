@@ -85,8 +85,24 @@ fn collect_names(replacer: &mut Replacer, started: &RunStarted, events: &[Stampe
         replacer.add_name(token.as_str(), PLACEHOLDER_TOKEN);
     }
     replacer.add_name_unless(started.cluster.as_str(), "cluster", &GENERIC_NAMES);
+    let mut known: Vec<_> = started.members.iter().collect();
     for stamped in events {
         match &stamped.event {
+            // A later run can have members that the first one did not.
+            RunEvent::RunStarted(later) => {
+                for member in &later.members {
+                    if !known.iter().any(|m| (&m.name, m.address) == (&member.name, member.address))
+                    {
+                        known.push(member);
+                        if replacer.replacement_for(member.name.as_str()).is_none() {
+                            replacer
+                                .add_name(member.name.as_str(), &format!("node-{}", known.len()));
+                        }
+                        replacer
+                            .add_address(member.address.ip(), &format!("192.0.2.{}", known.len()));
+                    }
+                }
+            }
             RunEvent::Connected { node, user, host, .. } => {
                 replacer.add_name_unless(user, "user", &GENERIC_NAMES);
                 if let Some(new) = replacer

@@ -1,69 +1,96 @@
-//! Exports a lab report to hand in or attach to a ticket. It shows who did what on each node, the
-//! result, and questions with space for answers.
+//! Exports a lab report to hand in or attach to a ticket. It covers all runs of the lab: the result,
+//! who did each step, who repaired each fault, and questions with space for answers.
 
+mod commands;
 mod drill;
 pub mod verify;
+mod work;
 
 use std::fmt::Write;
 
+use jiff::Timestamp;
+
 use super::{
-    markdown::{escape_markdown, fenced, row, table_header},
-    run_record::{RunRecord, format_duration, outcome_lines},
-    transcript::{render_findings, render_machines, render_result, step_outcome_label},
+    markdown::{escape_markdown, row, table_header},
+    run_record::RunRecord,
+    transcript::{render_findings, render_result},
 };
 use crate::{
-    cluster::MemberId,
-    event::{
-        Hint, RunStarted, Stamped, Step, TaskId, TaskOutcome, observation::KnownMember,
-        state::NodeState,
-    },
-    screen::widgets::{member_table, text::elapsed},
+    cluster::{Address, MemberId, MemberName},
+    event::{RunStarted, Stamped, Step, observation::KnownMember},
+    history::runs::{self, Run},
+    screen::widgets::member_table,
 };
 
 /// The report's questions, with one section for each step ID.
 const QUESTIONS: &str = include_str!("../../assets/report/questions.md");
 
-/// Renders the report as Markdown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Detail {
+    /// About two pages.
+    Summary,
+    /// The summary, followed by every command.
+    Commands,
+}
+
+/// Renders the report on all runs in `events` as Markdown.
 #[must_use]
-pub fn markdown(events: &[Stamped]) -> String {
-    let run = RunRecord::from_events(events);
-    let Some(started) = &run.state.started else { return String::new() };
-    let mut out = format!(
-        "# Report: {}\n\n{}",
-        escape_markdown(started.cluster.as_str()),
-        table_header(&["", ""])
-    );
-    let day = started.at.replace('T', " ").replace('Z', " UTC");
-    let machine_kind = if started.practice { "practice machines" } else { "live machines" };
-    let intent = format!("{:?}", started.intent).to_lowercase();
+pub fn markdown(events: &[Stamped], detail: Detail) -> String {
+    let runs = runs::split(events);
+    let records: Vec<_> = runs.iter().map(|run| RunRecord::from_events(&run.events)).collect();
+    // A run that was left at its review says nothing about the cluster.
+    let is_conclusive =
+        |r: &&RunRecord| r.state.went || r.state.nodes.iter().any(|n| n.member.is_some());
+    let latest = records.iter().rfind(is_conclusive).or(records.last());
+    let (Some(first), Some(latest)) = (runs.first(), latest) else { return String::new() };
+    let mut out = render_header(&first.started, &runs, latest);
+    out.push_str("\n## Result\n\n");
+    out.push_str(&render_result(latest));
+    out.push_str(&render_ids(&first.started, &member_table::members(&latest.state).0));
+    out.push_str(&work::render_steps(&records));
+    out.push_str(&work::render_faults(&runs));
+    out.push_str(&work::render_changes(&runs));
+    out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
+    out.push_str("## Problems\n\n");
+    if latest.findings.is_empty() {
+        out.push_str("None.\n\n");
+    } else {
+        let _ = writeln!(out, "{}", render_findings(&latest.findings));
+    }
+    out.push_str(&render_questions(&work::steps(&records)));
+    match detail {
+        Detail::Summary => {
+            out.push_str("To add every command that ran: `quorate report --commands`\n");
+        }
+        Detail::Commands => out.push_str(&commands::render(&runs, &records)),
+    }
+    out
+}
+
+fn render_header(first: &RunStarted, runs: &[Run], latest: &RunRecord) -> String {
+    let name = escape_markdown(first.cluster.as_str());
+    let mut out = format!("# Report: {name}\n\n{}", table_header(&["", ""]));
+    let start = |run: Option<&Run>| {
+        let at = run.map(|run| run.started.at.replace('T', " ").replace('Z', " UTC"));
+        escape_markdown(&at.unwrap_or_default())
+    };
+    let machines = if first.practice { "practice machines" } else { "live machines" };
+    let version = runs.last().map_or("", |run| run.started.quorate.as_str());
     for (name, value) in [
         ("submitted by", String::new()),
-        ("started", day),
-        ("duration", format_duration(run.state.ms)),
-        ("command", format!("quorate {intent}, on {machine_kind}")),
-        ("plan", run.state.plan.as_deref().map(escape_markdown).unwrap_or_default()),
-        ("written by", format!("quorate {}", escape_markdown(&started.quorate))),
+        ("runs", format!("{}, on {machines}", runs.len())),
+        ("first run", start(runs.first())),
+        ("last run", start(runs.last())),
+        ("plan", latest.state.plan.as_deref().map(escape_markdown).unwrap_or_default()),
+        ("written by", format!("quorate {}", escape_markdown(version))),
     ] {
         out.push_str(&row([name, &value]));
     }
-    out.push_str("\n## Result\n\n");
-    out.push_str(&render_result(&run));
-    out.push_str(&render_ids(started, &member_table::members(&run.state).0));
-    let machines = render_machines(&run);
-    if !machines.is_empty() {
-        let _ = writeln!(out, "## Machines before the first change\n\n{machines}");
-    }
-    out.push_str(&render_steps(&run));
-    out.push_str(&drill::render_drills(events));
-    out.push_str(&render_commands(&run));
-    out.push_str("## Problems\n\n");
-    if run.findings.is_empty() {
-        out.push_str("None.\n\n");
-    } else {
-        let _ = writeln!(out, "{}", render_findings(&run.findings));
-    }
-    out.push_str(&render_questions(&run.steps()));
     out
+}
+
+fn format_time(time: Option<Timestamp>) -> String {
+    time.map(|time| time.strftime("%Y-%m-%d %H:%M").to_string()).unwrap_or_default()
 }
 
 /// Lists the IDs with their inputs, so that a reader can recompute them.
@@ -78,19 +105,20 @@ fn render_ids(started: &RunStarted, listed: &[KnownMember]) -> String {
     for member in &started.members {
         let (address, id) = (member.address.ip().to_string(), format!("`{}`", member.id));
         out.push_str(&row(["member", member.name.as_str(), &address, &id]));
-        // etcd derives the ID of a member that joins later from the time of its join.
-        let current =
-            listed.iter().find(|known| known.peer_urls.contains(&member.address.peer_url()));
-        if let Some(current) =
-            current.filter(|known| ![member.id, MemberId::NONE].contains(&known.id))
-        {
-            out.push_str(&row([
-                "rejoined",
-                member.name.as_str(),
-                &address,
-                &format!("`{}`", current.id),
-            ]));
-        }
+    }
+    // etcd derives the ID of a member that joins later from the time of its join.
+    for known in listed.iter().filter(|known| known.id != MemberId::NONE) {
+        let address = known.peer_urls.first().and_then(|url| Address::in_url(url));
+        let Some((name, address)) = known.name.parse::<MemberName>().ok().zip(address) else {
+            continue;
+        };
+        let kind = match started.members.iter().find(|member| member.name == name) {
+            Some(member) if (member.id, member.address) == (known.id, address) => continue,
+            Some(_) => "rejoined",
+            None => "joined",
+        };
+        let (address, id) = (address.ip().to_string(), format!("`{}`", known.id));
+        out.push_str(&row([kind, name.as_str(), &address, &id]));
     }
     out.push_str(if started.token.is_some() {
         "\nThe IDs follow from the token and the addresses. To check them: `quorate report --verify \
@@ -98,91 +126,6 @@ fn render_ids(started: &RunStarted, listed: &[KnownMember]) -> String {
     } else {
         "\nThe log of this run does not contain the token, so the IDs cannot be checked.\n\n"
     });
-    out
-}
-
-/// Renders a table of nodes and steps: who ran each step, its outcome and its duration.
-fn render_steps(run: &RunRecord) -> String {
-    let steps = run.steps();
-    let mut out = "## Who did what\n\n".to_owned();
-    let names: Vec<_> = ["node"].into_iter().chain(steps.iter().map(|s| s.title())).collect();
-    out.push_str(&table_header(&names));
-    for node in &run.state.nodes {
-        let cells = steps.iter().map(|step| step_cell(node, *step));
-        out.push_str(&row([node.plan.name.to_string()].into_iter().chain(cells)));
-    }
-    let by_hand: usize = run.state.nodes.iter().map(|n| n.by_hand.len()).sum();
-    let sentence = match by_hand {
-        0 => "quorate did every step.".to_owned(),
-        1 => "One step was done by hand. quorate checked the result.".to_owned(),
-        n => format!("{n} steps were done by hand. quorate checked the results."),
-    };
-    let _ = writeln!(out, "\n{sentence}\n");
-    let mut hints = Vec::new();
-    for node in &run.state.nodes {
-        for (task, hint) in &node.hints {
-            let name = &node.plan.name;
-            let label = match hint {
-                Hint::Hint => "a hint",
-                Hint::Line => "the full command",
-                Hint::Done => "done by quorate",
-            };
-            hints.push(format!("- {name}: {label} for \"{}\" (`{task}`)", title_of(run, task)));
-        }
-    }
-    if !hints.is_empty() {
-        let help = if hints.len() == 1 { "One hint was" } else { "These hints were" };
-        let _ = writeln!(out, "{help} used:\n\n{}\n", hints.join("\n"));
-    }
-    out
-}
-
-fn title_of(run: &RunRecord, id: &TaskId) -> String {
-    run.tasks
-        .iter()
-        .find(|task| task.id == *id)
-        .map_or_else(String::new, |t| escape_markdown(&t.title))
-}
-
-fn step_cell(node: &NodeState, step: Step) -> String {
-    let Some((_, outcome, took)) = node.ended.iter().rev().find(|(s, ..)| *s == step) else {
-        return if node.step == Some(step) { "not finished" } else { "not reached" }.to_owned();
-    };
-    let by = if node.by_hand.contains(&step) { "by hand" } else { "by quorate" };
-    format!("{by}, {}, {}", step_outcome_label(step, *outcome), format_duration(*took))
-}
-
-/// Lists every command with its nodes, start time and duration.
-fn render_commands(run: &RunRecord) -> String {
-    let mut out =
-        "## Commands\n\nquorate checked first whether each was needed. All ran as root.\n\n"
-            .to_owned();
-    for step in run.steps() {
-        let tasks: Vec<_> = run.tasks.iter().filter(|t| t.id.step == step).collect();
-        if tasks.is_empty() {
-            continue;
-        }
-        let start_time = run.step_started_ms(step).map(elapsed).unwrap_or_default();
-        let _ = writeln!(out, "### {} ({start_time})\n", step.title());
-        for task in tasks {
-            let _ = writeln!(out, "**{}** (`{}`)\n", escape_markdown(&task.title), task.id);
-            for line in outcome_lines(task) {
-                let _ = writeln!(out, "- {line}");
-            }
-            for (node, record) in &task.records {
-                if let Some((TaskOutcome::Failed { error, .. }, _)) = &record.outcome {
-                    let _ = writeln!(out, "- {node}: {}", escape_markdown(error));
-                }
-            }
-            for (plan, nodes) in &task.scripts {
-                let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-                let names = names.join(", ");
-                let heading =
-                    if task.scripts.len() > 1 { format!("On {names}:\n\n") } else { String::new() };
-                let _ = writeln!(out, "\n{heading}{}", fenced("sh", &plan.change));
-            }
-        }
-    }
     out
 }
 
@@ -197,7 +140,7 @@ fn render_questions(steps: &[Step]) -> String {
         for question in body.split("\n- ").skip(1) {
             number += 1;
             let question = question.split_whitespace().collect::<Vec<_>>().join(" ");
-            let _ = writeln!(out, "{number}. {question}\n\n   Answer:\n\n   &nbsp;\n");
+            let _ = writeln!(out, "{number}. {question}\n\n   Answer:\n");
         }
     }
     out

@@ -55,6 +55,9 @@ impl RunRecord {
             run.state.apply(stamped.ms, &stamped.event);
             run.apply(stamped.ms, &stamped.event);
         }
+        // A drill moves the verdict's time, but is not part of the run's duration.
+        let verdict = events.iter().rfind(|s| matches!(s.event, RunEvent::Judged { .. }));
+        run.state.judged_ms = verdict.map(|stamped| stamped.ms).or(run.state.judged_ms);
         run
     }
 
@@ -142,7 +145,12 @@ impl RunRecord {
 
     /// The steps that the run went through.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default()
+        let mut steps = self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default();
+        // A run does not know in advance whether it changes the members.
+        if self.step_started_ms(Step::Members).is_some() && !steps.contains(&Step::Members) {
+            steps.insert(steps.len().min(1), Step::Members);
+        }
+        steps
     }
 
     /// When the first node started `step`.

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     event::{Finding, Stamped, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
+    history::runs,
     plain::summary::{outcome_line, proof_lines},
     screen::widgets::text::elapsed,
 };
@@ -15,14 +16,24 @@ use crate::{
 /// Renders the transcript as Markdown.
 #[must_use]
 pub fn markdown(events: &[Stamped]) -> String {
-    let run = RunRecord::from_events(events);
-    let Some(started) = &run.state.started else { return String::new() };
-    format!("# {}\n\n{}", escape_markdown(&super::title(started)), render_body(&run))
+    let Some(started) = super::start_event(events) else { return String::new() };
+    format!("# {}\n\n{}", escape_markdown(&super::title(started)), render_runs(events))
 }
 
 /// Renders the transcript as an HTML fragment without a title.
 pub(super) fn html_fragment(events: &[Stamped]) -> String {
-    html(&render_body(&RunRecord::from_events(events)))
+    html(&render_runs(events))
+}
+
+fn render_runs(events: &[Stamped]) -> String {
+    let mut out = String::new();
+    for (index, run) in runs::split(events).iter().enumerate() {
+        if index > 0 {
+            let _ = writeln!(out, "# Run {}, {}\n", index + 1, escape_markdown(&run.started.at));
+        }
+        out.push_str(&render_body(&RunRecord::from_events(&run.events)));
+    }
+    out
 }
 
 fn render_body(run: &RunRecord) -> String {
@@ -126,7 +137,7 @@ pub(super) fn render_machines(run: &RunRecord) -> String {
         let etcd = match (seen.installed, seen.offered) {
             (Some(version), _) => format!("{version} installed"),
             (None, Some(version)) => format!("{version} available"),
-            (None, None) => "not available".to_owned(),
+            (None, None) => "not installed".to_owned(),
         };
         let existing =
             if seen.there.is_empty() { "nothing".to_owned() } else { seen.there.join("; ") };

@@ -23,11 +23,19 @@ pub(super) struct ChapterBuilder {
     pub(super) all: Vec<Chapter>,
     seen_steps: HashSet<Step>,
     seen_findings: HashSet<String>,
+    /// The current run has announced its verdict.
+    judged: bool,
 }
 
 impl ChapterBuilder {
     /// Adds a chapter if `event` starts one.
     pub(super) fn apply(&mut self, ms: u64, event: &RunEvent) {
+        // A run that was left long after its verdict has no second result.
+        if matches!(event, RunEvent::RunEnded { .. }) && std::mem::take(&mut self.judged) {
+            return;
+        }
+        self.judged |= matches!(event, RunEvent::Judged { .. });
+        self.judged &= !matches!(event, RunEvent::Retried { .. });
         match event {
             // Connecting to the nodes counts as part of the first step.
             RunEvent::RunStarted(started) => {

@@ -1,16 +1,17 @@
 //! Writes the run log: every event of a run, as one JSON object per line.
 //!
 //! Every run is logged, so replays, exports and reports need no explicit recording. Events contain
-//! no secrets, so neither does the log.
+//! no secrets, so neither does the log. A log can have several runs, one after the other.
 
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufWriter, Write},
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
+    time::Instant,
 };
 
-use super::{lock::RunLock, paths::state_dir};
+use super::paths::state_dir;
 use crate::{
     cluster::ClusterName,
     event::{RunEvent, Stamped},
@@ -30,20 +31,24 @@ pub struct RunLog {
     path: PathBuf,
     /// Bytes written so far.
     bytes: u64,
-    /// Held until the log is closed.
-    _lock: Option<RunLock>,
+    /// The first run's start: when it was written, and its `at`.
+    origin: Option<(Instant, String)>,
+    /// The start of the current run, on the log's clock.
+    offset_ms: u64,
+    /// The time of the last event, on the log's clock.
+    last_ms: u64,
 }
 
 impl RunLog {
+    fn new(file: File, path: PathBuf) -> Self {
+        Self { out: BufWriter::new(file), path, bytes: 0, origin: None, offset_ms: 0, last_ms: 0 }
+    }
+
     /// Creates the log for a run on `cluster`. `started_at` is RFC 3339 in UTC.
     ///
     /// # Errors
     /// If the state directory cannot be written.
-    pub fn create(
-        cluster: &ClusterName,
-        started_at: &str,
-        lock: Option<RunLock>,
-    ) -> io::Result<Self> {
+    pub fn create(cluster: &ClusterName, started_at: &str) -> io::Result<Self> {
         let dir = state_dir()?.join("runs").join(cluster.as_str());
         fs::create_dir_all(&dir)?;
         let stem: String = started_at.chars().filter(|c| !matches!(c, '-' | ':')).collect();
@@ -52,9 +57,7 @@ impl RunLog {
             let number = if nth == 1 { String::new() } else { format!("-{nth}") };
             let path = dir.join(format!("{stem}{number}.ndjson"));
             match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
-                Ok(file) => {
-                    return Ok(Self { out: BufWriter::new(file), path, bytes: 0, _lock: lock });
-                }
+                Ok(file) => return Ok(Self::new(file, path)),
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(error),
             }
@@ -81,7 +84,8 @@ impl RunLog {
         {
             return Ok(());
         }
-        let line = serde_json::to_vec(event)?;
+        let event = self.restamp(event.clone());
+        let line = serde_json::to_vec(&event)?;
         let was_full = self.bytes >= SOFT_LIMIT_BYTES;
         self.append(&line)?;
         if !was_full && self.bytes >= SOFT_LIMIT_BYTES {
@@ -92,6 +96,22 @@ impl RunLog {
             self.append(&serde_json::to_vec(&mark)?)?;
         }
         self.out.flush()
+    }
+
+    /// Moves an event from its run's clock to the log's.
+    fn restamp(&mut self, Stamped { ms, mut event }: Stamped) -> Stamped {
+        if let RunEvent::RunStarted(started) = &mut event {
+            if let Some((origin, at)) = &self.origin {
+                let elapsed = u64::try_from(origin.elapsed().as_millis()).unwrap_or_default();
+                // Readers tell a later run from a second log by its time.
+                self.offset_ms = elapsed.max(self.last_ms + 1);
+                started.at.clone_from(at);
+            } else {
+                self.origin = Some((Instant::now(), started.at.clone()));
+            }
+        }
+        self.last_ms = self.offset_ms.saturating_add(ms);
+        Stamped { ms: self.last_ms, event }
     }
 
     fn append(&mut self, line: &[u8]) -> io::Result<()> {
@@ -114,14 +134,44 @@ fn is_final(event: &Stamped) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::{Ended, Step, TaskId};
+    use crate::{
+        event::{Ended, RunState, Step, TaskId},
+        history::run_log_reader::RunLogReader,
+    };
+
+    #[test]
+    fn a_later_run_continues_the_log_and_replaces_the_state() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("run.ndjson");
+        let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
+        let setup = include_str!("../../tests/screens/healthy.ndjson");
+        let repair = include_str!("../../tests/stored-by-7119d78/repair.ndjson");
+        for line in setup.lines().chain(repair.lines()) {
+            log.write(&serde_json::from_str(line).unwrap()).unwrap();
+        }
+        let reader = RunLogReader::open(&path).unwrap();
+        assert_eq!(reader.notes(), Vec::<String>::new());
+        let events: Vec<_> = reader.events(0).map(Result::unwrap).collect();
+        assert_eq!(events.len(), setup.lines().count() + repair.lines().count());
+        let mut played = RunState::default();
+        for (index, stamped) in events.iter().enumerate() {
+            played.apply(stamped.ms, &stamped.event);
+            if let RunEvent::RunStarted(started) = &stamped.event {
+                assert_eq!((&started.at, played.ended), (&reader.started().at, None));
+            }
+            if index % 9 == 0 && events.get(index + 1).is_none_or(|next| next.ms > stamped.ms) {
+                assert!(reader.state_at(stamped.ms) == played, "at {}", stamped.ms);
+            }
+        }
+        let ends = reader.chapters().iter().filter(|chapter| chapter.key == "end");
+        assert_eq!(ends.count(), 2);
+    }
 
     #[test]
     fn a_full_log_notes_the_truncation_and_keeps_the_final_event() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("run.ndjson");
-        let out = BufWriter::new(File::create(&path).unwrap());
-        let mut log = RunLog { out, path: path.clone(), bytes: 0, _lock: None };
+        let mut log = RunLog::new(File::create(&path).unwrap(), path.clone());
         let (node, task) = ("n1".parse().unwrap(), TaskId::new(Step::Install, "packages"));
         let lines = vec!["x".repeat(1 << 20)];
         let flood = RunEvent::Output { node, task, lines, left_out: 0 };

@@ -105,7 +105,8 @@ impl RunLogReader {
     fn new(source: Source, path: &Path, max_events: usize) -> Result<Self, RunLogError> {
         let mut scan = Scan::new(source.clone());
         scan.advance(max_events)?;
-        match (scan.state.started.clone(), scan.newer_format.take()) {
+        let first = scan.snapshots.first().and_then(|first| first.state.started.clone());
+        match (first, scan.newer_format.take()) {
             (Some(started), _) => Ok(Self { source, started, scan }),
             (None, Some((format, version))) => {
                 Err(RunLogError::Newer(path.to_owned(), version, format))
@@ -117,7 +118,7 @@ impl RunLogReader {
         }
     }
 
-    /// The run's start event.
+    /// The first run's start event.
     #[must_use]
     pub fn started(&self) -> &RunStarted {
         &self.started
@@ -243,13 +244,12 @@ impl RunLogReader {
             defer_output(&mut state, &mut output_offsets, offset);
         }
         for (index, after) in output_offsets.iter().enumerate() {
-            let before =
-                snapshot.and_then(|s| s.output_counts.get(index)).copied().unwrap_or_default();
+            let before = snapshot.and_then(|s| s.outputs.get(index)).cloned().unwrap_or_default();
             let before = self
                 .scan
                 .output_offsets
                 .get(index)
-                .and_then(|output_offsets| output_offsets.get(..before));
+                .and_then(|output_offsets| output_offsets.get(before));
             if let Some(node) = state.nodes.get_mut(index) {
                 node.log = self.node_log(&node.plan, before.unwrap_or_default(), after);
             }
@@ -367,7 +367,7 @@ impl Events {
             };
             let Some(mut stamped) = parsed else { continue };
             let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
-            if is_start && self.seen_start {
+            if is_start && self.seen_start && stamped.ms <= self.ms {
                 self.finished = true;
                 return Ok(None);
             }

@@ -19,7 +19,7 @@ use crate::{
 pub fn outcome_line(state: &RunState) -> String {
     let Some(started) = &state.started else { return "The log is empty.".to_owned() };
     let name = &started.cluster;
-    let duration = format_duration(state.ms);
+    let duration = format_duration(state.judged_ms.unwrap_or(state.ms));
     let Some(ended) = state.ended else {
         return format!("The log ends before the run on {name} does.");
     };
@@ -136,7 +136,8 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
             } else {
                 ""
             };
-            paint.green(&format!("✓ {prefix}{verdict} Done in {}.", format_duration(state.ms)))
+            let duration = format_duration(state.judged_ms.unwrap_or(state.ms));
+            paint.green(&format!("✓ {prefix}{verdict} Done in {duration}."))
         }
         Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
         Ended::Stopped | Ended::Incomplete | Ended::WithFindings if changes => {

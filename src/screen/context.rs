@@ -81,7 +81,7 @@ impl Capabilities {
     /// The capabilities of a run's screen, whether the run is live, replayed or exported.
     #[must_use]
     pub fn for_intent(intent: Intent) -> Self {
-        let drill = intent == Intent::Up;
+        let drill = matches!(intent, Intent::Up | Intent::Check);
         Self { rerun: true, drill, shell: true, save: true, archive: true, ..Self::default() }
     }
 }
@@ -133,6 +133,8 @@ pub struct Context {
     pub run: RunState,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
+    /// How long the run took to reach its verdict. The time on the screen after that does not count.
+    pub finished_ms: Option<u64>,
     /// The run's threads have ended.
     pub engine_exited: bool,
     /// Index of the selected node.

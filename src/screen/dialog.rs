@@ -1,7 +1,9 @@
-//! Modal dialogs of at most 60×12 cells, with a safe answer preselected.
+//! Modal dialogs of at most 60×14 cells, with a safe answer preselected.
 
 mod choice;
 mod text_input;
+
+use std::sync::LazyLock;
 
 use tui_input::Input;
 
@@ -57,6 +59,8 @@ pub enum DialogKind {
     },
     /// Confirms undoing the whole run.
     UndoAll,
+    /// Confirms resetting the practice machines.
+    StartOver,
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
@@ -96,16 +100,10 @@ impl std::fmt::Debug for TextInput {
 }
 
 /// The faults to practice on; the first one is a drill.
-const FAULTS: &[Choice] = &[
-    Choice::StopOneByOne,
-    Choice::InjectFault(InjectedFault::TwoStopped),
-    Choice::InjectFault(InjectedFault::NoData),
-    Choice::InjectFault(InjectedFault::WrongSetting),
-    Choice::InjectFault(InjectedFault::Partition),
-    Choice::InjectFault(InjectedFault::FullDisk),
-    Choice::InjectFault(InjectedFault::ExpiredCertificate),
-    Choice::Cancel,
-];
+static FAULTS: LazyLock<Vec<Choice>> = LazyLock::new(|| {
+    let faults = InjectedFault::ALL.map(Choice::InjectFault);
+    [&[Choice::StopOneByOne][..], &faults, &[Choice::Surprise, Choice::Cancel]].concat()
+});
 
 impl Dialog {
     #[must_use]
@@ -188,6 +186,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::UndoAll, name, input: TextInput::default() }
     }
 
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn start_over(name: String) -> Self {
+        Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
+    }
+
     #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
@@ -213,7 +217,8 @@ impl Dialog {
             {
                 &[Choice::Cancel]
             }
-            Self::Choose { kind: DialogKind::InjectFault { drill }, .. } => match FAULTS {
+            Self::Choose { kind: DialogKind::InjectFault { drill }, .. } => match FAULTS.as_slice()
+            {
                 [_one_by_one, others @ ..] if !drill => others,
                 all => all,
             },
@@ -231,7 +236,11 @@ impl Dialog {
             Self::Input { .. } => &[Choice::Submit],
             Self::Prompt(_) if self.takes_text() => &[Choice::Submit],
             Self::Choose {
-                kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Bookmark,
+                kind:
+                    DialogKind::LoseQuorum { .. }
+                    | DialogKind::UndoAll
+                    | DialogKind::StartOver
+                    | DialogKind::Bookmark,
                 ..
             } => &[Choice::Cancel],
             Self::Choose { kind: DialogKind::HostKey(_), .. } | Self::Prompt(_) => {
@@ -260,6 +269,7 @@ impl Dialog {
             // Hide the hint for Enter while the input is empty.
             _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+            Self::Input { kind: DialogKind::StartOver, .. } => "start over",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
             Self::Input { kind: DialogKind::Bookmark, .. } => "save",
             Self::Prompt(_) if self.takes_text() => "continue",
@@ -385,6 +395,7 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
+        DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }
 }

@@ -1,46 +1,61 @@
 //! The cluster's live status. While the Cluster page is open, the members are polled every few
 //! seconds with read-only client requests.
 
+pub mod exercise;
+pub(crate) mod recording;
+pub mod repair_shell;
+
 use std::time::Duration;
 
+pub use self::{exercise::Exercise, repair_shell::RepairShell};
 pub use crate::engine::status::{Health, MemberStatus, Status};
 use crate::{
     cluster::MemberName,
     event::{observation::NodeSeen, state::NodeState},
+    history::exercises::ExerciseRecord,
     screen::{Context, Effect, PageId, RunCommand},
-    steps::{diagnose::why_down::DownCause, training::faults::InjectedFault},
+    steps::diagnose::why_down::DownCause,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct State {
-    /// The latest status, and when it arrived.
-    last: Option<(Duration, Status)>,
+    /// The latest status, and when it arrived, in milliseconds since the run began.
+    last: Option<(u64, Status)>,
     /// Some member was down while this page was open.
     was_unhealthy: bool,
     polled_at: Option<Duration>,
     /// The last poll has not returned yet.
     poll_pending: bool,
+    /// The status comes from a log, not from polls.
+    is_recorded: bool,
     /// The injected fault, until it is repaired.
-    fault: Option<ActiveFault>,
+    pub exercise: Option<Exercise>,
+    /// A sentence about the last exercise: who repaired which fault.
+    pub last_repair: Option<String>,
+    /// Set while a shell is open to repair a member.
+    pub shell: Option<RepairShell>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
-struct ActiveFault {
-    kind: InjectedFault,
-    nodes: Vec<MemberName>,
-    /// When the fault became visible.
-    since: Option<Duration>,
+impl State {
+    /// Starts with the exercise that an earlier run left unrepaired.
+    #[must_use]
+    pub fn resume(exercise: Option<ExerciseRecord>) -> Self {
+        Self { exercise: exercise.and_then(Exercise::resume), ..Self::default() }
+    }
 }
-
-/// How long a fault is visible before there is a hint.
-const HINT_DELAY: Duration = Duration::from_mins(1);
 
 /// Whether the current page shows the status.
 fn is_visible(cx: &Context) -> bool {
-    let finished = cx.run.ended.is_some() && cx.replay.is_none();
-    cx.capabilities.refresh && cx.page == PageId::Cluster && finished && cluster_exists(cx)
+    let has_source = cx.capabilities.refresh || cx.live.is_recorded;
+    let is_open = cx.page == PageId::Cluster || cx.live.shell.is_some();
+    has_source && is_open && cx.run.ended.is_some() && cluster_exists(cx)
+}
+
+fn can_poll(cx: &Context) -> bool {
+    let is_injecting = cx.live.exercise.as_ref().is_some_and(Exercise::is_injecting);
+    is_visible(cx) && !cx.live.is_recorded && !cx.live.poll_pending && !is_injecting
 }
 
 /// Whether there is a cluster to poll. No member responds before the first setup is done.
@@ -51,16 +66,16 @@ fn cluster_exists(cx: &Context) -> bool {
 
 /// Starts a poll if one is due.
 pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
-    if !is_visible(cx) || cx.live.poll_pending || time_until_poll(cx) > Duration::ZERO {
+    if !can_poll(cx) || time_until_poll(cx) > Duration::ZERO {
         return Vec::new();
     }
     (cx.live.polled_at, cx.live.poll_pending) = (Some(cx.now), true);
-    vec![Effect::Refresh]
+    [Effect::Refresh].into_iter().chain(repair_shell::probe(cx)).collect()
 }
 
 /// The time until the next poll, if one is scheduled.
 pub(crate) fn redraw_after(cx: &Context) -> Option<Duration> {
-    (is_visible(cx) && !cx.live.poll_pending).then(|| time_until_poll(cx))
+    can_poll(cx).then(|| time_until_poll(cx))
 }
 
 /// The time until the next poll. The run's verdict counts as the first poll.
@@ -73,62 +88,26 @@ fn time_until_poll(cx: &Context) -> Duration {
     last.map_or(Duration::ZERO, |last| (last + POLL_INTERVAL).saturating_sub(cx.now))
 }
 
-pub(crate) fn on_status(cx: &mut Context, status: Status) {
-    cx.live.was_unhealthy |= matches!(status.health(), Health::Degraded | Health::NoWrites);
-    (cx.live.poll_pending, cx.live.last) = (false, Some((cx.now, status)));
-}
-
-/// Records when the injected fault first showed, which starts the hint timer.
-pub(crate) fn mark_fault_visible(cx: &mut Context) {
-    if let Some(active) = &mut cx.live.fault {
-        active.since.get_or_insert(cx.now);
-    }
-}
-
-/// Reports the injected fault as repaired once the cluster is healthy again.
-pub(crate) fn check_repaired(cx: &mut Context) -> Vec<Effect> {
-    let healthy = status(cx).is_some_and(|status| status.health() == Health::Healthy);
-    let is_repaired = |active: &mut ActiveFault| healthy && active.since.is_some();
-    let Some(ActiveFault { kind: fault, since: Some(since), .. }) =
-        cx.live.fault.take_if(is_repaired)
-    else {
+pub(crate) fn on_status(cx: &mut Context, status: Status) -> Vec<Effect> {
+    let health = status.health();
+    let changes = recording::changes(&cx.run, &status);
+    let elapsed = cx.now.saturating_sub(cx.run_started_at.unwrap_or_default());
+    let ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
+    (cx.live.poll_pending, cx.live.last) = (false, Some((ms, status)));
+    if health == Health::Unknown {
         return Vec::new();
-    };
-    let seconds = cx.now.saturating_sub(since).as_secs();
-    cx.notice = Some(format!("Repaired after {seconds} s. The fault was: {}.", fault.title()));
-    vec![Effect::Send(RunCommand::Bookmark(format!(
-        "Repaired after {seconds} s: {}",
-        fault.title()
-    )))]
-}
-
-/// Breaks practice machines, but never the leader.
-pub(crate) fn inject_fault(cx: &mut Context, fault: InjectedFault) -> Vec<Effect> {
-    let leader = cx.run.leader().and_then(|id| cx.run.name_of(id)).cloned();
-    let names = cx.run.nodes.iter().rev().map(|node| node.plan.name.clone());
-    let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.affected_members());
-    let nodes: Vec<_> = nodes.collect();
-    cx.live.fault = Some(ActiveFault { kind: fault, nodes: nodes.clone(), since: None });
-    cx.notice = Some("Something breaks now. It takes a moment to show.".to_owned());
-    let bookmark = Effect::Send(RunCommand::Bookmark(format!("Fault: {}", fault.title())));
-    vec![bookmark, Effect::InjectFault { fault, nodes }]
-}
-
-pub(crate) fn on_fault_injected(cx: &mut Context, result: Result<(), String>) {
-    if let Err(error) = result {
-        (cx.live.fault, cx.notice) = (None, Some(format!("Nothing was broken: {error}.")));
     }
+    cx.live.was_unhealthy |= health != Health::Healthy;
+    let record = (!changes.is_empty()).then_some(Effect::Send(RunCommand::Record(changes)));
+    record.into_iter().chain(exercise::on_poll(cx, health == Health::Healthy)).collect()
 }
 
-/// A hint for diagnosing the injected fault.
-#[must_use]
-pub fn hint(cx: &Context) -> Option<String> {
-    let ActiveFault { kind: fault, nodes, since } = cx.live.fault.as_ref()?;
-    let hint_due = cx.now.saturating_sub((*since)?) >= HINT_DELAY;
-    Some(match nodes.first().filter(|_| hint_due) {
-        Some(node) => format!("Hint: {}", fault.hint(node)),
-        None => "Find out what is wrong: s opens a shell there. Repair does it for you.".to_owned(),
-    })
+/// The leader at the last poll, or else at the end of the run.
+fn leader(cx: &Context) -> Option<MemberName> {
+    let polled = status(cx).into_iter().flat_map(|status| &status.members);
+    let polled = polled.filter_map(|member| member.response.as_ref().ok());
+    let mut reports = polled.chain(cx.run.nodes.iter().filter_map(|node| node.member.as_ref()));
+    reports.find(|seen| seen.leader == Some(seen.id)).map(|seen| seen.node.clone())
 }
 
 /// The latest status; `None` if no member could be queried.
@@ -156,13 +135,26 @@ pub fn down_members(cx: &Context) -> Vec<&MemberStatus> {
     }
 }
 
+/// Selects a member that is down, unless one is selected already.
+pub(crate) fn select_down_member(cx: &mut Context) {
+    let down = down_members(cx);
+    let is_down = |index: &usize| {
+        let name = cx.run.nodes.get(*index).map(|node| node.plan.name.as_str());
+        down.iter().any(|member| Some(member.name.as_str()) == name)
+    };
+    cx.node = [cx.node].into_iter().chain(0..cx.run.nodes.len()).find(is_down).unwrap_or(cx.node);
+}
+
 /// Why the member is down; hidden while the user searches for an injected fault.
 #[must_use]
 pub fn down_cause<'a>(cx: &Context, member: &'a MemberStatus) -> Option<&'a DownCause> {
-    let before_hint = |active: &ActiveFault| {
-        active.since.is_none_or(|since| cx.now.saturating_sub(since) < HINT_DELAY)
-    };
-    member.cause.as_ref().filter(|_| !cx.live.fault.as_ref().is_some_and(before_hint))
+    member.cause.as_ref().filter(|_| cx.live.exercise.as_ref().is_none_or(Exercise::is_revealed))
+}
+
+/// Why the member is not up, as a lower-case clause: its cause if known, or else the symptom.
+#[must_use]
+pub fn describe_problem(cx: &Context, member: &MemberStatus) -> Option<String> {
+    down_cause(cx, member).map(|cause| cause.message.clone()).or_else(|| member.problem())
 }
 
 /// The tail of etcd's log on the member `name`, if it is down.
@@ -187,9 +179,7 @@ pub fn quota(cx: &Context) -> Option<u64> {
 /// When the latest status arrived, as `17:04:10`.
 #[must_use]
 pub fn last_poll_time(cx: &Context) -> Option<String> {
-    let (received_at, _) = cx.live.last.as_ref()?;
-    let since = received_at.saturating_sub(cx.run_started_at?);
-    cx.clock(u64::try_from(since.as_millis()).ok()?)
+    cx.clock(cx.live.last.as_ref()?.0)
 }
 
 /// Whether members were down, and all are up again.

@@ -12,6 +12,7 @@ use super::{
         nodes::{LoginResult, SshRoute},
     },
     input::form::Completion,
+    live::Exercise,
     pages::welcome::ClusterSummary,
     replay::{SeekResult, nested::LoadedReplay},
 };
@@ -41,6 +42,12 @@ pub enum Msg {
     ReplayLoaded(Result<Box<LoadedReplay>, String>),
     /// The result of [`Effect::InjectFault`]. The error is a lower-case clause.
     FaultInjected(Result<(), String>),
+    /// The result of [`Effect::ProbeFault`].
+    FaultProbed {
+        node: MemberName,
+        /// One result per check; empty if the node cannot be reached.
+        passed: Vec<bool>,
+    },
     /// The result of a status poll.
     Refreshed(Box<Status>),
     /// The path of the saved report.
@@ -190,10 +197,12 @@ pub enum Effect {
     CloseShell,
     /// Replay a run on top of this screen; responds with [`Msg::ReplayLoaded`].
     OpenReplay(ReplaySource),
-    /// Break these practice machines; responds with [`Msg::FaultInjected`].
-    InjectFault {
+    /// Break practice machines; responds with [`Msg::FaultInjected`].
+    InjectFault(Exercise),
+    /// Run a fault's checks on a node; responds with [`Msg::FaultProbed`].
+    ProbeFault {
         fault: InjectedFault,
-        nodes: Vec<MemberName>,
+        node: MemberName,
     },
     /// Ask all members for their status; responds with [`Msg::Refreshed`].
     Refresh,
@@ -245,6 +254,8 @@ pub enum Exit {
     Saved,
     /// The user typed the cluster's name to undo everything. The next review follows.
     UndoAll,
+    /// Like [`Self::UndoAll`], but removes the packages too, so that every step can be done again.
+    StartOver,
     /// Return to the wizard, which keeps all answers.
     Back,
     /// Start the same run again, and reopen the screen.

@@ -3,7 +3,7 @@
 pub(super) mod breadcrumbs;
 pub(super) mod wizard;
 
-use super::{Effect, Model, PageId};
+use super::{Effect, Model, PageId, pages::cluster::needs_repair_shell};
 use crate::{cluster::MemberName, event::Step};
 
 /// A page to open, with its parameters.
@@ -48,6 +48,7 @@ pub(crate) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             }
             return Vec::new();
         }
+        Destination::Shell if needs_repair_shell(cx) => return model.pages.by_hand.open_repair(cx),
         Destination::Shell => {
             let current = cx.step().unwrap_or(Step::Verify);
             let node = cx.selected().map(|n| (n.plan.name.clone(), n.step.unwrap_or(current)));

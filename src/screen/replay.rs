@@ -11,9 +11,9 @@ use super::{
 };
 use crate::{
     event::{Looked, RunState, Stamped, step::Step},
-    history::{chapters::Chapter, timeline::Timeline},
+    history::{chapters::Chapter, exercises::ExerciseId, timeline::Timeline},
     screen::{
-        Capabilities, Effect, Exit, Model, Page, RunMode, pages::by_hand::ByHand,
+        Capabilities, Effect, Exit, Model, Page, RunMode, live, pages::by_hand::ByHand,
         run_events::needs_review,
     },
 };
@@ -118,9 +118,6 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
         Some(time.strftime("%-d %b %H:%M").to_string())
     });
     model.mode = RunMode::Replay(day.unwrap_or_default());
-    // The pages look as they did in the run, but their commands are not offered.
-    model.capabilities =
-        run.started.as_ref().map(|s| Capabilities::for_intent(s.intent)).unwrap_or_default();
     let playing_since = playing.then_some((model.now, state.position_ms));
     model.replay = Some(State { playing_since, speed: state.speed.max(1), ..state });
     model.run = run;
@@ -130,11 +127,17 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
 
 /// Restores the page and node that were shown during the run, as far as the log records them.
 pub fn follow(model: &mut Model) {
+    // The pages look as they did in the run, but their commands are not offered.
+    let intent = model.run.started.as_ref().map(|started| started.intent);
+    model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
+    live::recording::restore(model);
     let run = &model.run;
+    let mut tasks = run.nodes.iter().flat_map(|node| &node.tasks);
+    let has_moved_on = run.over || tasks.any(|task| ExerciseId::of(&task.plan.id).is_some());
     let view = run.looked.clone();
     model.page = match (run.ended, &view) {
-        // The result of a drill stays visible until the run is over.
-        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !run.over) => PageId::Drill,
+        // The result of a drill stays visible until the run is over, or an exercise begins.
+        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
         (Some(_), _) => PageId::Cluster,
         (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
         (None, Some(Looked { guided: true, .. })) => PageId::Guided,
@@ -157,6 +160,7 @@ pub fn follow(model: &mut Model) {
     if model.page == PageId::Cluster && !model.succeeded() {
         model.pages.cluster.failure.select_node(&mut model.cx);
     }
+    live::select_down_member(model);
 }
 
 /// Shows a step done by hand, and the hints that the user got for it.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Destination, Effect, Exit, Model, PageId};
+use super::{Destination, Effect, Exit, Model, PageId, live::exercise};
 use crate::event::{
     Ended, Intent, Observation, RunEvent, Stamped, drill::Drilled, observation::NodeSeen,
 };
@@ -43,7 +43,10 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
         RunEvent::Judged { ended: Ended::Well } if is_reset(model) => {
             return vec![Effect::Exit(Exit::Rerun)];
         }
-        RunEvent::Judged { .. } => return show_result(model),
+        RunEvent::Judged { .. } => {
+            model.finished_ms = Some(stamped.ms);
+            return exercise::on_verdict(model).into_iter().chain(show_result(model)).collect();
+        }
         RunEvent::RunEnded { .. } if !had_verdict => return show_result(model),
         _ => {}
     }

@@ -104,7 +104,7 @@ fn faults() -> Vec<Test> {
 fn tui() -> Vec<Test> {
     tests! { tui:
         by_hand::icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter => bare(5),
-        by_hand::f3_and_enter_complete_every_step => bare(3),
+        by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         common_mistakes::the_labs_own_lines_are_each_told_in_words_within_3_s => bare(5).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone(),

@@ -69,9 +69,11 @@ fn somebody_elses_run_log_cannot_reach_the_terminal() {
         format!("[[chapter]]\nat = \"end\"\ntitle = \"{ESCAPED}\"\nsays = \"{ESCAPED}\"\n");
     fs::write(log.with_extension("toml"), narration).expect("a narration");
     let name = log.display().to_string();
-    for arguments in
-        [&["replay", &name, "--plain", "-v"][..], &["replay", &name, "--json"], &["report", &name]]
-    {
+    for arguments in [
+        &["replay", &name, "--plain", "-v"][..],
+        &["replay", &name, "--json"],
+        &["report", &name, "--commands"],
+    ] {
         let run = quorate(dir.path(), arguments);
         assert!(String::from_utf8_lossy(&run.stdout).contains("xy"), "{arguments:?}: {run:?}");
         assert_output_sanitized(&arguments.join(" "), &run);

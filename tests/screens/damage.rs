@@ -166,7 +166,10 @@ fn render_all(bytes: &[u8]) -> Result<usize, RunLogError> {
         last == Some(render_still(&events, u64::MAX, &few)),
         "the last picture is that of the end"
     );
-    assert!(!transcript::markdown(&events).is_empty() && !report::markdown(&events).is_empty());
+    assert!(
+        !transcript::markdown(&events).is_empty()
+            && !report::markdown(&events, report::Detail::Commands).is_empty()
+    );
     assert_eq!(events.len(), reader.len());
     assert!(reader.notes().iter().all(|note| note.ends_with('.')), "{:?}", reader.notes());
     Ok(events.len())

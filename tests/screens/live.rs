@@ -9,12 +9,12 @@ use quorate::{
         status::{MemberStatus, Status},
     },
     screen::{
-        Artifact, Dialog, Effect, Exit, Model, Msg, RunCommand,
+        Artifact, Dialog, Effect, Exit, Model, Msg,
         pages::cluster::{ClusterAction, choices},
         update,
     },
     ssh::https::TlsFault,
-    steps::{diagnose::why_down::DownCause, training::faults::InjectedFault},
+    steps::diagnose::why_down::DownCause,
 };
 
 use super::{AGREES, HEALTHY, draw, model_at, snapshot};
@@ -27,7 +27,7 @@ fn result() -> Model {
 }
 
 /// All members, as the run saw them; those in `down` have died since.
-fn status(model: &Model, down: &[usize]) -> Status {
+pub(super) fn status(model: &Model, down: &[usize]) -> Status {
     let left = model.run.nodes.len() - down.len();
     let reads = left > model.run.nodes.len() / 2;
     let asked = model.run.nodes.iter().enumerate().map(|(at, node)| {
@@ -145,37 +145,11 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
 }
 
 #[test]
-fn a_mishap_on_purpose_ends_when_the_cluster_is_healthy_again() {
-    let mut model = fault_menu(true);
-    snapshot("live-break", {
-        let mut model = result();
-        (model.capabilities.inject_faults, model.capabilities.drill) = (true, true);
-        model.dialogs.push_front(Dialog::faults(true));
-        model
-    });
-    update(&mut model, Msg::Key(KeyCode::Down.into()));
-    let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Send(RunCommand::Bookmark(_)), Effect::InjectFault { fault: mishap, nodes }] =
-        effects.as_slice()
-    else {
-        panic!("{} effects", effects.len());
-    };
-    assert_eq!((*mishap, nodes.len()), (InjectedFault::TwoStopped, 2));
-    report_status(&mut model, &[]);
-    report_status(&mut model, &[3, 4]);
-    let screen = draw(&model, 80, 24).backend().to_string();
-    assert!(screen.contains("Find out what is wrong"), "{screen}");
-    after(&mut model, 60);
-    let screen = draw(&model, 80, 24).backend().to_string();
-    assert!(screen.contains("Hint: On icc-etcd-5"), "{screen}");
-    let status = status(&model, &[]);
-    let effects = update(&mut model, Msg::Refreshed(Box::new(status)));
-    assert!(
-        matches!(effects.as_slice(), [Effect::Send(RunCommand::Bookmark(_))]),
-        "it is in the report"
-    );
-    let screen = draw(&model, 80, 24).backend().to_string();
-    assert!(screen.contains("Repaired after"), "{screen}");
+fn the_menu_of_faults_fits() {
+    let mut model = result();
+    (model.capabilities.inject_faults, model.capabilities.drill) = (true, true);
+    model.dialogs.push_front(Dialog::faults(true));
+    snapshot("live-break", model);
 }
 
 #[test]

@@ -126,7 +126,11 @@ fn promise_6_no_typed_secret_is_logged_or_exported() {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         artifacts.push((name.to_owned(), fs::read_to_string(&out).unwrap()));
     }
-    let report = Command::new(cargo_bin("quorate")).arg("report").arg(&log).output().unwrap();
+    let report = Command::new(cargo_bin("quorate"))
+        .args(["report", "--commands"])
+        .arg(&log)
+        .output()
+        .unwrap();
     assert!(report.status.success());
     artifacts.push(("report".to_owned(), String::from_utf8(report.stdout).unwrap()));
     let cast = artifacts.iter().find(|(name, _)| name == "a.cast").unwrap().1.clone();

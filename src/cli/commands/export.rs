@@ -23,9 +23,15 @@ use crate::{
     export::{
         anonymous, cast,
         frames::{RenderOptions, render_frames, render_still},
-        html, report, start_event, svg, title, transcript,
+        html,
+        report::{self, Detail},
+        start_event, svg, title, transcript,
     },
-    history::run_log_reader::{Chapter, chapters},
+    history::{
+        find,
+        run_log_reader::{Chapter, chapters},
+        runs,
+    },
     screen::widgets::text::elapsed,
 };
 
@@ -60,9 +66,12 @@ pub(crate) struct ExportArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
-    /// The run: "last", "demo", a day (2026-11-22), or a file
+    /// The lab's last run: "last", "demo" or a day (2026-11-22); or a file, for only its runs
     #[arg(default_value = "last")]
     pub log: String,
+    /// Add every command that ran
+    #[arg(long)]
+    pub commands: bool,
     /// Write to this file instead of standard output
     #[arg(short, long, value_name = "FILE")]
     pub out: Option<PathBuf>,
@@ -73,7 +82,7 @@ pub(crate) struct ReportArgs {
     #[arg(long)]
     pub force: bool,
     /// Check that the IDs in a report match its token
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["log", "out", "anonymous", "force"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["log", "commands", "out", "anonymous", "force"])]
     pub verify: Option<PathBuf>,
 }
 
@@ -217,8 +226,15 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     if let Some(out) = &args.out {
         check_output_path(out, args.force)?;
     }
-    let run = Run::open(global.quiet, &args.log, args.anonymous)?;
-    let text = report::markdown(&run.events);
+    let mut events = Run::open(global.quiet, &args.log, false)?.events;
+    if let Some(log) = find::log(&args.log).ok().filter(|log| *log != Path::new(&args.log)) {
+        events = lab_events(&log);
+    }
+    if args.anonymous {
+        events = anonymize_events(&events)?;
+    }
+    let text =
+        report::markdown(&events, if args.commands { Detail::Commands } else { Detail::Summary });
     if let Some(out) = &args.out {
         return write_and_announce(global, out, text.as_bytes(), args.force);
     }
@@ -226,11 +242,23 @@ pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-/// Saves a run's report under an unused name. Tries the current directory, the home directory, and
+/// The events of the lab that ends with `log`.
+fn lab_events(log: &Path) -> Vec<Stamped> {
+    runs::lab(runs::newest_first(log)).into_iter().flat_map(|run| run.events).collect()
+}
+
+fn anonymize_events(events: &[Stamped]) -> Result<Vec<Stamped>> {
+    anonymous::anonymize(events)
+        .map_err(|error| usage_error(format!("failed to remove the names: {error}")))
+}
+
+/// Saves the lab's report under an unused name. Tries the current directory, the home directory, and
 /// then the log's directory.
 pub(crate) fn save_report(log: &Path) -> Result<PathBuf> {
-    let run = Run::open(true, &log.display().to_string(), false)?;
-    let text = report::markdown(&run.events);
+    let text = report::markdown(&lab_events(log), Detail::Summary);
+    if text.is_empty() {
+        return Err(usage_error(format!("failed to read {}", log.display())));
+    }
     let home = directories::BaseDirs::new().map(|dirs| dirs.home_dir().to_owned());
     let candidates =
         std::env::current_dir().into_iter().chain(home).chain(log.parent().map(Into::into));
@@ -277,9 +305,7 @@ impl Run {
             let (chapters, title) = (log.chapters().to_vec(), title(log.started()));
             return Ok(Self { events, chapters, end_ms: log.end_ms(), title });
         }
-        let anonymized = anonymous::anonymize(&events)
-            .map_err(|error| usage_error(format!("failed to remove the names: {error}")))?;
-        Ok(Self::from_events(anonymized, log.end_ms()))
+        Ok(Self::from_events(anonymize_events(&events)?, log.end_ms()))
     }
 
     /// Rebuilds the chapters and title from anonymized events, since both contain names.

@@ -12,7 +12,7 @@ use color_eyre::eyre::{Report, Result, WrapErr};
 
 use crate::{
     cli::{args::GlobalArgs, error::usage_error, support::user_files::read_text},
-    event::Ended,
+    event::{Ended, RunEvent},
     exit::Exit,
     history::{
         find,
@@ -188,9 +188,18 @@ fn play_in_tui(
 fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let mut events = log.events(0);
+    let mut start_ms = 0;
     loop {
         for stamped in events.by_ref() {
-            reporter.report(&stamped.wrap_err("failed to read the log")?)?;
+            let mut stamped = stamped.wrap_err("failed to read the log")?;
+            let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
+            // As text, each run has its own summary and its own clock.
+            if let Some(ended) = reporter.state().ended.filter(|_| is_start && !global.json) {
+                reporter.finish(ended)?;
+                start_ms = stamped.ms;
+            }
+            stamped.ms = stamped.ms.saturating_sub(start_ms);
+            reporter.report(&stamped)?;
         }
         if !follow || log.ended().is_some() {
             break;

@@ -1,5 +1,4 @@
-//! Callbacks that let the TUI save files, query members, open recordings, and inject faults into
-//! practice machines.
+//! Callbacks that let the TUI save files, query members and open recordings.
 
 use std::{
     path::{Path, PathBuf},
@@ -13,14 +12,12 @@ use crate::{
     },
     cluster::Cluster,
     engine::{
-        Connector, Vault,
+        Vault,
         connector::ssh::SshConnector,
         status::{LogIn, Status, StatusReader, log_in},
     },
     history::run_log_reader::RunLogReader,
-    pki::expired_certificate,
     screen::{Artifact, ReplaySource},
-    ssh::{Call, Cancel},
     tui,
 };
 
@@ -50,37 +47,6 @@ pub(super) fn health_reader(
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&connector.non_interactive(), member));
     let status = Arc::new(StatusReader::new(cluster, vault, Some(log_in)));
     Arc::new(move || status.poll_and_diagnose())
-}
-
-/// Returns the callback that injects a fault into practice machines, over separate SSH connections.
-pub(super) fn fault_injector(
-    loaded: &LoadedCluster,
-    connector: &Arc<SshConnector>,
-) -> Arc<tui::FaultInjector> {
-    let (cluster, connector) = (Arc::clone(&loaded.cluster), Arc::clone(connector));
-    Arc::new(move |fault, nodes| {
-        for member in cluster.members.iter().filter(|member| nodes.contains(&member.name)) {
-            let entry = connector.connect(member, &Cancel::default());
-            let mut host = entry.map_err(|failure| failure.reason)?.host;
-            let now = jiff::Timestamp::now().as_second();
-            let expired = || expired_certificate(&cluster, member, now);
-            let script = fault.script(&cluster, &member.name, expired);
-            let script = script.map_err(|error| error.to_string())?;
-            let call =
-                Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
-            let answers =
-                host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())?;
-            if let Some(answer) = answers.iter().find(|answer| answer.status != 0) {
-                return Err(answer
-                    .stderr
-                    .lines()
-                    .last()
-                    .unwrap_or("the command failed")
-                    .to_owned());
-            }
-        }
-        Ok(())
-    })
 }
 
 /// The log of this run, and the recorded run that ships with quorate.

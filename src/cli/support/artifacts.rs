@@ -99,7 +99,7 @@ fn save_bundle_in(parent: &Path, name: &str, log: &Path) -> Result<PathBuf, Stri
     let parsed: Vec<Stamped> = events.lines().filter_map(run_log_reader::parse_event).collect();
     for (name, text) in [
         ("run.ndjson", events.as_str()),
-        ("report.md", &report::markdown(&parsed)),
+        ("report.md", &report::markdown(&parsed, report::Detail::Commands)),
         ("versions.txt", &versions()),
     ] {
         let path = bundle_dir.join(name);

@@ -31,7 +31,8 @@ use crate::{
     event::{Ended, Intent, RunEvent},
     exit::Exit,
     history::{
-        known, lock,
+        known,
+        lock::{self, RunLock},
         paths::{STATE_DIR_ENV, state_dir},
         run_log::RunLog,
     },
@@ -110,7 +111,8 @@ pub(crate) fn run_engine<W: Write>(
     accept_new: bool,
     reporter: &mut Reporter<W>,
 ) -> Result<Ended> {
-    let mut log = create_log(loaded, &config)?;
+    let _lock = claim_cluster(loaded, &config)?;
+    let mut log = create_log(&config)?;
     let prompter: Arc<dyn Prompter> =
         if global.json { Arc::new(NoPrompter) } else { Arc::new(ask::TerminalPrompter) };
     let replaced = config.request.replace.clone();
@@ -147,8 +149,8 @@ pub(crate) fn run_engine<W: Write>(
     first_error.map(|()| ended)
 }
 
-/// Records the cluster as known, locks it if the run makes changes, and creates the run log.
-pub(crate) fn create_log(loaded: &LoadedCluster, config: &RunConfig) -> Result<RunLog> {
+/// Records the cluster as known, and locks it if the run makes changes.
+pub(crate) fn claim_cluster(loaded: &LoadedCluster, config: &RunConfig) -> Result<Option<RunLock>> {
     let name = &loaded.cluster.name;
     let state_path = || state_dir().map(|dir| dir.display().to_string()).unwrap_or_default();
     known::remember(name, &loaded.file).wrap_err_with(|| {
@@ -159,8 +161,11 @@ pub(crate) fn create_log(loaded: &LoadedCluster, config: &RunConfig) -> Result<R
     })?;
     // Read-only runs need no lock.
     let run_lock = config.is_mutating().then(|| lock::acquire(name)).transpose();
-    let run_lock = run_lock.map_err(|error| refusal_error(error.to_string()))?;
-    RunLog::create(name, &config.started_at, run_lock).wrap_err("failed to create the log")
+    run_lock.map_err(|error| refusal_error(error.to_string()))
+}
+
+pub(crate) fn create_log(config: &RunConfig) -> Result<RunLog> {
+    RunLog::create(&config.cluster.name, &config.started_at).wrap_err("failed to create the log")
 }
 
 /// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run.

@@ -46,6 +46,7 @@ impl Coordinator {
             RunCommand::Remedy { node, remedy } => self.retry(node, Some(remedy)),
             RunCommand::Bookmark(text) => self.emit(RunEvent::Marked { text }),
             RunCommand::RecordView(view) => self.emit(RunEvent::Looked(view)),
+            RunCommand::Record(events) => self.emit_all(events),
             RunCommand::Drill(step) => self.drill(step),
             RunCommand::Leave => {
                 self.leaving = true;

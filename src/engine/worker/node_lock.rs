@@ -29,7 +29,7 @@ const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct LockState {
     lock: NodeLock,
     /// The run may change the node, so it needs the lock.
-    required: bool,
+    pub(super) required: bool,
     /// This connection has the lock.
     pub(super) held: bool,
 }

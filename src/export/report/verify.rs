@@ -52,7 +52,7 @@ impl fmt::Display for Verdict {
 pub fn verify(report: &str) -> Result<Verdict, ParseError> {
     let (mut token, mut cluster) = (None::<Token>, None::<ClusterId>);
     let mut members: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
-    let mut rejoined: BTreeMap<MemberName, MemberId> = BTreeMap::new();
+    let mut joined: BTreeMap<MemberName, (Address, MemberId)> = BTreeMap::new();
     let mut listed = Vec::new();
     for cells in report.lines().filter_map(cells) {
         match cells.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
@@ -66,8 +66,8 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
                     return Err(ParseError::InvalidCell(name, message));
                 }
             }
-            ["rejoined", name, _, id, ..] => {
-                rejoined.insert(parse(name, name)?, parse(name, id)?);
+            ["joined" | "rejoined", name, address, id, ..] => {
+                joined.insert(parse(name, name)?, (parse(name, address)?, parse(name, id)?));
             }
             // A row of the member list that etcd returned.
             [id, "started", name, peer, ..] => {
@@ -95,10 +95,8 @@ pub fn verify(report: &str) -> Result<Verdict, ParseError> {
         mismatches.push(format!("the cluster should be {}, not {cluster}", computed.cluster));
     }
     for (id, name, peer) in listed {
-        let member = name.parse().ok().and_then(|name: MemberName| {
-            let (address, founding_id) = members.get(&name)?;
-            Some((address, rejoined.get(&name).unwrap_or(founding_id)))
-        });
+        let member =
+            name.parse().ok().and_then(|name: MemberName| joined.get(&name).or(members.get(&name)));
         if member
             .is_none_or(|(address, known)| known.to_string() != id || address.peer_url() != peer)
         {
@@ -144,6 +142,7 @@ fn set_once<T: PartialEq + fmt::Display>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::event::{RunEvent, Stamped};
 
     /// The lab's own IDs (token `etcd-cluster-0`).
     const REPORT: &str = "\
@@ -165,10 +164,26 @@ mod tests {
     fn the_report_of_a_repair_verifies_with_the_rejoined_members_new_id() {
         let log = include_str!("../../../tests/stored-by-7119d78/repair.ndjson");
         let events: Vec<_> = log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-        let report = super::super::markdown(&events);
+        let report = super::super::markdown(&events, super::super::Detail::Summary);
         assert_eq!(verify(&report).unwrap().mismatches, Vec::<String>::new());
         let unexplained = report.replace("| rejoined ", "| ");
         assert_eq!(verify(&unexplained).unwrap().mismatches.len(), 1);
+    }
+
+    #[test]
+    fn the_report_of_a_cluster_that_has_grown_verifies() {
+        let log = include_str!("../../../tests/stored-by-7119d78/repair.ndjson");
+        let mut events: Vec<Stamped> =
+            log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        let mut setup = events[0].clone();
+        let RunEvent::RunStarted(founded) = &mut setup.event else { panic!("no start") };
+        founded.members.pop();
+        let addresses = founded.members.iter().map(|member| (member.name.clone(), member.address));
+        founded.cluster_id = Identity::of(founded.token.as_ref().unwrap(), addresses).cluster;
+        events.insert(0, setup);
+        let report = super::super::markdown(&events, super::super::Detail::Summary);
+        assert_eq!(verify(&report).unwrap().mismatches, Vec::<String>::new());
+        assert_eq!(verify(&report.replace("| joined ", "| ")).unwrap().mismatches.len(), 1);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! Most of a log is node output. The scan records only its offsets, and the lines that a screen can
 //! show are parsed on demand.
 
-use std::io;
+use std::{io, ops::Range};
 
 use super::{
     Gap, read,
@@ -27,8 +27,8 @@ pub(super) struct Snapshot {
     /// The time of the last event applied.
     pub(super) ms: u64,
     pub(super) state: RunState,
-    /// The number of output events so far, per node.
-    pub(super) output_counts: Vec<usize>,
+    /// The current run's output events so far, per node, as indices into the output offsets.
+    pub(super) outputs: Vec<Range<usize>>,
 }
 
 /// The index of a log, built incrementally.
@@ -45,6 +45,8 @@ pub(super) struct Scan {
     pub(super) state: RunState,
     /// The byte offsets of the output events, per node.
     pub(super) output_offsets: Vec<Vec<u64>>,
+    /// The number of output events in earlier runs, per node.
+    earlier_outputs: Vec<usize>,
     pub(super) snapshots: Vec<Snapshot>,
     pub(super) chapters: ChapterBuilder,
     pub(super) gaps: Vec<Gap>,
@@ -59,7 +61,7 @@ pub(super) struct Scan {
     pub(super) at_end: bool,
     /// Whether the last line is incomplete.
     pub(super) truncated: bool,
-    /// The line where a second run starts. The scan stops there.
+    /// The line where an unrelated run starts, whose clock begins again. The scan stops there.
     pub(super) second_run_line: Option<u64>,
 }
 
@@ -72,6 +74,7 @@ impl Scan {
             ms: 0,
             state: RunState::default(),
             output_offsets: Vec::new(),
+            earlier_outputs: Vec::new(),
             snapshots: Vec::new(),
             chapters: ChapterBuilder::default(),
             gaps: Vec::new(),
@@ -130,6 +133,7 @@ impl Scan {
         let count_bad = |bad_lines: Option<(u64, u64)>, line| {
             bad_lines.map_or(Some((1, line)), |(count, first)| Some((count + 1, first)))
         };
+        let mut is_start = false;
         match parsed {
             ParsedLine::Blank => return,
             ParsedLine::Invalid => return self.bad_lines = count_bad(self.bad_lines, self.line),
@@ -140,9 +144,11 @@ impl Scan {
                 }
             }
             ParsedLine::Event(stamped) => {
-                let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
+                is_start = matches!(stamped.event, RunEvent::RunStarted(_));
                 match (is_start, self.state.started.is_some()) {
-                    (true, true) => return self.second_run_line = Some(self.line),
+                    (true, true) if stamped.ms <= self.ms => {
+                        return self.second_run_line = Some(self.line);
+                    }
                     // Before the start event, there are no nodes to apply an event to.
                     (false, false) => return self.bad_lines = count_bad(self.bad_lines, self.line),
                     _ => {}
@@ -154,18 +160,24 @@ impl Scan {
                     self.ended = Some(*ended);
                 }
                 self.state.apply(self.ms, &stamped.event);
-                self.output_offsets.resize_with(self.state.nodes.len(), Vec::new);
+                if is_start {
+                    let nodes = self.state.nodes.len().max(self.output_offsets.len());
+                    self.output_offsets.resize_with(nodes, Vec::new);
+                    self.earlier_outputs = self.output_offsets.iter().map(Vec::len).collect();
+                    self.ended = None;
+                }
                 defer_output(&mut self.state, &mut self.output_offsets, offset);
             }
         }
         self.state.ms = self.ms;
         self.events += 1;
-        if self.events.is_multiple_of(EVENTS_PER_SNAPSHOT) || self.events == 1 {
+        if self.events.is_multiple_of(EVENTS_PER_SNAPSHOT) || is_start {
+            let outputs = self.earlier_outputs.iter().zip(&self.output_offsets);
             self.snapshots.push(Snapshot {
                 offset: self.lines.offset(),
                 ms: self.ms,
                 state: self.state.clone(),
-                output_counts: self.output_offsets.iter().map(Vec::len).collect(),
+                outputs: outputs.map(|(earlier, offsets)| *earlier..offsets.len()).collect(),
             });
         }
     }

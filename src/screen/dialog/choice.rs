@@ -27,6 +27,8 @@ pub enum Choice {
     /// Stop members one by one, until there is no quorum.
     StopOneByOne,
     InjectFault(InjectedFault),
+    /// Inject a fault without saying which.
+    Surprise,
     /// Submit the text input.
     Submit,
 }
@@ -48,6 +50,7 @@ impl Choice {
             Self::Write => "Write it and try again",
             Self::StopOneByOne => "Stop members one by one",
             Self::InjectFault(fault) => fault.title(),
+            Self::Surprise => "Surprise me",
             Self::Submit => "Continue",
         }
     }

@@ -3,6 +3,7 @@
 //! This page only holds the terminal emulator. The engine probes the node and diagnoses mistakes.
 
 mod keys;
+mod repair;
 pub(crate) mod view;
 
 use std::fmt;
@@ -21,6 +22,7 @@ use crate::{
     screen::{
         BottomPane, Context, Destination, Dialog, Effect, Page, RunCommand,
         input::{key_hints::KeyHint, keymap::Command},
+        live::{Exercise, RepairShell, exercise, repair_shell},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
     steps::training::checklist::shell_input,
@@ -36,6 +38,7 @@ const LESSON_ROWS: u16 = 9;
 pub struct ByHand {
     /// `None` while the page is closed.
     pub node: Option<MemberName>,
+    /// `None` in a shell for a repair.
     pub step: Option<Step>,
     /// The page that Enter and Esc return to.
     pub return_to: PageId,
@@ -95,12 +98,30 @@ pub fn shell_size(columns: u16, rows: u16) -> (u16, u16) {
 impl ByHand {
     /// Opens a shell on the node, and starts checking the step there.
     pub(crate) fn open(&mut self, cx: &mut Context, node: MemberName, step: Step) -> Vec<Effect> {
+        self.open_shell(cx, node, Some(step))
+    }
+
+    /// Opens a shell on the selected node, with the checklist for getting its member back up.
+    pub(crate) fn open_repair(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let Some(node) = cx.selected().map(|node| node.plan.name.clone()) else {
+            return Vec::new();
+        };
+        cx.live.shell = Some(RepairShell::new(node.clone()));
+        self.open_shell(cx, node, None).into_iter().chain(repair_shell::probe(cx)).collect()
+    }
+
+    fn open_shell(
+        &mut self,
+        cx: &mut Context,
+        node: MemberName,
+        step: Option<Step>,
+    ) -> Vec<Effect> {
         let from = std::mem::replace(&mut cx.page, PageId::ByHand);
         cx.overlay = None;
         cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(cx.node);
         let (rows, columns) = shell_size(cx.window.0, cx.window.1);
         let shell = Emulator(vt100::Parser::new(rows, columns, 0));
-        let (node, step) = (Some(node), Some(step));
+        let node = Some(node);
         *self = Self { node, step, return_to: from, in_shell: true, shell, ..Self::default() };
         let node = self.node.clone();
         let shell = node.map(|node| Effect::OpenShell { node, rows, columns });
@@ -194,6 +215,7 @@ impl ByHand {
         // Verify changes nothing, so it is done as soon as every check passes.
         let finished = self.ended(cx) || self.step == Some(Step::Verify);
         finished && !tasks.is_empty() && tasks.iter().all(|task| task.holds)
+            || repair_shell::is_done(cx)
     }
 
     /// Whether the step has succeeded or failed on this node. From then on, it is only checked.
@@ -279,7 +301,8 @@ impl ByHand {
 
     /// The commands for the first open task.
     fn command(&self, cx: &Context) -> Option<String> {
-        shell_input(&self.open_task(cx)?.plan)
+        let repair = repair_shell::next_command(cx).map(str::to_owned);
+        repair.or_else(|| shell_input(&self.open_task(cx)?.plan))
     }
 
     /// Types the commands, for the user to read and to run with Enter.
@@ -292,6 +315,7 @@ impl ByHand {
 
     fn leave(&mut self, cx: &mut Context) -> Vec<Effect> {
         let step = self.step;
+        cx.live.shell = None;
         // Keep checking a start that waits for the others, so that it counts as done by the user.
         let unwatch = cx.accepts_commands() && self.start_wait_time(cx).is_none();
         let unwatch = unwatch.then_some(Effect::Send(RunCommand::Unwatch));
@@ -330,6 +354,9 @@ impl Page for ByHand {
             };
             key_hints.push(KeyHint::new(&[Command::Hint], label));
         }
+        let exercise = cx.live.exercise.as_ref().filter(|_| cx.live.shell.is_some());
+        let help = exercise.and_then(Exercise::next_help_label);
+        key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
         key_hints.extend(type_command);
         if !self.tasks(cx).is_empty() {
             key_hints.push(KeyHint::new(&[Command::Checks], "checks"));
@@ -356,6 +383,12 @@ impl Page for ByHand {
                 return vec![Effect::Send(RunCommand::RunUntil { nodes, step: Step::Start })];
             }
             Command::Enter | Command::Back => return self.leave(cx),
+            Command::Hint if cx.live.shell.is_some() => {
+                return exercise::give_help(cx)
+                    .into_iter()
+                    .chain(repair_shell::probe(cx))
+                    .collect();
+            }
             Command::Hint => return self.hint(cx),
             Command::Retry => return vec![Effect::Send(RunCommand::Recheck { delayed: false })],
             Command::Undo => {
@@ -374,6 +407,9 @@ impl Page for ByHand {
         let name = self.node.as_ref().map(ToString::to_string).unwrap_or_default();
         if let Some(reason) = &self.ended {
             return format!("The shell on {name} {reason}. Press F2, then Enter, to go back.");
+        }
+        if cx.live.shell.is_some() {
+            return repair::status_line(cx, &name);
         }
         if self.node(cx).is_some_and(|n| n.undoing.is_some()) {
             return format!("Undoing it on {name}. The log shows each change.");

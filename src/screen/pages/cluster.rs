@@ -15,7 +15,7 @@ use crate::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit,
         Overlay, Page, PageId, ReplaySource,
         input::{key_hints::KeyHint, keymap::Command},
-        live::{self, Health, Status},
+        live::{self, Exercise, Health, Status, exercise},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -40,6 +40,11 @@ fn shows_failure(cx: &Context) -> bool {
     !(cx.succeeded() || live::recovered(cx) || is_check && live::if_unhealthy(cx).is_some())
 }
 
+/// Whether a shell opened now is for repairing a member, and not for a step of the run.
+pub(crate) fn needs_repair_shell(cx: &Context) -> bool {
+    live::if_unhealthy(cx).is_some() && (!shows_failure(cx) || cx.live.exercise.is_some())
+}
+
 /// The header's health label, such as `DEGRADED`; `None` if the health is unknown.
 #[must_use]
 pub fn health_label(cx: &Context) -> Option<&'static str> {
@@ -58,41 +63,42 @@ pub fn health_label(cx: &Context) -> Option<&'static str> {
 /// When the cluster's health was last checked, as `17:04:10`.
 #[must_use]
 pub fn checked_at(cx: &Context) -> Option<String> {
-    if shows_failure(cx) {
+    if shows_failure(cx) && cx.live.shell.is_none() {
         return None;
     }
     live::status(cx).and_then(|_| live::last_poll_time(cx)).or_else(|| cx.verdict_time())
 }
 
 impl Cluster {
-    /// Applies a polled status, and selects Repair if the cluster has become unhealthy.
+    /// Applies a polled status, and selects the first choice if the cluster has become unhealthy.
     pub(crate) fn on_status(&mut self, cx: &mut Context, status: Status) -> Vec<Effect> {
-        let (before, was_unhealthy) =
-            (choices(cx), shows_failure(cx) || live::if_unhealthy(cx).is_some());
+        let (before, was_failure) = (choices(cx), shows_failure(cx));
+        let was_unhealthy = live::if_unhealthy(cx).is_some();
         let selected = before.get(self.choice).copied();
-        live::on_status(cx, status);
+        let effects = live::on_status(cx, status);
         let after = choices(cx);
-        let offers_repair = [ClusterAction::Repair, ClusterAction::Renew]
-            .iter()
-            .any(|action| after.contains(action) && !before.contains(action));
-        let recovered = was_unhealthy && !shows_failure(cx) && live::if_unhealthy(cx).is_none();
-        let target = match (offers_repair, recovered && !cx.succeeded()) {
-            (true, _) => after.first().copied(),
-            (_, true) => Some(ClusterAction::CheckAgain),
+        let is_unhealthy = live::if_unhealthy(cx).is_some();
+        let recovered = (was_failure || was_unhealthy) && !shows_failure(cx) && !is_unhealthy;
+        let target = match (is_unhealthy && !was_unhealthy, recovered) {
+            (true, _) => {
+                cx.notice = None;
+                None
+            }
+            (_, true) => (!cx.succeeded()).then_some(ClusterAction::CheckAgain),
             _ => selected,
         };
         self.choice = after.iter().position(|action| Some(*action) == target).unwrap_or_default();
-        let name = |index: usize| cx.run.nodes.get(index).map(|node| node.plan.name.as_str());
-        let down: Vec<_> =
-            live::down_members(cx).iter().map(|member| member.name.as_str()).collect();
-        let selected_is_down = name(cx.node).is_some_and(|name| down.contains(&name));
-        let first = (0..cx.run.nodes.len()).find(|index| name(*index) == down.first().copied());
-        cx.node = first.filter(|_| !selected_is_down).unwrap_or(cx.node);
-        if offers_repair {
-            cx.notice = None;
-            live::mark_fault_visible(cx);
+        live::select_down_member(cx);
+        effects
+    }
+
+    /// Gives the next help. The answer can add Repair to the choices, which then is the first.
+    fn give_help(&mut self, cx: &mut Context) -> Vec<Effect> {
+        let effects = exercise::give_help(cx);
+        if !choices(cx).contains(&ClusterAction::Help) {
+            self.choice = 0;
         }
-        live::check_repaired(cx)
+        effects
     }
 
     /// Selects the default choice: on real machines, a harmless one.
@@ -124,12 +130,18 @@ impl Page for Cluster {
         if shows_failure(cx) {
             return FailurePanel::status_line(cx);
         }
+        if let Some(line) = exercise::status_line(cx) {
+            return line.to_owned();
+        }
         if live::if_unhealthy(cx).is_some() {
-            let fallback = match choices(cx).first() {
+            let line = match choices(cx).first() {
                 Some(ClusterAction::Renew) => "Nothing changes on the members until you say go.",
                 _ => "Repair shows what it would change, and asks first.",
             };
-            return live::hint(cx).unwrap_or_else(|| fallback.to_owned());
+            return line.to_owned();
+        }
+        if let Some(repair) = &cx.live.last_repair {
+            return repair.clone();
         }
         if !cx.succeeded() {
             return "The members are up again. r checks everything else, too.".to_owned();
@@ -154,8 +166,11 @@ impl Page for Cluster {
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
-            KeyHint::new(&[Command::Table], "table"),
         ];
+        let help = cx.live.exercise.as_ref().and_then(Exercise::next_help_label);
+        let help = help.filter(|_| live::if_unhealthy(cx).is_some());
+        key_hints.extend(help.map(|label| KeyHint::new(&[Command::Hint], label)));
+        key_hints.push(KeyHint::new(&[Command::Table], "table"));
         if cx.capabilities.rerun {
             key_hints.push(KeyHint::new(&[Command::Retry], "check again"));
         }
@@ -189,6 +204,7 @@ impl Page for Cluster {
             }
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
+            Command::Hint => return self.give_help(cx),
             Command::Retry => return vec![Effect::Exit(Exit::Check)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match choices.get(index) {
@@ -197,6 +213,11 @@ impl Page for Cluster {
                 }
                 Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
                 Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
+                Some(ClusterAction::Help) => return self.give_help(cx),
+                Some(ClusterAction::StartOver) => {
+                    let name = cx.run.started.as_ref().map(|run| run.cluster.to_string());
+                    cx.dialogs.push_front(Dialog::start_over(name.unwrap_or_default()));
+                }
                 Some(ClusterAction::Log) => cx.overlay = Some(Overlay::Log),
                 Some(ClusterAction::Drill) => {
                     return vec![Effect::Open(Destination::Drill { breaks_quorum: false })];
@@ -261,7 +282,8 @@ impl Page for Cluster {
         }
         match choice {
             Choice::StopOneByOne => vec![Effect::Open(Destination::Drill { breaks_quorum: true })],
-            Choice::InjectFault(fault) => live::inject_fault(cx, fault),
+            Choice::InjectFault(fault) => exercise::begin(cx, Some(fault)),
+            Choice::Surprise => exercise::begin(cx, None),
             _ => Vec::new(),
         }
     }
@@ -325,7 +347,7 @@ pub fn manual_work_summary(run: &RunState) -> Option<String> {
     let manual_nodes = run.nodes.iter().filter(|n| !n.by_hand.is_empty());
     let summaries = manual_nodes.map(|n| {
         let (name, steps) = (&n.plan.name, n.by_hand.len());
-        let hints = match n.hints.len() {
+        let hints = match n.hints.iter().filter(|(task, _)| task.step != Step::Drill).count() {
             0 => "without hints".to_owned(),
             1 => "with one hint".to_owned(),
             many => format!("with {} hints", number(many)),

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// The largest size, in columns and rows.
-const MAX_SIZE: (u16, u16) = (60, 12);
+const MAX_SIZE: (u16, u16) = (60, 14);
 /// Limits the preview of a remedy's file.
 const MAX_FILE_LINES: usize = 3;
 
@@ -156,7 +156,16 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll, .. }
+        Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
+            "Start the lab over?",
+            vec![
+                "This removes etcd from all machines, and renames its data, settings and \
+                 certificates. A new report begins, so save this one first."
+                    .to_owned(),
+                format!("To confirm, type {name}:"),
+            ],
+        ),
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::StartOver, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }

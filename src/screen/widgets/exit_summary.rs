@@ -28,7 +28,7 @@ pub fn lines(model: &Model) -> Vec<String> {
     }
     let total = model.run.nodes.len();
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
-    let duration = text::duration(model.run.ms);
+    let duration = text::duration(model.finished_ms.unwrap_or(model.run.ms));
     let mut lines = member_table::lines(&model.run);
     // Below the table, because its lines wrap at 80 columns and fill the window.
     lines.push(match proof(&model.run) {
@@ -60,7 +60,7 @@ pub fn lines(model: &Model) -> Vec<String> {
 }
 
 fn failure_summary(model: &Model, name: &ClusterName, intent: Intent) -> Vec<String> {
-    let duration = text::duration(model.run.ms);
+    let duration = text::duration(model.finished_ms.unwrap_or(model.run.ms));
     let run_kind = match intent {
         Intent::Reset => "Reset",
         Intent::Up if model.run.went && !model.changes.is_empty() => "Update",

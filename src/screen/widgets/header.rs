@@ -141,7 +141,7 @@ fn checked_at(model: &Model) -> Option<String> {
 }
 
 fn is_about_cluster(model: &Model) -> bool {
-    matches!(model.page, PageId::Cluster | PageId::Changes)
+    matches!(model.page, PageId::Cluster | PageId::Changes) || model.live.shell.is_some()
 }
 
 /// Labels every step if the line fits `width`, otherwise only current and failed steps.

@@ -11,7 +11,121 @@ use crate::{
     },
 };
 
-const FULL_DISK: &str = include_str!("faults/full_disk.sh");
+const FILL_DISK: &str = include_str!("faults/full_disk.sh");
+
+/// One goal of a repair by hand.
+#[derive(Debug)]
+pub struct RepairCheck {
+    pub goal: &'static str,
+    /// Exits with 0 once the goal is reached. `@DATA@` stands for the data directory.
+    probe: &'static str,
+    /// `None` if no single command reaches the goal.
+    pub fix: Option<&'static str>,
+}
+
+/// A fault as an exercise. [`InjectedFault`]'s methods describe the fields.
+struct Row {
+    id: &'static str,
+    title: &'static str,
+    members: usize,
+    hint: &'static str,
+    answer: &'static str,
+    is_repairable: bool,
+    checks: &'static [RepairCheck],
+}
+
+const RUNNING: RepairCheck = RepairCheck {
+    goal: "etcd is running",
+    probe: "systemctl -q is-active etcd",
+    fix: Some("systemctl restart --no-block etcd"),
+};
+
+const TWO_STOPPED: Row = Row {
+    id: "two-stopped",
+    title: "Stop two members",
+    members: 2,
+    hint: "`systemctl status etcd` shows what happened, and when.",
+    answer: "etcd was stopped on two nodes. Their data is intact, so starting it on both is enough.",
+    is_repairable: true,
+    checks: &[RUNNING],
+};
+
+const NO_DATA: Row = Row {
+    id: "no-data",
+    title: "Lose a member's data",
+    members: 1,
+    hint: "compare /var/lib/etcd with another member's.",
+    answer: "Its data is gone, so it cannot just start again. It has to be removed from the \
+             cluster and added as a new member. Repair does both.",
+    is_repairable: true,
+    checks: &[RepairCheck { goal: "has its data", probe: "ls @DATA@/member/wal/*.wal", fix: None }],
+};
+
+const WRONG_SETTING: Row = Row {
+    id: "wrong-setting",
+    title: "Mistype a setting",
+    members: 1,
+    hint: "`journalctl -u etcd` shows why etcd exits.",
+    answer: "ETCD_HEARTBEAT_INTERVAL in /etc/default/etcd is not a number. quorate keeps the \
+             lines that you add, so remove it yourself and restart etcd.",
+    is_repairable: false,
+    checks: &[
+        RepairCheck {
+            goal: "no mistyped setting",
+            probe: "! grep -q '^ETCD_HEARTBEAT_INTERVAL=.*fast' /etc/default/etcd",
+            fix: Some("sed -i /^ETCD_HEARTBEAT_INTERVAL=/d /etc/default/etcd"),
+        },
+        RUNNING,
+    ],
+};
+
+const PARTITION: Row = Row {
+    id: "partition",
+    title: "Cut a member off from the others",
+    members: 1,
+    hint: "`ip route` shows the way to the others.",
+    answer: "Blackhole routes drop its packets to the other members. quorate never changes a \
+             node's network, so delete the routes yourself.",
+    is_repairable: false,
+    checks: &[RepairCheck {
+        goal: "no blackhole routes",
+        probe: "! ip route | grep -q blackhole",
+        fix: Some("ip route flush type blackhole"),
+    }],
+};
+
+const FULL_DISK: Row = Row {
+    id: "full-disk",
+    title: "Fill a disk",
+    members: 1,
+    hint: "`df -h` shows how much space is left.",
+    answer: "apt's package cache has filled the disk that etcd writes to. Empty the cache, then \
+             restart etcd.",
+    is_repairable: true,
+    checks: &[
+        RepairCheck {
+            goal: "300 MB of free space",
+            probe: "[ \"$(df --output=avail -m @DATA@ | tail -n 1)\" -ge 300 ]",
+            fix: Some("apt-get clean"),
+        },
+        RUNNING,
+    ],
+};
+
+const EXPIRED_CERTIFICATE: Row = Row {
+    id: "expired-certificate",
+    title: "Let a certificate expire",
+    members: 1,
+    hint: "compare the files in /etc/etcd with those in /root.",
+    answer: "/etc/etcd/kubernetes.pem has expired. Replace it with the one in /root. etcd reads \
+             it for each new connection, so it needs no restart.",
+    is_repairable: true,
+    checks: &[RepairCheck {
+        goal: "certificate replaced",
+        probe: "cmp -s /root/kubernetes.pem /etc/etcd/kubernetes.pem",
+        fix: Some("install -m 0644 /root/kubernetes.pem /etc/etcd/"),
+    }],
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InjectedFault {
@@ -33,37 +147,69 @@ impl InjectedFault {
         Self::ExpiredCertificate,
     ];
 
+    /// The inverse of [`Self::id`].
+    #[must_use]
+    pub fn from_id(id: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|fault| fault.id() == id)
+    }
+
+    /// The name in run logs, which must not change.
+    #[must_use]
+    pub fn id(self) -> &'static str {
+        self.row().id
+    }
+
     /// The label in the menu.
     #[must_use]
     pub fn title(self) -> &'static str {
-        match self {
-            Self::TwoStopped => "Stop two members",
-            Self::NoData => "Lose a member's data",
-            Self::WrongSetting => "Mistype a setting",
-            Self::Partition => "Cut a member off from the others",
-            Self::FullDisk => "Fill a disk",
-            Self::ExpiredCertificate => "Let a certificate expire",
-        }
+        self.row().title
     }
 
-    /// How many members the fault affects. The others keep a quorum.
     #[must_use]
     pub fn affected_members(self) -> usize {
-        if self == Self::TwoStopped { 2 } else { 1 }
+        self.row().members
     }
 
-    /// Tells the user where to start investigating.
+    /// Tells the user where to start investigating, without naming the fault.
     #[must_use]
     pub fn hint(self, node: &MemberName) -> String {
+        format!("On {node}, {}", self.row().hint)
+    }
+
+    /// Explains the fault and its repair.
+    #[must_use]
+    pub fn answer(self) -> &'static str {
+        self.row().answer
+    }
+
+    /// Whether `up` repairs the fault.
+    #[must_use]
+    pub fn is_repairable(self) -> bool {
+        self.row().is_repairable
+    }
+
+    /// The checklist for a repair by hand, in order.
+    #[must_use]
+    pub fn checks(self) -> &'static [RepairCheck] {
+        self.row().checks
+    }
+
+    /// Returns one read-only script for each of the [checks](Self::checks).
+    #[must_use]
+    pub fn probes(self, cluster: &Cluster) -> Vec<Script> {
+        let data = data_dir::quoted_path(cluster);
+        let probe = |check: &RepairCheck| format!("{}\n", check.probe.replace("@DATA@", &data));
+        self.checks().iter().map(|check| Script::new(probe(check))).collect()
+    }
+
+    fn row(self) -> &'static Row {
         match self {
-            Self::TwoStopped => format!("On {node}, `systemctl status etcd` says since when."),
-            Self::NoData => format!("On {node}, compare /var/lib/etcd with another member's."),
-            Self::WrongSetting => format!("On {node}, `journalctl -u etcd` names the setting."),
-            Self::Partition => format!("On {node}, `ip route` shows the way to the others."),
-            Self::FullDisk => format!("On {node}, `df -h` shows how full each disk is."),
-            Self::ExpiredCertificate => {
-                format!("Copy this computer's kubernetes.pem to /etc/etcd on {node}.")
-            }
+            Self::TwoStopped => &TWO_STOPPED,
+            Self::NoData => &NO_DATA,
+            Self::WrongSetting => &WRONG_SETTING,
+            Self::Partition => &PARTITION,
+            Self::FullDisk => &FULL_DISK,
+            Self::ExpiredCertificate => &EXPIRED_CERTIFICATE,
         }
     }
 
@@ -95,7 +241,7 @@ impl InjectedFault {
             Self::Partition => {
                 others.map(|other| format!("ip route add blackhole {}\n", other.address)).collect()
             }
-            Self::FullDisk => fill(FULL_DISK, &[("DATA", &data_dir::quoted_path(cluster))]),
+            Self::FullDisk => fill(FILL_DISK, &[("DATA", &data_dir::quoted_path(cluster))]),
             // The expired certificate uses the same key, and open connections are not affected.
             Self::ExpiredCertificate => {
                 let cert = issue_expired()?;

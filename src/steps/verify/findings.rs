@@ -22,6 +22,12 @@ pub fn findings(state: &RunState) -> Vec<Finding> {
     let Some(started) = &state.started else { return Vec::new() };
     let members = || state.nodes.iter().filter(|node| !node.is_outside());
     let planned_ids: BTreeSet<_> = members().map(|node| node.plan.id).collect();
+    let broken_paths = paths::check_paths(state);
+    // A member that is cut off has no quorum and no leader, but those are not further problems.
+    let is_cut_off = |name: &MemberName| {
+        paths::is_isolated(state, name)
+            && broken_paths.iter().any(|f| f.node.as_ref() == Some(name))
+    };
     let mut found = Vec::new();
     for node in members() {
         let name = &node.plan.name;
@@ -33,15 +39,16 @@ pub fn findings(state: &RunState) -> Vec<Finding> {
                 started.cluster_id,
             ));
             found.extend(membership::check_member_list(name, status, &planned_ids));
-            found.extend(check_read(name, status));
+            found.extend(check_read(name, status).filter(|_| !is_cut_off(name)));
         } else if !is_explained(state, name) {
             found.push(findings::found("no-answer/unexplained", Some(name), &[]));
         }
     }
-    found.extend(paths::check_paths(state));
+    let no_leader = check_leader(state, is_cut_off);
+    found.extend(broken_paths);
     found.extend(alarms(state));
     found.extend(slow_disks(state));
-    found.extend(check_leader(state));
+    found.extend(no_leader);
     found.extend(check_auth(state, &found));
     if any_member_reports(state, OLD_CA) {
         found.push(findings::found("old-ca", None, &[("name", &started.cluster)]));
@@ -154,8 +161,9 @@ fn slow_disks(state: &RunState) -> Option<Finding> {
     Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }
 
-fn check_leader(state: &RunState) -> Option<Finding> {
-    let status = state.nodes.iter().filter_map(|n| n.member.as_ref());
+fn check_leader(state: &RunState, is_cut_off: impl Fn(&MemberName) -> bool) -> Option<Finding> {
+    let connected = state.nodes.iter().filter(|n| !is_cut_off(&n.plan.name));
+    let status = connected.filter_map(|n| n.member.as_ref());
     let leaders: BTreeSet<_> = status.map(|m| m.leader).collect();
     (leaders.len() > 1 || leaders.contains(&None)).then(|| findings::found("no-leader", None, &[]))
 }

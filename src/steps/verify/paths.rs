@@ -79,18 +79,30 @@ pub(super) fn check_paths(state: &RunState) -> Vec<Finding> {
         let name = &node.plan.name;
         let inbound = common_fault(&ungrouped, name, |path| &path.to, &paths);
         let outbound = common_fault(&ungrouped, name, |path| &path.from, &paths);
-        let (key, fault) = match (inbound, outbound) {
-            (Some(fault), Some(same)) if fault == same => ("path/isolated", fault),
-            (Some(fault), _) => ("path/inbound", fault),
+        let (key, fault) = match (&inbound, &outbound) {
+            (Some(fault), Some(_)) => ("path/isolated", fault),
+            (Some(fault), None) => ("path/inbound", fault),
             (None, Some(fault)) => ("path/outbound", fault),
             (None, None) => continue,
         };
         let concerns = |path: &PathSeen| path.to == *name || path.from == *name;
-        ungrouped.retain(|(path, other)| !(concerns(path) && *other == fault));
+        let is_explained = |other: &PathFault| other == fault || Some(other) == outbound.as_ref();
+        ungrouped.retain(|(path, other)| !(concerns(path) && is_explained(other)));
         found.push(fault.finding(key, name, &[("target", name)]));
     }
     found.extend(ungrouped.into_iter().map(|(path, fault)| single_path_finding(path, &fault)));
     found
+}
+
+/// Whether the member that answers on `name` neither reaches another member, nor is reached by one.
+pub(super) fn is_isolated(state: &RunState, name: &MemberName) -> bool {
+    let paths = || state.nodes.iter().flat_map(|node| &node.paths);
+    let all_fail = |end: fn(&PathSeen) -> &MemberName| {
+        let mut faults =
+            paths().filter(|path| end(path) == name).map(|path| &path.fault).peekable();
+        faults.peek().is_some() && faults.all(Option::is_some)
+    };
+    all_fail(|path| &path.to) && all_fail(|path| &path.from)
 }
 
 /// Returns the fault shared by all paths whose `end` is `name`, if there are at least two.

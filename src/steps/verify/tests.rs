@@ -291,3 +291,32 @@ fn paths_with_a_common_fault_are_grouped() {
     let prefix = format!("{third} answers on port 2379 locally, but not from {second}: ");
     assert!(path_headlines(clients)[0].starts_with(&prefix), "{:?}", path_headlines(clients));
 }
+
+/// With blackhole routes, the member's own connections fail at once, and the others' time out.
+#[test]
+fn a_member_that_is_cut_off_is_one_problem() {
+    let mut state = state(|index, seen| {
+        if index == 4 {
+            (seen.reads, seen.leader) = (false, None);
+        }
+    });
+    let members: Vec<_> = state.nodes.iter().map(|node| node.plan.clone()).collect();
+    let alone = &members[4];
+    for from in &members {
+        for to in members.iter().filter(|to| *to != from) {
+            let fault = (from == alone).then_some("connection refused on port 2380");
+            let fault =
+                fault.or((to == alone).then_some("no answer on port 2380")).map(str::to_owned);
+            let (from, to, address) = (from.name.clone(), to.name.clone(), to.address);
+            let path = PathSeen { from, to, address, fault, took_us: 0 };
+            state.apply(2, &RunEvent::Seen { what: Observation::Path(path) });
+        }
+    }
+    let found = findings(&state);
+    let [finding] = found.as_slice() else { panic!("{found:?}") };
+    assert!(
+        finding.says.starts_with(&format!("{} and the other members", alone.name)),
+        "{found:?}"
+    );
+    assert_eq!(finding.severity, Severity::Stop);
+}

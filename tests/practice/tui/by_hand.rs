@@ -23,8 +23,8 @@ use crate::{
 /// The timeout factor for a whole step on a busy computer.
 pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
 pub(super) const F2: &str = "\x1bOQ";
-const F3: &str = "\x1bOR";
-const DOWN: &str = "\x1b[B";
+pub(super) const F3: &str = "\x1bOR";
+pub(super) const DOWN: &str = "\x1b[B";
 
 /// Starts `up` in guided mode, and continues to the Certificates step.
 pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
@@ -226,7 +226,8 @@ fn first_failing_check(screen: &str) -> Option<String> {
     screen.lines().find_map(|line| Some(line.strip_prefix("   ✗ ")?.chars().take(24).collect()))
 }
 
-pub(crate) fn f3_and_enter_complete_every_step(lab: &Lab) {
+/// A whole lab: the setup by hand, then the faults, then the report.
+pub(crate) fn f3_and_enter_complete_every_step_and_repair_every_fault(lab: &Lab) {
     lab.run_on("icc-etcd-1", "command -v nano && command -v vi && command -v less\n");
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
@@ -239,13 +240,16 @@ pub(crate) fn f3_and_enter_complete_every_step(lab: &Lab) {
     open_shell(&mut session);
     complete_with_f3(&mut session);
     session.press(F2);
-    for offer in ["Enter start the other two", "Enter continue", "▸ Next: Verify"] {
+    for offer in ["Enter start the other four", "Enter continue", "▸ Next: Verify"] {
         session.wait_longer(offer, STEP_TIMEOUT_FACTOR);
         session.press("\r");
     }
     open_shell(&mut session);
     complete_with_f3(&mut session);
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
+    leave_shell(&mut session);
+    finish_run(session);
+    super::faults::every_fault_is_repaired_and_reported(lab, state.path());
 }
 
 /// Uses each of the three hint levels once, undoes the step, and inspects the checks.

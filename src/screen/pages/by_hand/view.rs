@@ -26,7 +26,7 @@ use crate::{
 };
 
 /// Width of a checklist item, in cells.
-const GOAL_WIDTH: usize = 24;
+pub(super) const GOAL_WIDTH: usize = 24;
 /// Maximum height of a step's note, in lines.
 const NOTE_LINES: usize = 2;
 /// The long label for the suggested command, used if it fits.
@@ -65,7 +65,7 @@ pub(crate) fn draw(page: &ByHand, cx: &Context, theme: &Theme, parts: &Parts, bu
 
 /// Draws the suggested command and the checklist, followed by a hint, the problems, or a note.
 fn draw_checklist(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let Some(step) = page.step else { return };
+    let Some(step) = page.step else { return super::repair::draw(page, cx, theme, writer) };
     let lesson = lesson(step);
     let line = lesson.manual_command().unwrap_or_default();
     let title = match line {

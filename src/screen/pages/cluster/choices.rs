@@ -2,9 +2,14 @@
 
 use crate::{
     cluster::kubeadm,
-    event::{Finding, Intent, RunState, Severity, StepOutcome, state::NodeState, words::number},
+    event::{
+        Finding, Hint, Intent, RunState, Severity, StepOutcome, state::NodeState, words::number,
+    },
     pki::inspect::SOON,
-    screen::{Context, live},
+    screen::{
+        Context,
+        live::{self, Exercise},
+    },
 };
 
 /// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.
@@ -18,6 +23,8 @@ pub enum ClusterAction {
     Repair,
     /// Open a shell on a member that is down.
     Shell,
+    /// Give a hint for the injected fault, then the answer.
+    Help,
     /// Show why etcd stopped.
     Log,
     /// Stop the leader, and watch the cluster recover.
@@ -37,6 +44,8 @@ pub enum ClusterAction {
     /// Check every member again.
     CheckAgain,
     Leave,
+    /// Reset the practice machines, to do every step again.
+    StartOver,
 }
 
 impl ClusterAction {
@@ -47,6 +56,11 @@ impl ClusterAction {
             Self::Renew => "Renew certificates".to_owned(),
             Self::Repair => repair_title(cx),
             Self::Shell => format!("Shell on {}", node()),
+            Self::Help => match cx.live.exercise.as_ref().and_then(Exercise::next_help) {
+                Some(Hint::Hint) => "Give me a hint".to_owned(),
+                _ => "Show the answer".to_owned(),
+            },
+            Self::StartOver => "Start the lab over".to_owned(),
             Self::Log => "Show its log".to_owned(),
             Self::Drill => "Drill: stop the leader".to_owned(),
             Self::Table => "Member table".to_owned(),
@@ -67,6 +81,7 @@ impl ClusterAction {
             Self::Repair if can_start(cx) => "touches nothing else",
             Self::Repair => "shows the plan first",
             Self::Shell => "with a checklist above the shell",
+            Self::Help => "the report notes it",
             Self::CheckAgain => "checks everything on every machine",
             Self::Change => "restart, replace, or apply the file",
             _ => "",
@@ -79,6 +94,8 @@ impl ClusterAction {
             Self::Renew => "renew",
             Self::Repair => "see the plan",
             Self::Shell => "shell",
+            Self::Help => "show it",
+            Self::StartOver => "start over",
             Self::Log => "log",
             Self::Drill => "drill",
             Self::Table => "table",
@@ -142,6 +159,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     choices.extend((can_connect && !is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.extend(cx.capabilities.rerun.then_some(ClusterAction::Change));
     choices.push(ClusterAction::Leave);
+    choices.extend((cx.practice() && cx.capabilities.rerun).then_some(ClusterAction::StartOver));
     choices
 }
 
@@ -150,10 +168,13 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         cx.selected().is_some_and(|node| !live::etcd_log(cx, node.plan.name.as_str()).is_empty());
     // A repair would only deploy the expired local certificates again.
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
+    let exercise = cx.live.exercise.as_ref();
+    let can_repair = exercise.is_none_or(|e| e.is_revealed() && e.fault.is_repairable());
     let choices = [
         (can_renew, ClusterAction::Renew),
-        (cx.capabilities.rerun && !can_renew, ClusterAction::Repair),
+        (cx.capabilities.rerun && !can_renew && can_repair, ClusterAction::Repair),
         (cx.capabilities.shell, ClusterAction::Shell),
+        (exercise.and_then(Exercise::next_help).is_some(), ClusterAction::Help),
         (log, ClusterAction::Log),
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),
@@ -191,5 +212,8 @@ fn is_for_kubernetes(cx: &Context) -> bool {
 /// Whether a member can be stopped on purpose.
 pub(super) fn can_drill(cx: &Context) -> bool {
     let is_up = cx.succeeded() && live::if_unhealthy(cx).is_none();
-    cx.capabilities.drill && !cx.engine_exited && is_up && cx.run.nodes.len() > 2
+    // A check of live machines promises to change nothing.
+    let is_check = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Check);
+    let is_allowed = cx.capabilities.drill && (cx.practice() || !is_check);
+    is_allowed && !cx.engine_exited && is_up && cx.run.nodes.len() > 2
 }

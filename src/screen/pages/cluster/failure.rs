@@ -69,12 +69,15 @@ impl FailurePanel {
     #[must_use]
     pub fn actions(&self, cx: &Context) -> Vec<FailureAction> {
         let mut actions = Vec::new();
-        // After a refused run, a repair would be refused for the same reason.
+        // A repair is a run of `up`, so after one that was refused or failed, it would end the same.
+        let is_up_run = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
+        let has_failed = is_up_run && cx.run.ended == Some(Ended::Incomplete);
         let refused = cx.run.ended == Some(Ended::Refused);
         if cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired() {
             actions.push(FailureAction::Renew);
         } else if cx.capabilities.rerun
-            && (needs_repair(&cx.run) || live::if_unhealthy(cx).is_some() && !refused)
+            && (needs_repair(&cx.run)
+                || live::if_unhealthy(cx).is_some() && !refused && !has_failed)
         {
             actions.push(FailureAction::Repair);
         }
@@ -95,7 +98,6 @@ impl FailurePanel {
             actions.push(FailureAction::Watch(cx.step().unwrap_or(Step::Preflight)));
         }
         actions.push(FailureAction::Leave);
-        let is_up_run = cx.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
         // Undoing a setup resets the cluster, which would destroy one that existed before the run.
         let is_setup = cx.changes.is_empty() && final_state(cx).is_none();
         if is_up_run && is_setup && cx.run.went && cx.capabilities.rerun {

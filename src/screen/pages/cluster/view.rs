@@ -16,7 +16,9 @@ use crate::{
         Context, kubernetes,
         live::{self, Health, Status},
         pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
-        widgets::{buttons::choice, member_table, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::choice, header::cells, member_table, row_writer::RowWriter, text, theme::Theme,
+        },
     },
 };
 
@@ -27,13 +29,21 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
     if live::if_unhealthy(cx).is_some() {
         draw_causes(cx, &mut writer);
         writer.blank();
+        if let Some(help) = cx.live.exercise.as_ref().and_then(live::Exercise::help_text) {
+            writer.wrapped("   ", "   ", &help, theme.warn);
+            writer.blank();
+        }
         return draw_choice_list(page, cx, theme, &mut writer);
     }
     draw_members(cx, theme, &mut writer);
     writer.blank();
     draw_facts(cx, theme, &mut writer);
-    writer.skip_to_last(2);
+    writer.skip_to_last(cells(choice_rows(cx)));
     draw_choice_grid(page, cx, theme, &mut writer);
+}
+
+fn choice_rows(cx: &Context) -> usize {
+    choices(cx).len().div_ceil(choices_per_row(cx)).max(2)
 }
 
 fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -43,12 +53,11 @@ fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut Ro
         let mut line = Line::default();
         for (index, title) in (nth * row..).zip(chunk) {
             let (pointer, style) = theme.pointer(index == page.choice);
-            // Align each choice with the one above or below it.
-            let below = titles.get(index + row).or_else(|| titles.get(index.wrapping_sub(row)));
-            let neighbor_width = below.map_or(0, |title| text::width(title));
+            let column = titles.iter().skip(index % row).step_by(row);
+            let column_width = column.map(|title| text::width(title)).max().unwrap_or_default();
             line.push_span(pointer);
             line.push_span(Span::styled(title.clone(), style));
-            line.push_span(" ".repeat(neighbor_width.saturating_sub(text::width(title))));
+            line.push_span(" ".repeat(column_width.saturating_sub(text::width(title))));
         }
         writer.line(line);
     }
@@ -75,8 +84,7 @@ pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter
 fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
     let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
     for member in live::down_members(cx) {
-        let cause = live::down_cause(cx, member).map(|cause| cause.message.clone());
-        let Some(cause) = cause.or_else(|| member.problem()) else { continue };
+        let Some(cause) = live::describe_problem(cx, member) else { continue };
         match causes.iter_mut().find(|(known, _)| *known == cause) {
             Some((_, members)) => members.push(&member.name),
             None => causes.push((cause, vec![&member.name])),
@@ -192,8 +200,9 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         ])),
     }
     // Certificates and disk share a row if space is short.
-    let below =
-        2 + usize::from(manual_work_summary(run).is_some()) + usize::from(!run.findings.is_empty());
+    let below = choice_rows(cx)
+        + usize::from(manual_work_summary(run).is_some())
+        + usize::from(!run.findings.is_empty());
     draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
     if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
