@@ -52,6 +52,7 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
     let relay = Arc::new(PrompterSlot::default());
     let connector = SshConnector::new(Login::default(), Arc::clone(&relay) as Arc<_>, false);
     let login = SharedLogin { connector: Arc::new(connector), relay };
+    let own_file = Arc::default();
     loop {
         // Never interrupt typing with a prompt: the Access page signals when it accepts prompts.
         let (prompter, questions) = tui::prompter();
@@ -66,7 +67,7 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
             questions,
             prompts_enabled: accepts_prompts,
             scan: Box::new(move |emit| load_welcome_data(&scan_options, check_host, emit)),
-            files: Arc::new(LocalFiles::new(prompter)),
+            files: Arc::new(LocalFiles::new(prompter, Arc::clone(&own_file))),
         };
         let (exit, updated) =
             tui::wizard(&mut terminal, model, services).wrap_err("failed to use the terminal")?;

@@ -5,7 +5,7 @@ use std::{
     env, fs, io,
     path::{self, Path, PathBuf},
     sync::{
-        Mutex, PoisonError,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicU64, Ordering::SeqCst},
     },
 };
@@ -22,7 +22,10 @@ use crate::{
             user_files::{parse_path, read_text},
         },
     },
-    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
+    cluster::{
+        Cluster, Etcd, Member, MemberName, Secret, TlsPaths, etcd::Source as ReleaseSource, file,
+    },
+    history::cluster_lock,
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
     screen::{
         answers::{
@@ -32,6 +35,7 @@ use crate::{
         input::form::Completion,
         widgets::text::capitalize,
     },
+    steps::install::tarball::{ARCHITECTURES, archive_name},
     tui::{Files, ScreenPrompter},
 };
 
@@ -47,12 +51,17 @@ pub(super) struct LocalFiles {
     passphrases: Mutex<Vec<Secret>>,
     /// Incremented for each scan, so that stale results can be discarded.
     generation: AtomicU64,
+    own_file: Arc<OwnFile>,
 }
 
+/// The path and content of the cluster file that this wizard saved last.
+pub(super) type OwnFile = Mutex<Option<(PathBuf, String)>>;
+
 impl LocalFiles {
-    pub(super) fn new(prompter: ScreenPrompter) -> Self {
+    pub(super) fn new(prompter: ScreenPrompter, own_file: Arc<OwnFile>) -> Self {
         Self {
             prompter,
+            own_file,
             imported: Mutex::default(),
             passphrases: Mutex::default(),
             generation: AtomicU64::new(0),
@@ -106,7 +115,8 @@ impl Files for LocalFiles {
 
     fn save(&self, answers: &Answers, replace_existing: bool) -> Result<PathBuf, SaveError> {
         let imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
-        save(answers, imported.as_ref(), replace_existing)
+        let mut own_file = self.own_file.lock().unwrap_or_else(PoisonError::into_inner);
+        save(answers, imported.as_ref(), replace_existing, &mut own_file)
     }
 }
 
@@ -151,12 +161,19 @@ impl LocalFiles {
     }
 }
 
-/// Writes the cluster file and its certificates, without overwriting existing files.
+/// Writes the cluster file and its certificates. Overwrites only `own_file`, and only while it is
+/// unedited and no cluster was set up from it.
 fn save(
     answers: &Answers,
     imported: Option<&Set>,
     replace_existing: bool,
+    own_file: &mut Option<(PathBuf, String)>,
 ) -> Result<PathBuf, SaveError> {
+    let source = resolve_source(answers.etcd.source.clone());
+    let source =
+        source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
+    let etcd = Etcd { source, ..answers.etcd.clone() };
+    check_archive(&etcd)?;
     let describe = |target: &Path, error: &dyn std::fmt::Display| {
         SaveError::Other(format!("Cannot save {}: {error}.", target.display()))
     };
@@ -167,15 +184,16 @@ fn save(
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
-    let source = resolve_source(answers.etcd.source.clone());
-    let source =
-        source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
-    let etcd = Etcd { source, ..answers.etcd.clone() };
     let (path, text) = (folder.join(CLUSTER_FILE), file::write_all(&cluster, &etcd));
+    let is_draft = |existing: &str| {
+        own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)
+            && !cluster_lock::lock_path(&path).exists()
+    };
     match read_text(&path) {
         Ok(existing) if existing == text => {
             return save_certificates(answers, imported, &folder).map(|()| path);
         }
+        Ok(existing) if is_draft(&existing) => {}
         Ok(_) if !replace_existing => {
             return Err(SaveError::Exists { file: path.display().to_string() });
         }
@@ -185,7 +203,21 @@ fn save(
     }
     save_certificates(answers, imported, &folder)?;
     atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
+    *own_file = Some((path.clone(), text));
     Ok(path)
+}
+
+/// Refuses a release folder without an archive of the chosen version.
+fn check_archive(etcd: &Etcd) -> Result<(), SaveError> {
+    let (ReleaseSource::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else {
+        return Ok(());
+    };
+    let names = ARCHITECTURES.map(|(arch, _)| archive_name(version, arch));
+    if names.iter().any(|name| folder.join(name).is_file()) {
+        return Ok(());
+    }
+    let [usual, ..] = names;
+    Err(SaveError::Other(format!("The folder under \"Release from\" has no {usual}.")))
 }
 
 /// Writes the certificates next to the cluster file, unless they are used in place or already
@@ -234,4 +266,45 @@ fn is_usable_for(tls: &TlsPaths, member: &Member) -> bool {
     let now = jiff::Timestamp::now().as_second();
     inspect_files(tls, member, now)
         .is_ok_and(|rows| rows.iter().all(|row| row.verdict != Verdict::Wrong))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::{EtcdVersion, file::tests::lab, kubeadm};
+
+    fn answers(folder: &Path, token: &str) -> Answers {
+        let cluster = Cluster { token: token.parse().unwrap(), ..lab() };
+        let source = Source::InPlace(cluster.tls.clone());
+        Answers { cluster, etcd: Etcd::default(), folder: folder.display().to_string(), source }
+    }
+
+    #[test]
+    fn a_release_folder_needs_the_archive() {
+        let dir = tempfile::tempdir().unwrap();
+        let source = ReleaseSource::Folder(dir.path().to_owned());
+        let etcd = Etcd { source, ..kubeadm::etcd(EtcdVersion::new(3, 6, 17)) };
+        let answers = Answers { etcd, ..answers(&dir.path().join("new"), "one") };
+        let message = "The folder under \"Release from\" has no etcd-v3.6.17-linux-amd64.tar.gz.";
+        let refused = save(&answers, None, false, &mut None);
+        assert_eq!(refused, Err(SaveError::Other(message.to_owned())));
+        assert!(!dir.path().join("new").exists());
+        fs::write(dir.path().join("etcd-v3.6.17-linux-arm64.tar.gz"), "").unwrap();
+        save(&answers, None, false, &mut None).unwrap();
+    }
+
+    #[test]
+    fn the_wizard_updates_its_own_file_until_it_is_edited_or_used() {
+        let (dir, mut own) = (tempfile::tempdir().unwrap(), None);
+        let mut save = |token| save(&answers(dir.path(), token), None, false, &mut own);
+        save("first").unwrap();
+        let path = save("second").unwrap();
+        let saved = fs::read_to_string(&path).unwrap();
+        assert!(saved.contains("\"second\""), "{saved}");
+        fs::write(&path, format!("{saved}# mine\n")).unwrap();
+        assert!(matches!(save("third"), Err(SaveError::Exists { .. })));
+        fs::write(&path, saved).unwrap();
+        fs::write(cluster_lock::lock_path(&path), "").unwrap();
+        assert!(matches!(save("third"), Err(SaveError::Exists { .. })));
+    }
 }
