@@ -61,10 +61,12 @@ pub(crate) fn build(
             .map(|stderr_lines| stderr_lines.iter().collect::<Vec<_>>().join("\n"))
             .unwrap_or_default();
         let reason = if stderr_lines.is_empty() { status.to_string() } else { stderr_lines };
-        return show_progress(terminal, model, move |_| Err(format!("No root access.\n{reason}")));
+        return show_progress(terminal, model, !machines.is_empty(), move |_| {
+            Err(format!("No root access.\n{reason}"))
+        });
     };
     let lines = lines.into_iter().flatten();
-    let outcome = show_progress(terminal, model, move |on_progress| {
+    let outcome = show_progress(terminal, model, !machines.is_empty(), move |on_progress| {
         forward_progress(first, lines, stderr_lines, on_progress)
     });
     drop(stdin);
@@ -76,13 +78,15 @@ pub(crate) fn build(
 fn show_progress(
     terminal: &mut tui::Session,
     model: &Model,
+    machines_exist: bool,
     work: impl FnOnce(&mut dyn FnMut(u8, String)) -> Result<(), String> + Send + 'static,
 ) -> Result<BuildOutcome> {
-    let page = Model::from(Context {
+    let mut page = Model::from(Context {
         appearance: model.appearance,
         offset: model.offset,
         ..Context::default()
     });
+    page.pages.building.exist = machines_exist;
     let (exit, _) =
         tui::show_build_progress(terminal, page, work).wrap_err("failed to use the terminal")?;
     Ok(match exit {

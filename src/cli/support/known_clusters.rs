@@ -21,8 +21,8 @@ use crate::{
     event::{Ended, Intent, RunState, Step},
     history::{known, last::last_run},
     pki::{Check, Verdict, inspect_files},
-    practice::Options,
-    screen::pages::welcome::ClusterSummary,
+    practice::{Options, is_practice_dir},
+    screen::pages::welcome::{ClusterSummary, SWITCHED_OFF},
 };
 
 /// Emits each cluster's last recorded status, then its live status as the responses arrive.
@@ -87,7 +87,7 @@ pub(crate) fn emit_placeholders(options: &Options, emit: &mut dyn FnMut(ClusterS
     for (name, file) in list_clusters(options) {
         emit(ClusterSummary {
             name,
-            practice: false,
+            practice: file.parent().is_some_and(is_practice_dir),
             verdict: Verdict::Ok,
             summary: "reading its last run".to_owned(),
             time_label: String::new(),
@@ -153,7 +153,7 @@ fn recorded_status(
                 (known.summary, known.unfinished) = ("machines without a cluster".to_owned(), true);
             }
             if options_if_all_off(loaded).is_some() {
-                (known.verdict, known.summary) = (Verdict::Look, "switched off".to_owned());
+                (known.verdict, known.summary) = (Verdict::Look, SWITCHED_OFF.to_owned());
                 return known;
             }
             let changed = run.is_some_and(|run| run.went);

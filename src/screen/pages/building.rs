@@ -24,6 +24,8 @@ pub struct Building {
     pub ended: Option<Result<(), String>>,
     /// Which of the five example members are up.
     pub members_up: [bool; 5],
+    /// The machines exist, and only have to be started.
+    pub exist: bool,
 }
 
 impl Default for Building {
@@ -34,6 +36,7 @@ impl Default for Building {
             started_at: None,
             ended: None,
             members_up: [true; 5],
+            exist: false,
         }
     }
 }
@@ -95,7 +98,7 @@ impl Page for Building {
             None => {}
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        key_hints.push(KeyHint::new(&[Command::Quit], "leave"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
 
@@ -121,6 +124,7 @@ impl Page for Building {
         match &self.ended {
             Some(Ok(())) => "Ready. Press Enter when you are.",
             Some(Err(_)) => "Nothing half-built is left behind.",
+            None if self.exist => "Starting the machines. Play while you wait; q cancels.",
             None => "Building the machines. Play while you wait; q cancels.",
         }
         .to_owned()

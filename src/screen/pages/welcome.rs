@@ -34,6 +34,9 @@ pub struct Welcome {
     pub touched: bool,
 }
 
+/// The summary of a cluster whose practice machines are all off.
+pub const SWITCHED_OFF: &str = "switched off";
+
 /// A cluster known from an earlier run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSummary {
@@ -224,6 +227,11 @@ impl Page for Welcome {
                 "Practice cannot start here yet: ✗ shows why, and what to do.".to_owned()
             }
             Some(MenuItem::ResumeDraft) => "Continues with all your answers.".to_owned(),
+            Some(MenuItem::KnownCluster(name, _))
+                if self.known.iter().any(|k| k.name == name && k.summary == SWITCHED_OFF) =>
+            {
+                "Starts the machines, then checks every node and member.".to_owned()
+            }
             Some(MenuItem::KnownCluster(_, true)) => {
                 "Checks every machine, then asks you. Finished steps are not repeated.".to_owned()
             }

@@ -20,7 +20,7 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     writer.blank();
     let filled = usize::from(page.percent.min(100)) * BAR_WIDTH / 100;
     writer.line(Line::from(vec![
-        "   Building the machines   ".into(),
+        format!("   {} the machines   ", if page.exist { "Starting" } else { "Building" }).into(),
         Span::styled("█".repeat(filled), theme.busy),
         "░".repeat(BAR_WIDTH - filled).into(),
         format!(" {:>3} %", page.percent).into(),
