@@ -4,6 +4,7 @@
 //! This module is pure, and defines a file format: one JSON object per line. Variants and fields
 //! can be added, but never renamed. An event from a newer version parses as [`RunEvent::Unknown`].
 
+pub mod changes;
 pub mod drill;
 pub mod finding;
 pub mod observation;

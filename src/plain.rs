@@ -9,7 +9,7 @@ pub mod summary;
 
 use std::io::{self, Write};
 
-use crate::event::{Ended, RunEvent, RunState, Severity, Stamped};
+use crate::event::{Ended, RunEvent, RunState, Severity, Stamped, changes::ChangeProgress};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verbosity {
@@ -34,11 +34,12 @@ pub struct Reporter<W> {
     out: W,
     options: OutputOptions,
     state: RunState,
+    changes: ChangeProgress,
 }
 
 impl<W: Write> Reporter<W> {
     pub fn new(out: W, options: OutputOptions) -> Self {
-        Self { out, options, state: RunState::default() }
+        Self { out, options, state: RunState::default(), changes: ChangeProgress::default() }
     }
 
     /// Everything known about the run so far.
@@ -53,6 +54,10 @@ impl<W: Write> Reporter<W> {
     /// If writing to the output fails.
     pub fn report(&mut self, event: &Stamped) -> io::Result<()> {
         self.state.apply(event.ms, &event.event);
+        let previous = self.changes.current().map(|(_, change)| change.clone());
+        self.changes.apply(event.ms, &event.event);
+        let begins_change =
+            self.changes.current().is_some_and(|(_, now)| previous.as_ref() != Some(now));
         if self.options.json {
             serde_json::to_writer(&mut self.out, event)?;
             self.out.write_all(b"\n")?;
@@ -67,6 +72,9 @@ impl<W: Write> Reporter<W> {
                 lines::format_finding(finding, paint)
             }
             (Verbosity::Quiet, _) => Vec::new(),
+            _ if begins_change => {
+                lines::format_change(&self.changes, event.ms, paint).into_iter().collect()
+            }
             (verbosity, _) => {
                 lines::format_event(&self.state, event, paint, verbosity == Verbosity::Verbose)
             }
@@ -77,14 +85,14 @@ impl<W: Write> Reporter<W> {
         self.out.flush()
     }
 
-    /// Prints how the run ended.
+    /// Prints how the run ended. `table` is shown if a member has responded.
     ///
     /// # Errors
     /// If writing to the output fails.
-    pub fn finish(&mut self, ended: Ended) -> io::Result<()> {
+    pub fn finish(&mut self, ended: Ended, table: &str) -> io::Result<()> {
         if !self.options.json {
             let paint = lines::Paint(self.options.color);
-            write!(self.out, "{}", summary::summary(&self.state, ended, paint))?;
+            write!(self.out, "{}", summary::summary(&self.state, ended, table, paint))?;
         }
         self.out.flush()
     }

@@ -22,19 +22,26 @@ mod life;
 mod live;
 #[path = "screens/logs.rs"]
 mod logs;
+#[path = "screens/progress.rs"]
+mod progress;
 #[path = "screens/replay.rs"]
 mod replay;
 #[path = "screens/review.rs"]
 mod review;
 #[path = "screens/sizes.rs"]
 mod sizes;
+#[path = "screens/warnings.rs"]
+mod warnings;
 #[path = "screens/wizard.rs"]
 mod wizard;
 
 use crossterm::event::KeyCode;
 use quorate::{
     event::{RunEvent, Stamped, Step},
-    screen::{Appearance, Model, Msg, RunMode, update, view, widgets::exit_summary},
+    screen::{
+        Appearance, Context, Effect, Model, Msg, Overlay, RunCommand, RunMode, update, view,
+        widgets::exit_summary,
+    },
     ssh::prompt::Prompt,
 };
 use ratatui::{Terminal, backend::TestBackend};
@@ -42,6 +49,7 @@ use ratatui::{Terminal, backend::TestBackend};
 const HEALTHY: &str = include_str!("screens/healthy.ndjson");
 const NO_PACKAGES: &str = include_str!("screens/no-packages.ndjson");
 const FOREIGN_DATA: &str = include_str!("screens/foreign-data.ndjson");
+const ROLLED_BACK: &str = include_str!("screens/rolled-back.ndjson");
 const AGREES: &str = include_str!("screens/agrees.ndjson");
 
 /// Returns the model after the first `ms` milliseconds of a run log.
@@ -51,7 +59,7 @@ fn model_at(log: &str, ms: u64) -> Model {
 
 /// Plays a run log up to `ms`, pressing `keys` at the given times.
 fn play(log: &str, keys: &[(u64, &[KeyCode])], ms: u64) -> Model {
-    let mut model = Model::default();
+    let mut model = Model::from(Context { window: (80, 24), ..Context::default() });
     let mut keys = keys.iter().peekable();
     for line in log.lines() {
         let stamped: Stamped = serde_json::from_str(line).expect("an event of a run");
@@ -133,6 +141,19 @@ fn step_by_step() {
 }
 
 #[test]
+fn guided_mode_marks_the_step_shown_and_asks_for_its_commands() {
+    let done = ui_text(&play(HEALTHY, TO_CERTIFICATES, 1110));
+    assert!(done.contains("▸ Certificates ─ · Install") && done.contains("Step 2 of 6"), "{done}");
+    assert!(ui_text(&model_at(HEALTHY, 500)).contains("in six steps"));
+    let mut model = play(HEALTHY, &[(800, &[KeyCode::Enter])], 500);
+    let effects = update(&mut model, Msg::Key(KeyCode::Char('x').into()));
+    let watches = |effect: &Effect| {
+        matches!(effect, Effect::Send(RunCommand::Watch { step: Step::Certificates, .. }))
+    };
+    assert!(effects.iter().any(watches) && model.overlay == Some(Overlay::Script));
+}
+
+#[test]
 fn in_the_smallest_window_every_way_on_is_shown() {
     let (next, rest) = ("Next: ", "Run all remaining");
     let todo = ["Run it on all five", "Run it on icc", "Do it by hand", rest, "Show the commands"];
@@ -172,6 +193,11 @@ fn ui_text(model: &Model) -> String {
     draw(model, 80, 24).backend().to_string()
 }
 
+/// A screen's text on one line, to find a sentence that is wrapped.
+fn words(screen: &str) -> String {
+    screen.replace('"', " ").split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 #[test]
 fn what_lies_over_a_page() {
     use KeyCode::Char;
@@ -206,9 +232,9 @@ fn what_stays_in_the_terminal() {
         model_at(&HEALTHY.replace("\"practice\":false", "\"practice\":true"), u64::MAX);
     elsewhere.practice_dir = Some("/srv/machines".into());
     let lines = exit_summary::lines(&elsewhere);
-    let words = lines.iter().filter(|line| !line.starts_with(['+', '|']));
-    assert!(words.clone().count() > 4 && words.clone().all(|line| line.len() <= 80), "{lines:?}");
-    insta::assert_snapshot!("farewell-elsewhere", lines.join("\n"));
+    assert!(lines.len() > 10 && lines.iter().all(|line| line.len() <= 80), "{lines:?}");
+    elsewhere.window = (120, 40);
+    insta::assert_snapshot!("farewell-elsewhere", exit_summary::lines(&elsewhere).join("\n"));
     insta::assert_snapshot!(
         "farewell-stopped",
         exit_summary::lines(&model_at(NO_PACKAGES, u64::MAX)).join("\n")

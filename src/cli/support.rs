@@ -6,4 +6,5 @@ pub(super) mod known_clusters;
 pub(super) mod launch;
 pub(super) mod lock_file;
 pub(super) mod machines;
+pub(super) mod terminal_table;
 pub(super) mod user_files;

@@ -1,5 +1,6 @@
 //! The engine's main loop: handles worker reports and user commands, and dispatches jobs.
 
+mod change_report;
 mod commands;
 mod drill;
 mod output;
@@ -30,7 +31,7 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, RunEvent, RunState, Severity, Stamped, Step},
-    plan::{ChangeKind, Reconciler},
+    plan::{Change, ChangeKind, Reconciler},
     ssh::{Cancel, frame},
     steps::Facts,
 };
@@ -66,6 +67,8 @@ pub(super) struct Coordinator {
     stopping: Cancel,
     /// Only while `up` changes an existing cluster.
     reconciler: Option<Reconciler>,
+    /// The changes in the review, with their descriptions.
+    reviewed: Vec<(Change, String)>,
     /// The last survey of all nodes. `None` while a round is changing them.
     overview: Option<super::evaluate::Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
@@ -94,6 +97,7 @@ impl Coordinator {
             changing: BTreeSet::new(),
             stopping: Cancel::default(),
             reconciler: None,
+            reviewed: Vec::new(),
             overview: None,
             surveyed_at: None,
             drill: None,
@@ -199,7 +203,7 @@ impl Coordinator {
         }
     }
 
-    /// Runs the quorum monitor while members start.
+    /// Runs the quorum monitor while members start. During a change, the surveys count them.
     fn update_quorum_monitor(
         &mut self,
         connector: &Arc<dyn Connector>,
@@ -208,7 +212,7 @@ impl Coordinator {
         let starting = |progress: &progress::NodeProgress| {
             progress.is_starting_etcd() || progress.is_in_manual_step(Step::Start)
         };
-        let starting = self.run.nodes.values().any(starting);
+        let starting = self.run.round.is_none() && self.run.nodes.values().any(starting);
         match &self.monitor {
             None if starting => {
                 let stop = Cancel::default();

@@ -25,12 +25,13 @@ pub enum Observation {
         took_us: u64,
     },
     /// A member's state as seen on its peer port, before it serves clients. Used to count the
-    /// members that are up.
+    /// members that are up. On an existing cluster, each voting member's state in a survey.
     Quorum {
         node: MemberName,
         /// Whether the peer port responded.
         answers: bool,
         /// Whether the member knows the cluster version, which means that it has seen a leader.
+        /// In a survey, whether it answered a consistent read.
         decided: bool,
     },
     /// The cluster already exists, and differs from the one predicted from the cluster file.
@@ -39,7 +40,8 @@ pub enum Observation {
         /// The nodes in the cluster file that are members, with their actual IDs.
         members: Vec<MemberPlan>,
     },
-    /// The changes that the cluster needs first, applied one member at a time.
+    /// The changes that the cluster still needs, applied one member at a time. Listed for the
+    /// review, and again after each survey, with the current change first.
     Changes {
         /// One sentence per change, without a period.
         changes: Vec<String>,

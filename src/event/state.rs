@@ -330,7 +330,7 @@ impl RunState {
                     node.plan.id = member.map_or(MemberId::NONE, |member| member.id);
                 }
             }
-            // Front ends show these in the review, straight from the event.
+            // `ChangeProgress` follows the changes, and the review shows the slowest flush.
             Observation::Changes { .. } | Observation::Flush { .. } => {}
             Observation::CertificatesEnd { at_unix } => self.certificates_end = Some(*at_unix),
             Observation::Fsync { node, p99_us, of } => {

@@ -112,6 +112,7 @@ fn apply_event(model: &mut Model, stamped: &Stamped) {
         model.mode = if started.practice { RunMode::Practice } else { RunMode::Live };
     }
     model.run.apply(stamped.ms, &stamped.event);
+    model.changes.apply(stamped.ms, &stamped.event);
 }
 
 /// Advances the clock and the current page to `ms`, and draws the screen.

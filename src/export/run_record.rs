@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     event::{
         Finding, Observation, RunEvent, RunState, Stamped, Step, TaskId, TaskOutcome, TaskPlan,
-        observation::NodeSeen, words,
+        changes::ChangeProgress, observation::NodeSeen, words,
     },
     screen::widgets::text::elapsed,
 };
@@ -38,6 +38,9 @@ pub(crate) struct Task {
 pub(crate) struct RunRecord {
     /// The final state.
     pub(crate) state: RunState,
+    pub(crate) changes: ChangeProgress,
+    /// When each change to an existing cluster began, by its number, and the count of members then.
+    pub(crate) change_starts: BTreeMap<usize, (u64, String)>,
     /// In planning order.
     pub(crate) tasks: Vec<Task>,
     /// Each finding with its time in milliseconds.
@@ -59,6 +62,10 @@ impl RunRecord {
     }
 
     fn apply(&mut self, ms: u64, event: &RunEvent) {
+        self.changes.apply(ms, event);
+        if let Some((number, _)) = self.changes.current() {
+            self.change_starts.entry(number).or_insert_with(|| (ms, self.changes.describe_count()));
+        }
         match event {
             RunEvent::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);
@@ -142,7 +149,11 @@ impl RunRecord {
 
     /// The steps that the run went through.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default()
+        let mut steps = self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default();
+        // The run's header cannot know whether the member list will change.
+        steps.extend(self.step_started_ms(Step::Members).map(|_| Step::Members));
+        steps.sort_unstable();
+        steps
     }
 
     /// When the first node started `step`.

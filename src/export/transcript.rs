@@ -7,7 +7,10 @@ use super::{
     run_record::{RunRecord, Task, TaskRecord, format_duration, outcome_lines},
 };
 use crate::{
-    event::{Finding, Stamped, Step, StepOutcome, TaskOutcome, observation::room, table::observed},
+    event::{
+        Finding, Stamped, Step, StepOutcome, TaskOutcome, changes::ChangeStatus, observation::room,
+        table::observed,
+    },
     plain::summary::{outcome_line, proof_lines},
     screen::widgets::text::elapsed,
 };
@@ -26,7 +29,7 @@ pub(super) fn html_fragment(events: &[Stamped]) -> String {
 }
 
 fn render_body(run: &RunRecord) -> String {
-    let mut out = render_result(run);
+    let mut out = render_result(run) + &render_changes(run);
     for step in run.steps() {
         out.push_str(&render_step(run, step));
     }
@@ -46,6 +49,32 @@ pub(super) fn render_result(run: &RunRecord) -> String {
         out.push('\n');
     }
     out
+}
+
+/// Renders the plan for an existing cluster, and how far it got.
+fn render_changes(run: &RunRecord) -> String {
+    if run.changes.is_empty() {
+        return String::new();
+    }
+    let mut out = "## Changes\n\n".to_owned();
+    out.push_str(&table_header(&["step", "change", "started", "members before", "result"]));
+    for (number, change) in (1..).zip(run.changes.changes()) {
+        let start = run.change_starts.get(&number);
+        let result = match change.status {
+            ChangeStatus::Done { took_ms: Some(ms) } => format!("done in {}", format_duration(ms)),
+            ChangeStatus::Done { took_ms: None } => "done".to_owned(),
+            ChangeStatus::NotNeeded => "not needed".to_owned(),
+            ChangeStatus::Running { .. } | ChangeStatus::Pending => "not finished".to_owned(),
+        };
+        out.push_str(&row([
+            number.to_string().as_str(),
+            &escape_markdown(&change.description),
+            &start.map(|(ms, _)| elapsed(*ms)).unwrap_or_default(),
+            start.map_or("", |(_, count)| count),
+            &result,
+        ]));
+    }
+    out + "\n"
 }
 
 /// Lists findings in the order they occurred.
@@ -84,8 +113,13 @@ fn render_step(run: &RunRecord, step: Step) -> String {
         let node_started_ms = run.step_starts.get(&(step, node.plan.name.clone()));
         let Some(node_started_ms) = node_started_ms else { continue };
         let ended = node.ended.iter().rev().find(|(s, ..)| *s == step);
-        let result =
-            ended.map_or("not finished", |(_, outcome, _)| step_outcome_label(step, *outcome));
+        // After a change, the step runs once more, and finds nothing to do.
+        let was_changed =
+            run.state.changed(step).any(|changed| changed.plan.name == node.plan.name);
+        let result = ended.map_or("not finished", |(_, outcome, _)| match outcome {
+            StepOutcome::Unchanged if was_changed => step_outcome_label(step, StepOutcome::Done),
+            outcome => step_outcome_label(step, *outcome),
+        });
         let by = if node.by_hand.contains(&step) { ", by hand" } else { "" };
         let took = ended.map(|(.., ms)| format_duration(*ms)).unwrap_or_default();
         out.push_str(&row([

@@ -20,7 +20,10 @@ use self::{
     source::{Lines, Source},
 };
 pub use super::chapters::Chapter;
-use crate::event::{self, MemberPlan, RunEvent, RunStarted, RunState, Stamped, state::NodeState};
+use crate::event::{
+    self, MemberPlan, RunEvent, RunStarted, RunState, Stamped, changes::ChangeProgress,
+    state::NodeState,
+};
 
 /// The read size for sequential access.
 const CHUNK_BYTES: usize = 1 << 16;
@@ -233,13 +236,22 @@ impl RunLogReader {
     /// Returns the state at `ms`, and the events after it.
     #[must_use]
     pub fn seek(&self, ms: u64) -> (RunState, Events) {
+        let (state, _, events) = self.seek_with_changes(ms);
+        (state, events)
+    }
+
+    /// Like [`RunLogReader::seek`], with the progress of the changes to an existing cluster.
+    #[must_use]
+    pub fn seek_with_changes(&self, ms: u64) -> (RunState, ChangeProgress, Events) {
         let snapshot = self.snapshot(ms);
+        let mut changes = snapshot.map(|s| s.changes.clone()).unwrap_or_default();
         let mut events = self.reader(snapshot);
         let mut state = snapshot.map(|s| s.state.clone()).unwrap_or_default();
         let mut output_offsets: Vec<Vec<u64>> = vec![Vec::new(); self.scan.output_offsets.len()];
         // On a read error, keep the state built so far.
         while let Ok(Some((offset, stamped))) = events.next_until(ms) {
             state.apply(stamped.ms, &stamped.event);
+            changes.apply(stamped.ms, &stamped.event);
             defer_output(&mut state, &mut output_offsets, offset);
         }
         for (index, after) in output_offsets.iter().enumerate() {
@@ -254,7 +266,7 @@ impl RunLogReader {
                 node.log = self.node_log(&node.plan, before.unwrap_or_default(), after);
             }
         }
-        (state, events)
+        (state, changes, events)
     }
 
     /// Rebuilds the tail of a node's log from output offsets `before` and `after` a snapshot.

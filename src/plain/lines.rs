@@ -3,6 +3,7 @@
 use crate::event::{
     Finding, Intent, Observation, RunEvent, RunState, Severity, Stamped, Step, StepOutcome,
     TaskOutcome,
+    changes::ChangeProgress,
     observation::{NodeSeen, room},
     state::NodeState,
 };
@@ -63,7 +64,9 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
         {
             vec![row(seen.node.as_str(), Step::Preflight.id(), &format_survey(seen))]
         }
-        RunEvent::Seen { what: Observation::Changes { changes } } => {
+        RunEvent::Seen { what: Observation::Changes { changes } }
+            if !state.went && !changes.is_empty() =>
+        {
             let numbered = changes.iter().zip(1..);
             let numbered = numbered.map(|(change, n)| format!("  {n:>2}. {change}"));
             let heading = "The cluster changes, one member at a time:".to_owned();
@@ -142,6 +145,14 @@ pub fn format_event(state: &RunState, event: &Stamped, paint: Paint, verbose: bo
         }
         _ => Vec::new(),
     }
+}
+
+/// Announces the current change, with the members that are up before it.
+#[must_use]
+pub fn format_change(changes: &ChangeProgress, ms: u64, paint: Paint) -> Option<String> {
+    let (number, change) = changes.current()?;
+    let title = paint.bold(&format!("Change {number} of {}: {}", changes.len(), change.title()));
+    Some(format!("{:>6}  {title} ({})", format_elapsed(ms), changes.describe_count()))
 }
 
 fn is_on_fresh_node(state: &RunState, finding: &Finding) -> bool {

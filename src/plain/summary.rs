@@ -9,7 +9,6 @@ use crate::{
         Ended, Intent, RunStarted, RunState, Severity, Step, StepOutcome,
         observation::PathSeen,
         state::NodeState,
-        table::observed,
         words::{all, number},
     },
 };
@@ -115,16 +114,16 @@ pub fn check_verdict(state: &RunState, ended: Ended) -> String {
     state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
 }
 
-/// Formats the closing lines of a run's output.
+/// Formats the closing lines of a run's output. `table` is shown if a member has responded.
 #[must_use]
-pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
+pub fn summary(state: &RunState, ended: Ended, table: &str, paint: Paint) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
     if started.intent == Intent::Check {
         out.push_str(&super::check::report(state, paint));
     }
     if state.nodes.iter().any(|n| n.member.is_some()) {
-        write_proofs(state, &mut out);
+        write_proofs(state, table, &mut out);
     }
     let changes = matches!(started.intent, Intent::Up | Intent::Reset);
     let last = match ended {
@@ -154,11 +153,9 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
     out
 }
 
-fn write_proofs(state: &RunState, out: &mut String) {
-    if let Some(table) = observed(state) {
-        // Writing to a String cannot fail.
-        let _ = writeln!(out, "\n{table}");
-    }
+fn write_proofs(state: &RunState, table: &str, out: &mut String) {
+    // Writing to a String cannot fail.
+    let _ = writeln!(out, "\n{table}");
     let answered: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let mut facts = Vec::new();
     if let Some(leader) = state.leader() {

@@ -52,7 +52,7 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::FinishJoin => format!("Start {nodes}, which was added but has never run"),
             ChangeKind::JoinAsLearner => format!("Add {nodes} as a learner"),
             ChangeKind::JoinAsVoter => format!("Add {nodes} as a member"),
-            ChangeKind::Promote => format!("Let {nodes} vote"),
+            ChangeKind::Promote => format!("Promote {nodes} to a voting member"),
             ChangeKind::Remove if change.nodes.is_empty() => format!("Remove member {member}"),
             ChangeKind::Remove => format!("Remove {nodes}'s old entry"),
             ChangeKind::MoveAddress => format!("Move {nodes} to its new address"),

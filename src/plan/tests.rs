@@ -109,8 +109,11 @@ fn a_member_that_lost_its_data_leaves_and_joins_again() {
     observed.reports.remove(3);
     let node = observed.nodes[3].as_mut().unwrap();
     (node.unit, node.data) = (Unit::Failed, None);
-    let want =
-        ["Remove icc-etcd-4's old entry", "Add icc-etcd-4 as a learner", "Let icc-etcd-4 vote"];
+    let want = [
+        "Remove icc-etcd-4's old entry",
+        "Add icc-etcd-4 as a learner",
+        "Promote icc-etcd-4 to a voting member",
+    ];
     assert_eq!(plan_lines(&observed), want);
 }
 

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
-    event::{Ended, Intent, RunState, Step, state::NodeState},
+    event::{Ended, Intent, RunState, Step, changes::ChangeProgress, state::NodeState},
     ssh::host_keys::EntryLocation,
     steps::Request,
 };
@@ -162,8 +162,8 @@ pub struct Context {
     pub window: (u16, u16),
     /// The current status of the cluster.
     pub live: live::State,
-    /// The planned changes to an existing cluster, applied one member at a time.
-    pub changes: Vec<String>,
+    /// The planned changes to an existing cluster, and its voting members.
+    pub changes: ChangeProgress,
     /// The slowest disk's average flush time in microseconds, and its node.
     pub slowest_disk: Option<(u64, MemberName)>,
     /// The issuer of the members' certificates.
@@ -204,6 +204,13 @@ impl Context {
     #[must_use]
     pub fn selected(&self) -> Option<&NodeState> {
         self.run.nodes.get(self.node)
+    }
+
+    /// Selects the node that a change works on, so that the output pane follows it.
+    pub(crate) fn select_busy_node(&mut self) {
+        let busy = self.changes.busy_node();
+        let index = self.run.nodes.iter().position(|node| Some(&node.plan.name) == busy);
+        self.node = index.unwrap_or(self.node);
     }
 
     pub(crate) fn select_previous_node(&mut self) {

@@ -109,7 +109,7 @@ pub(crate) fn inject_fault(cx: &mut Context, fault: InjectedFault) -> Vec<Effect
     let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.affected_members());
     let nodes: Vec<_> = nodes.collect();
     cx.live.fault = Some(ActiveFault { kind: fault, nodes: nodes.clone(), since: None });
-    cx.notice = Some("Something breaks now. It takes a moment to show.".to_owned());
+    cx.notice = Some("Breaking it now. It takes a moment to show.".to_owned());
     let bookmark = Effect::Send(RunCommand::Bookmark(format!("Fault: {}", fault.title())));
     vec![bookmark, Effect::InjectFault { fault, nodes }]
 }

@@ -264,3 +264,14 @@ pub enum Exit {
     /// The terminal is gone, or the system asked quorate to exit.
     Terminated,
 }
+
+impl Exit {
+    /// Whether another run follows on the same screen.
+    #[must_use]
+    pub fn starts_run(self) -> bool {
+        matches!(
+            self,
+            Self::UndoAll | Self::Rerun | Self::Check | Self::Repair | Self::Operate { .. }
+        )
+    }
+}

@@ -10,10 +10,10 @@ use super::{
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
-    event::{Looked, RunState, Stamped, step::Step},
+    event::{Looked, RunState, Stamped, changes::ChangeProgress},
     history::{chapters::Chapter, timeline::Timeline},
     screen::{
-        Capabilities, Effect, Exit, Model, Page, RunMode, pages::by_hand::ByHand,
+        Capabilities, Effect, Exit, Model, Page, RunMode, StepStatus, pages::by_hand::ByHand,
         run_events::needs_review,
     },
 };
@@ -68,7 +68,7 @@ pub struct SeekResult {
 #[derive(Clone, Debug)]
 pub enum StateUpdate {
     /// Replace the state.
-    Replace(Box<RunState>),
+    Replace(Box<RunState>, ChangeProgress),
     /// Apply the events since the previous moment.
     Apply(Vec<Stamped>),
 }
@@ -130,6 +130,7 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
 
 /// Restores the page and node that were shown during the run, as far as the log records them.
 pub fn follow(model: &mut Model) {
+    model.was_running = model.changes.was_running();
     let run = &model.run;
     let view = run.looked.clone();
     model.page = match (run.ended, &view) {
@@ -154,6 +155,9 @@ pub fn follow(model: &mut Model) {
     }
     let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
     model.node = index.unwrap_or_default();
+    if model.page == PageId::Run {
+        model.select_busy_node();
+    }
     if model.page == PageId::Cluster && !model.succeeded() {
         model.pages.cluster.failure.select_node(&mut model.cx);
     }
@@ -218,10 +222,11 @@ fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
 
 pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
     match result.update {
-        StateUpdate::Replace(run) => model.run = *run,
+        StateUpdate::Replace(run, changes) => (model.run, model.changes) = (*run, changes),
         StateUpdate::Apply(events) => {
             for stamped in &events {
                 model.run.apply(stamped.ms, &stamped.event);
+                model.changes.apply(stamped.ms, &stamped.event);
             }
         }
     }
@@ -263,9 +268,18 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
             &[Command::Play],
             if replay.playing_since.is_some() { "pause" } else { "play" },
         ));
-        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "5 s"));
-        key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter"));
-        key_hints.push(KeyHint::new(&[Command::Faster, Command::Slower], "speed"));
+        key_hints.push(
+            KeyHint::new(&[Command::Left, Command::Right], "5 s")
+                .with_help(&["back 5 s", "forward 5 s"]),
+        );
+        key_hints.push(
+            KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter")
+                .with_help(&["previous chapter", "next chapter"]),
+        );
+        key_hints.push(
+            KeyHint::new(&[Command::Faster, Command::Slower], "speed")
+                .with_help(&["faster", "slower"]),
+        );
         key_hints.push(KeyHint::new(&[Command::First, Command::Last], ""));
     }
     key_hints.push(KeyHint::arrows_up_down("node"));
@@ -281,7 +295,7 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     } else if replay.nested {
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
     }
-    key_hints.push(KeyHint::new(&[Command::Quit], if replay.nested { "back" } else { "leave" }));
+    key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
     key_hints
 }
 
@@ -348,7 +362,9 @@ pub(crate) fn status_line(model: &Model, replay: &State) -> String {
         (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),
         (false, true) => "The end. PgUp goes back; Space plays it from the start.".to_owned(),
         (false, false) => {
-            let step = model.step().map_or("", Step::title);
+            let steps = model.breadcrumbs();
+            let current = steps.iter().find(|(status, _)| *status == StepStatus::Current);
+            let step = current.map_or("the result", |(_, title)| title);
             format!("Paused in {step}. Look at any node, log or lesson; Space continues.")
         }
     }

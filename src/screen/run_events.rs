@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use super::{Destination, Effect, Exit, Model, PageId};
-use crate::event::{
-    Ended, Intent, Observation, RunEvent, Stamped, drill::Drilled, observation::NodeSeen,
-};
+use crate::event::{Ended, Intent, Observation, RunEvent, Stamped, drill::Drilled};
 
 pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
     let now = Duration::from_millis(stamped.ms);
@@ -14,29 +12,20 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
     // `RunEnded` must not reopen the result if `Judged` has already shown it.
     let had_verdict = model.run.ended.is_some();
     model.run.apply(stamped.ms, &stamped.event);
+    model.changes.apply(stamped.ms, &stamped.event);
     match &stamped.event {
-        RunEvent::Seen { what: Observation::Changes { changes } } => {
-            model.changes.clone_from(changes);
-        }
         RunEvent::Seen { what: Observation::Flush { node, average_us } } => {
             let slowest = (*average_us, node.clone());
             model.slowest_disk = model.slowest_disk.take().max(Some(slowest));
         }
         RunEvent::Ready => {
-            let mut surveys = model.run.nodes.iter().filter_map(|node| node.seen.as_ref());
-            model.was_running = surveys.any(NodeSeen::runs);
+            model.was_running = model.changes.was_running();
             if model.page == PageId::Run && needs_review(model) {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
         }
-        // A change works on one node at a time, so the output pane follows that node.
-        RunEvent::TaskStarted { node, .. }
-            if model.page == PageId::Run
-                && model.overlay.is_none()
-                && !model.changes.is_empty() =>
-        {
-            let index = model.run.nodes.iter().position(|state| state.plan.name == *node);
-            model.node = index.unwrap_or(model.node);
+        RunEvent::TaskStarted { .. } if model.page == PageId::Run && model.overlay.is_none() => {
+            model.select_busy_node();
         }
         RunEvent::Went if model.page == PageId::Review => model.page = PageId::Run,
         RunEvent::Drill { what: Drilled::Ended } => model.pages.drill.on_ended(&mut model.cx),

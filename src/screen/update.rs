@@ -302,6 +302,11 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
             return page.handle_command(cx, command);
         }
         (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
+        (Command::Script, PageId::Guided)
+            if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
+        {
+            return model.pages.guided.show_commands(&mut model.cx);
+        }
         (Command::Script, _) => toggle_overlay(model, Overlay::Script),
         (Command::Checks, _) => toggle_overlay(model, Overlay::Checks),
         (_, _) if model.replay.is_some() => return replay::handle_command(model, command),

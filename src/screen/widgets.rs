@@ -2,6 +2,7 @@
 
 pub(crate) mod ascii;
 pub(crate) mod buttons;
+pub(crate) mod change_list;
 pub(crate) mod dialog;
 pub(crate) mod diffs;
 pub mod exit_summary;
@@ -14,9 +15,11 @@ pub(crate) mod layout;
 pub(crate) mod log;
 pub mod member_table;
 pub(crate) mod prose;
+pub(crate) mod quorum;
 pub(crate) mod replay;
 pub(crate) mod row_writer;
 pub(crate) mod script;
 pub(crate) mod sidebar;
 pub(crate) mod text;
 pub(crate) mod theme;
+pub(crate) mod warnings;

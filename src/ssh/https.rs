@@ -62,7 +62,7 @@ pub enum HttpsError {
     /// The response is not valid HTTP.
     #[error("it does not answer in HTTP: {0}")]
     Http(String),
-    #[error("no answer in time")]
+    #[error("timed out")]
     TimedOut,
 }
 

@@ -134,7 +134,12 @@ up=$(answering {id})
             &format!("{UNHEALTHY_CLUSTER} | *'in sync with leader'*")
         ),
     );
-    host.task(&format!("promote-{name}"), &format!("Give {name} its vote"), &probe, &change)
+    host.task(
+        &format!("promote-{name}"),
+        &format!("Promote {name} to a voting member"),
+        &probe,
+        &change,
+    )
 }
 
 /// Updates a member's peer URL. The others cannot reach the member until it listens on the new URL,

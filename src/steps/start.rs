@@ -27,12 +27,13 @@ pub(crate) const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,
 /// Also sets `$SubState`, because an upstream release's unit restarts instead of becoming `failed`.
 const READ_RELEASE_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,SubState,MainPID)\"\n";
 pub(super) const ACTIVE_PROBE: &str = "state=$(systemctl is-active etcd)\n\
+     [ \"$state\" != failed ] || { echo 'etcd has failed'; exit 1; }\n\
      [ \"$state\" = active ] || { echo \"etcd is $state\"; exit 1; }\n";
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// The name of the task whose probe detects whether etcd needs a start or a restart.
-pub const START_TASK: &str = "started";
+pub const START_TASK: &str = crate::event::changes::START_TASK;
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
 /// machine, the probe of [`START_TASK`] can run in between.

@@ -57,6 +57,11 @@ pub(crate) fn run<B: Backend>(
             has_input |= matches!(msg, Msg::Key(_) | Msg::Paste(_) | Msg::Resized(..));
             for effect in update(model, msg) {
                 if let ControlFlow::Break(exit) = perform(effect, screen)? {
+                    // This frame stays until the next run opens, which can take seconds.
+                    if exit.starts_run() {
+                        model.notice = Some("Connecting to the machines.".to_owned());
+                        screen.draw(|frame| view(model, frame))?;
+                    }
                     return Ok(exit);
                 }
             }
@@ -73,6 +78,28 @@ mod tests {
 
     use super::*;
     use crate::event::{RunEvent, Stamped};
+
+    #[test]
+    fn a_key_that_starts_another_run_is_answered_before_the_screen_closes() {
+        let mut model = Model::default();
+        model.capabilities.rerun = true;
+        for line in include_str!("../../tests/screens/agrees.ndjson").lines() {
+            update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).unwrap())));
+        }
+        let (messages, inbox) = channel();
+        messages.send(Msg::Key(crossterm::event::KeyCode::Char('r').into())).unwrap();
+        let mut screen = Terminal::new(TestBackend::new(80, 24)).unwrap();
+        let perform = |effect, _: &mut Terminal<TestBackend>| {
+            Ok(if let Effect::Exit(exit) = effect {
+                ControlFlow::Break(exit)
+            } else {
+                ControlFlow::Continue(())
+            })
+        };
+        let exit = run(&mut screen, &mut model, inbox, crate::screen::view, perform).unwrap();
+        assert_eq!(exit, Exit::Check);
+        assert!(screen.backend().to_string().contains("Connecting to the machines."));
+    }
 
     #[test]
     fn a_flood_of_events_costs_few_frames_and_loses_none() {

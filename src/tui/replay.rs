@@ -9,7 +9,7 @@ use std::{
 
 use super::Session;
 use crate::{
-    event::{RunState, Stamped},
+    event::Stamped,
     history::{
         narration::Narration,
         run_log_reader::{Chapter, Events, RunLogReader},
@@ -62,11 +62,12 @@ impl ReplayOptions {
 /// If the terminal cannot be set up or written to.
 pub fn replay(
     session: &mut Session,
-    model: Model,
+    mut model: Model,
     mut reader: RunLogReader,
     options: &ReplayOptions,
 ) -> io::Result<Exit> {
-    let (state, run, mut events) = initial_state(&reader, options)?;
+    let (LoadedReplay { state, run, changes }, mut events) = initial_state(&reader, options)?;
+    model.changes = changes;
     let (following, pause_at_chapters, position_ms) =
         (state.following, state.pause_at_chapters, state.run_ms());
     let mut model = replay::open(model, state, run, !pause_at_chapters);
@@ -99,7 +100,7 @@ pub fn replay(
 fn initial_state(
     reader: &RunLogReader,
     options: &ReplayOptions,
-) -> io::Result<(State, RunState, Events)> {
+) -> io::Result<(LoadedReplay, Events)> {
     let following = options.follow && reader.ended().is_none();
     let (timeline, chapters) = options.timeline(reader);
     let from = options
@@ -111,7 +112,8 @@ fn initial_state(
         from => from.map_or(0, |(chapter, _)| chapter.ms),
     };
     let first_event_ms = reader.events(0).next_ms()?.unwrap_or_default();
-    let (run, mut events) = reader.seek(timeline.to_run_ms(position_ms).max(first_event_ms));
+    let (run, changes, mut events) =
+        reader.seek_with_changes(timeline.to_run_ms(position_ms).max(first_event_ms));
     let next_ms = events.next_ms()?;
     let (speed, pause_at_chapters) =
         (options.speed_percent, options.pause_at_chapters && !following);
@@ -126,7 +128,7 @@ fn initial_state(
         next_ms,
         ..State::default()
     };
-    Ok((state, run, events))
+    Ok((LoadedReplay { state, run, changes }, events))
 }
 
 /// Starts the thread for a replay inside another screen. The returned sender takes seek positions,
@@ -138,10 +140,9 @@ pub(super) fn spawn_embedded(
     let (seek_tx, seek_rx) = channel();
     thread::Builder::new().name("tape".to_owned()).spawn(move || {
         let opened = open().and_then(|(reader, options)| {
-            let (state, run, events) =
-                initial_state(&reader, &options).map_err(|e| e.to_string())?;
-            let position_ms = state.run_ms();
-            Ok((Box::new(LoadedReplay { state, run }), reader, (position_ms, events), options))
+            let (loaded, events) = initial_state(&reader, &options).map_err(|e| e.to_string())?;
+            let position_ms = loaded.state.run_ms();
+            Ok((Box::new(loaded), reader, (position_ms, events), options))
         });
         // `None` only means that the screen is closed.
         let _ = match opened {
@@ -171,9 +172,9 @@ fn serve_seeks(
         let update = if incremental {
             StateUpdate::Apply(batch)
         } else {
-            let (run, rest) = reader.seek(to_ms);
+            let (run, changes, rest) = reader.seek_with_changes(to_ms);
             events = rest;
-            StateUpdate::Replace(Box::new(run))
+            StateUpdate::Replace(Box::new(run), changes)
         };
         position_ms = to_ms;
         let next_ms = events.next_ms().ok().flatten();

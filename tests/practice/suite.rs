@@ -117,7 +117,7 @@ fn tui() -> Vec<Test> {
         failure::everything_is_taken_back_and_whoever_helps_gets_no_key => bare(5),
         faults::every_mishap_shows_and_can_be_repaired => cluster(5),
         replay::replay_equals_life_in_every_cell => cluster(5),
-        review::promise_3_on_own_machines_the_review_never_rests_on_go => bare(5),
+        review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie),
     }
 }

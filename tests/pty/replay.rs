@@ -133,3 +133,15 @@ fn an_invalid_log_is_refused_with_a_message() {
     assert_eq!(code, 2);
     assert!(screen.contains("is not a run log"), "{screen}");
 }
+
+#[test]
+fn plain_output_has_the_narrow_table_only_on_a_narrow_terminal() {
+    let (program, words) =
+        (Path::new(env!("CARGO_BIN_EXE_quorate")), ["replay", HEALTHY, "--plain"]);
+    for (columns, heading) in [(80, "PEER AND CLIENT ADDRS"), (120, "| IS LEARNER |")] {
+        let (code, screen) = Session::start(program, &words, (columns, 40)).wait_for_exit();
+        assert!(code == 0 && screen.contains(heading), "{screen}");
+    }
+    let piped = std::process::Command::new(program).args(words).output().expect("it starts");
+    assert!(String::from_utf8_lossy(&piped.stdout).contains("| IS LEARNER |"));
+}

@@ -45,14 +45,15 @@ fn every_operation_is_offered_and_enter_leads_to_its_plan() {
 #[test]
 fn a_restart_shows_the_busy_member_and_the_others_as_up() {
     let mut model = Model::default();
-    for line in include_str!("rolled-back.ndjson").lines() {
+    for line in super::ROLLED_BACK.lines() {
         update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
         if line.contains("task_started") && line.contains("start.started") {
             break;
         }
     }
     let screen = draw(&model, 80, 24).backend().to_string();
-    for text in ["▸ icc-etcd-2", "restarting", "4 of 5 up, 3 needed", "icc-etcd-2: Restart etcd"]
+    for text in
+        ["─ icc-etcd-2 · Restart", "restarting", "4 of 5 up, 3 needed", "icc-etcd-2: Restart etcd"]
     {
         assert!(screen.contains(text), "{text}\n{screen}");
     }

@@ -187,8 +187,11 @@ fn the_run_once_more_and_back() {
     (0..3).for_each(|_| key(&mut model, KeyCode::Right));
     assert!(matches!(enter(&mut model).as_slice(), [Effect::OpenReplay(ReplaySource::CurrentRun)]));
     let early = model_at(DRILL, 3_000);
-    let opened =
-        || LoadedReplay { state: State { speed: 100, ..State::default() }, run: early.run.clone() };
+    let opened = || LoadedReplay {
+        state: State { speed: 100, ..State::default() },
+        run: early.run.clone(),
+        changes: early.changes.clone(),
+    };
     for code in [KeyCode::Esc, KeyCode::Char('q')] {
         update(&mut model, Msg::ReplayLoaded(Ok(Box::new(opened()))));
         assert!(matches!(model.mode, RunMode::Replay(_)) && model.parent.is_some());

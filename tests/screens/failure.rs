@@ -272,17 +272,28 @@ fn after_most_disks_are_lost_enter_leads_to_what_is_left() {
 fn a_reset_is_never_offered_as_the_undo_of_a_change() {
     let mut model = failure();
     assert!(crate::ui_text(&model).contains("Undo everything"), "a setup can be undone");
-    model.changes = vec!["Restart icc-etcd-4".to_owned()];
+    let what =
+        quorate::event::Observation::Changes { changes: vec!["Restart icc-etcd-4".to_owned()] };
+    model.changes.apply(0, &RunEvent::Seen { what });
     assert!(!crate::ui_text(&model).contains("Undo everything"));
 }
 
 #[test]
 fn after_a_rollback_only_the_step_that_failed_is_marked() {
     let mut model = Model::default();
-    for line in include_str!("rolled-back.ndjson").lines() {
+    for line in crate::ROLLED_BACK.lines() {
         update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
     }
     let screen = text(&model);
     assert!(screen.contains("was rolled back") && screen.contains("✗ Start"), "{screen}");
     assert!(!screen.contains("✗ Certificates"), "{screen}");
+}
+
+#[test]
+fn long_evidence_is_wrapped() {
+    let mut model = failure();
+    let line = "listen tcp 198.18.30.35:2380: bind: cannot assign the requested address on eth0";
+    model.run.findings.iter_mut().for_each(|finding| finding.evidence = vec![line.to_owned()]);
+    let screen = crate::draw(&model, 80, 30).backend().to_string();
+    assert!(crate::words(&screen).contains(line), "{screen}");
 }

@@ -6,7 +6,7 @@ use quorate::{
     event::{Looked, RunEvent, RunState, Stamped, Step},
     history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     screen::{
-        Effect, Model, Msg, Overlay, PageId,
+        Context, Effect, Model, Msg, Overlay, PageId,
         replay::{self, SeekResult, State, StateUpdate},
         update,
     },
@@ -22,12 +22,12 @@ pub(super) fn replayed(log: &'static str, ms: u64) -> Model {
     let reader = RunLogReader::from_bytes(log.as_bytes()).expect("a run log");
     let timeline = Timeline::new(reader.gaps(), reader.end_ms(), Some(2000));
     let chapters = Narration::default().annotate(reader.chapters());
-    let (run, mut events) = reader.seek(ms);
+    let (run, changes, mut events) = reader.seek_with_changes(ms);
     let next_ms = events.next_ms().expect("the log");
     let at = timeline.to_playback_ms(ms);
     let state =
         State { timeline, chapters, position_ms: at, speed: 100, next_ms, ..State::default() };
-    replay::open(Model::default(), state, run, false)
+    replay::open(Model::from(Context { changes, ..Context::default() }), state, run, false)
 }
 
 #[test]
@@ -59,9 +59,10 @@ fn what_was_looked_at_by_hand_can_be_looked_at_again() {
 fn read(reader: &RunLogReader, model: &mut Model, effects: Vec<Effect>) {
     for effect in effects {
         let Effect::Seek { to_ms } = effect else { continue };
-        let (run, mut events) = reader.seek(to_ms);
+        let (run, changes, mut events) = reader.seek_with_changes(to_ms);
         let next_ms = events.next_ms().expect("the log");
-        let reel = SeekResult { to_ms, update: StateUpdate::Replace(Box::new(run)), next_ms };
+        let reel =
+            SeekResult { to_ms, update: StateUpdate::Replace(Box::new(run), changes), next_ms };
         assert!(update(model, Msg::SeekDone(Box::new(reel))).is_empty());
     }
 }
@@ -172,4 +173,14 @@ fn a_talk_stops_at_every_chapter() {
     }
     // Review, four steps, verify and the end.
     assert_eq!((model.page, stops), (PageId::Cluster, 7));
+}
+
+#[test]
+fn the_help_tells_the_playback_keys_apart() {
+    let mut model = replayed(HEALTHY, 7140);
+    key(&mut model, KeyCode::Char('?'));
+    let screen = super::words(&ui_text(&model));
+    for text in ["← back 5 s", "→ forward 5 s", "+ faster", "- slower"] {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
 }

@@ -108,10 +108,11 @@ pub(crate) fn review_diffs() -> Model {
     model
 }
 
-/// The default choice changes nothing. It saves the plan, and shows the command that runs it.
+/// Saving changes nothing, and shows the command that runs the plan.
 #[test]
 fn saved_for_the_ticket() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
+    key(&mut model, KeyCode::Left);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     let [Effect::SaveArtifact(Artifact::Plan { number, text })] = effects.as_slice() else {
         panic!("it is saved");
@@ -148,11 +149,20 @@ fn the_number_is_that_of_the_machines_too() {
     assert_ne!(number(|f| f.offered = "3.5.16".parse().ok()), reviewed);
     assert_ne!(number(|f| f.os_version = "13".to_owned()), reviewed);
     assert_eq!(number(|f| f.installed = f.offered), reviewed);
+    assert_eq!(review(NO_PACKAGES, numbered(|_| ())).page, PageId::Review);
+}
+
+#[test]
+fn promise_3_on_own_servers_running_is_preselected_but_enter_alone_never_starts_it() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
-    assert_eq!(model.page, PageId::Review);
-    key(&mut model, KeyCode::Right);
-    key(&mut model, KeyCode::Enter);
-    assert_eq!(model.dialogs.len(), 1, "on LIVE, Go asks once more");
+    for _ in 0..2 {
+        for expected in ["▸ Run all steps", "▸ Cancel"] {
+            assert!(ui_text(&model).contains(expected), "{}", ui_text(&model));
+            assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
+        }
+    }
+    let reset = NO_PACKAGES.replace("\"intent\":\"up\"", "\"intent\":\"reset\"");
+    assert!(ui_text(&review(&reset, numbered(|_| ()))).contains("▸ Leave"));
 }
 
 #[test]
@@ -163,11 +173,11 @@ fn members_that_run_are_not_said_to_be_started() {
         key(&mut model, KeyCode::Char('d'));
         draw(&model, 80, 24).backend().to_string()
     };
-    assert!(text(&runs).contains("already running; restarted only where settings have changed"));
-    assert!(text(HEALTHY).contains("started together, and at every boot"));
+    assert!(text(&runs).contains("already running; will restart only for changed settings"));
+    assert!(text(HEALTHY).contains("will start together, and at every boot"));
     let runs_on = |n| HEALTHY.replacen("\"there\":[]", "\"there\":[\"etcd runs\"]", n);
-    assert!(text(&runs_on(4)).contains("started on icc-etcd-5; already running on the others"));
-    assert!(text(&runs_on(2)).contains("started on three members; already running on the others"));
+    assert!(text(&runs_on(4)).contains("will start on icc-etcd-5; running on the others"));
+    assert!(text(&runs_on(2)).contains("will start on three members; running on the others"));
 }
 
 /// The destination of each Kubernetes file stays fully visible until the user closes the overlay.
@@ -199,7 +209,12 @@ fn the_result_hands_the_cluster_over_to_kubernetes() {
 #[test]
 fn what_changes_in_an_existing_cluster_comes_first() {
     let mut model = review(HEALTHY, numbered(|_| ()));
-    let joins = |n| [format!("Add icc-etcd-{n} as a learner"), format!("Let icc-etcd-{n} vote")];
+    let joins = |n| {
+        [
+            format!("Add icc-etcd-{n} as a learner"),
+            format!("Promote icc-etcd-{n} to a voting member"),
+        ]
+    };
     let changes: Vec<_> = ["Remove icc-etcd-5's old entry".to_owned()]
         .into_iter()
         .chain((5..8).flat_map(joins))
@@ -235,9 +250,9 @@ fn the_review_of_a_restart_says_that_all_members_restart() {
         let screen = super::draw(model, 80, 24).backend().to_string();
         screen.lines().find(|line| line.contains("Start  ")).expect("a line").to_owned()
     };
-    assert!(!start(&model).contains("restarted on all"), "{}", start(&model));
+    assert!(!start(&model).contains("will restart on all"), "{}", start(&model));
     model.request = Arc::new((RESTART.request)(None, 0));
-    assert!(start(&model).contains("restarted on all five, one at a time"), "{}", start(&model));
+    assert!(start(&model).contains("will restart on all five, one at a time"), "{}", start(&model));
 }
 
 /// `up --plan` would do only what the file says.

@@ -69,6 +69,7 @@ fn page_states(page: PageId) -> Vec<Model> {
         PageId::Run => {
             vec![
                 model_at(HEALTHY, 3000),
+                model_at(super::progress::REPAIR, 6000),
                 replayed(HEALTHY, 7140),
                 model_at("", 0),
                 model_at(HEALTHY, 100),

@@ -539,6 +539,7 @@ fn not_yet_leads_back() {
         let mut model = model_at(NO_PACKAGES, 500);
         model.capabilities.back = Some(OpenedFrom::Pages);
         assert!(ui_text(&model).contains("▸ Review"), "{}", ui_text(&model));
+        update(&mut model, Msg::Key(KeyCode::Left.into()));
         let effects = update(&mut model, Msg::Key(code.into()));
         let back = |effect: &Effect| matches!(effect, Effect::Exit(Exit::Back));
         assert!(effects.iter().any(back), "{code:?}");
@@ -547,4 +548,18 @@ fn not_yet_leads_back() {
     model.capabilities.back = Some(OpenedFrom::Pages);
     let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Back)]));
+}
+
+#[test]
+fn machines_that_exist_are_started_not_built() {
+    let [mut model, _] = building();
+    model.pages.building.exist = true;
+    let screen = super::ui_text(&model);
+    assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
+    let mut model = welcome();
+    let known = &mut model.pages.welcome.known[0];
+    quorate::screen::pages::welcome::SWITCHED_OFF.clone_into(&mut known.summary);
+    let item = MenuItem::KnownCluster(known.name.clone(), known.unfinished);
+    model.pages.welcome.select(&model.cx, &item);
+    assert!(super::ui_text(&model).contains("Starts the machines, then checks"));
 }

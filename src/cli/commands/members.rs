@@ -7,9 +7,12 @@ use color_eyre::eyre::{Result, bail};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        support::launch::{load_cluster, run_config, run_engine},
+        support::{
+            launch::{load_cluster, run_config, run_engine},
+            terminal_table::terminal_table,
+        },
     },
-    event::{Ended, Intent, table::member_table},
+    event::{Ended, Intent},
     exit::Exit,
     plain::{
         OutputOptions, Reporter, Verbosity,
@@ -31,10 +34,7 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
             serde_json::to_writer_pretty(&mut out, &member.knows)?;
             writeln!(out)?;
         }
-        Some(member) => {
-            let table = member_table(&member.knows, member.version.knows_learners());
-            writeln!(out, "{table}")?;
-        }
+        Some(_) => writeln!(out, "{}", terminal_table(reporter.state()))?,
         None => {}
     }
     if ended != Ended::Well {

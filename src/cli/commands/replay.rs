@@ -11,7 +11,11 @@ use clap::Args;
 use color_eyre::eyre::{Report, Result, WrapErr};
 
 use crate::{
-    cli::{args::GlobalArgs, error::usage_error, support::user_files::read_text},
+    cli::{
+        args::GlobalArgs,
+        error::usage_error,
+        support::{terminal_table::terminal_table, user_files::read_text},
+    },
     event::Ended,
     exit::Exit,
     history::{
@@ -198,7 +202,7 @@ fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Resul
         thread::sleep(POLL_INTERVAL);
         log.refresh().wrap_err("failed to read the log")?;
     }
-    reporter.finish(log.ended().unwrap_or(Ended::Incomplete))?;
+    reporter.finish(log.ended().unwrap_or(Ended::Incomplete), &terminal_table(reporter.state()))?;
     if !global.quiet && !global.json {
         for note in log.notes() {
             io::Write::write_all(&mut io::stderr(), format!("quorate: {note}\n").as_bytes())?;

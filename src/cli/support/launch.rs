@@ -20,6 +20,7 @@ use super::{
     find::{LoadedCluster, find},
     lock_file,
     machines::ssh_connector,
+    terminal_table::terminal_table,
 };
 use crate::{
     cli::{
@@ -97,7 +98,7 @@ pub(crate) fn run_plain(
 ) -> Result<Exit> {
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let ended = run_engine(global, loaded, config, accept_new, &mut reporter)?;
-    reporter.finish(ended)?;
+    reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(ended.into())
 }
 

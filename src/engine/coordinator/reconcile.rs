@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Coordinator;
+use super::{Coordinator, change_report};
 use crate::{
     engine::{evaluate, evaluate::Overview, scheduler::progress::Round},
     event::{Ended, Finding, Intent, Observation, RunEvent},
@@ -47,14 +47,15 @@ impl Coordinator {
     pub(super) fn review_changes(&mut self, overview: &Overview) {
         let Overview { surveys, assessment, plan, .. } = overview;
         self.reconciler = Some(Reconciler::new(plan));
+        let descriptions = reconcile::describe(&self.config.cluster, surveys, plan);
+        self.reviewed = plan.changes.iter().cloned().zip(descriptions).collect();
+        self.report_progress(overview);
         if plan.changes.is_empty() {
             return;
         }
         // An empty round: all nodes wait for go. They are surveyed again only if the user is asked.
         self.run.round = Some(Round::default());
         self.run.observing = self.config.approved;
-        let changes = reconcile::describe(&self.config.cluster, surveys, plan);
-        self.emit(RunEvent::Seen { what: Observation::Changes { changes } });
         for finding in reconcile::costs(&self.config.cluster, assessment, plan) {
             self.emit(RunEvent::Found { finding });
         }
@@ -82,6 +83,7 @@ impl Coordinator {
             self.write_lock(Some(known.clone()));
         }
         if !self.run.has_ended_round() {
+            self.report_progress(&overview);
             self.overview = Some(overview);
             return false;
         }
@@ -93,7 +95,14 @@ impl Coordinator {
     fn decide(&mut self, overview: Overview) {
         let patient = self.in_grace_period();
         let Some(reconciler) = &mut self.reconciler else { return };
-        match reconciler.decide(overview.assessment.situation()) {
+        let decision = reconciler.decide(overview.assessment.situation());
+        let is_expected =
+            matches!(decision, Decision::Stop(reason) if reconciler.is_expected(reason));
+        if decision == Decision::Done {
+            self.reviewed.clear();
+        }
+        self.report_progress(&overview);
+        match decision {
             Decision::Run(round) => {
                 let Overview { surveys, assessment, .. } = &overview;
                 if let Some(stages) =
@@ -105,7 +114,7 @@ impl Coordinator {
                 self.stop_changes(&overview, Reason::NoQuorum);
             }
             // Members need a moment to notice a change, and systemd to restart one that has crashed.
-            Decision::Stop(reason) if patient && !reconciler.is_expected(reason) => {
+            Decision::Stop(_) if patient && !is_expected => {
                 self.run.survey_delay = POLL_INTERVAL;
                 self.run.observe();
             }
@@ -113,6 +122,16 @@ impl Coordinator {
             Decision::Stop(_) | Decision::Done => self.run.begin_verification(),
         }
         self.overview = Some(overview);
+    }
+
+    /// Reports who is up, and which changes remain.
+    fn report_progress(&mut self, overview: &Overview) {
+        let (Some(reconciler), cluster) = (&self.reconciler, &self.config.cluster) else { return };
+        let (finished, current) = (reconciler.finished(), reconciler.current());
+        let changes = change_report::remaining(cluster, &self.reviewed, finished, current);
+        let mut observations = change_report::voters(cluster, &overview.assessment);
+        observations.push(Observation::Changes { changes });
+        self.emit_all(observations.into_iter().map(|what| RunEvent::Seen { what }));
     }
 
     fn stop_changes(&mut self, overview: &Overview, reason: Reason) {

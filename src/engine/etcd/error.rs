@@ -18,7 +18,7 @@ pub enum RequestError {
     #[error("nothing accepts connections on port {0}")]
     NotListening(u16),
     /// The member hangs, or a firewall drops the packets.
-    #[error("no answer in time")]
+    #[error("timed out")]
     TimedOut,
     /// One side rejected the other's certificate.
     #[error("{}", HttpsError::Tls { reason: reason.clone(), from_peer: *by_member, fault: *fault })]

@@ -10,7 +10,7 @@ use super::{
     source::{Lines, Source},
 };
 use crate::{
-    event::{self, Ended, RunEvent, RunState, Stamped},
+    event::{self, Ended, RunEvent, RunState, Stamped, changes::ChangeProgress},
     history::chapters::ChapterBuilder,
 };
 
@@ -27,6 +27,7 @@ pub(super) struct Snapshot {
     /// The time of the last event applied.
     pub(super) ms: u64,
     pub(super) state: RunState,
+    pub(super) changes: ChangeProgress,
     /// The number of output events so far, per node.
     pub(super) output_counts: Vec<usize>,
 }
@@ -43,6 +44,7 @@ pub(super) struct Scan {
     pub(super) ms: u64,
     /// The latest state, without node output.
     pub(super) state: RunState,
+    changes: ChangeProgress,
     /// The byte offsets of the output events, per node.
     pub(super) output_offsets: Vec<Vec<u64>>,
     pub(super) snapshots: Vec<Snapshot>,
@@ -71,6 +73,7 @@ impl Scan {
             events: 0,
             ms: 0,
             state: RunState::default(),
+            changes: ChangeProgress::default(),
             output_offsets: Vec::new(),
             snapshots: Vec::new(),
             chapters: ChapterBuilder::default(),
@@ -154,6 +157,7 @@ impl Scan {
                     self.ended = Some(*ended);
                 }
                 self.state.apply(self.ms, &stamped.event);
+                self.changes.apply(self.ms, &stamped.event);
                 self.output_offsets.resize_with(self.state.nodes.len(), Vec::new);
                 defer_output(&mut self.state, &mut self.output_offsets, offset);
             }
@@ -165,6 +169,7 @@ impl Scan {
                 offset: self.lines.offset(),
                 ms: self.ms,
                 state: self.state.clone(),
+                changes: self.changes.clone(),
                 output_counts: self.output_offsets.iter().map(Vec::len).collect(),
             });
         }

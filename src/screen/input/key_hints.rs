@@ -17,12 +17,26 @@ pub struct KeyHint {
     pub commands: &'static [Command],
     /// An empty label hides the commands from the hint line.
     pub label: Cow<'static, str>,
+    /// A label for each command, if the shared one cannot tell them apart in the help.
+    help: &'static [&'static str],
 }
 
 impl KeyHint {
     #[must_use]
     pub fn new(commands: &'static [Command], label: impl Into<Cow<'static, str>>) -> Self {
-        Self { commands, label: label.into() }
+        Self { commands, label: label.into(), help: &[] }
+    }
+
+    #[must_use]
+    pub fn with_help(self, help: &'static [&'static str]) -> Self {
+        Self { help, ..self }
+    }
+
+    /// The label of one command in the help. Empty if the page has none.
+    #[must_use]
+    pub fn help_for(&self, command: Command) -> &str {
+        let own = self.commands.iter().zip(self.help).find(|(known, _)| **known == command);
+        own.map_or(&self.label, |(_, help)| help)
     }
 
     #[must_use]

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::{
-    event::{Ended, Step, StepOutcome},
+    event::{Ended, Step, StepOutcome, changes::PlannedChange, state::NodeState},
     screen::Context,
 };
 
@@ -27,8 +27,25 @@ impl StepStatus {
 }
 
 pub(crate) fn for_run(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let has_failed_step = cx.run.nodes.iter().any(NodeState::failed) && cx.run.ended.is_some();
+    if cx.changes.is_empty() || has_failed_step { for_steps(cx, cx.step()) } else { for_change(cx) }
+}
+
+/// A change repeats the setup's steps for each member, so they would show no progress.
+fn for_change(cx: &Context) -> Vec<(StepStatus, &'static str)> {
+    let titles = [Step::Preflight.title(), "Changes", Step::Verify.title()];
+    let is_changed = cx.changes.changes().iter().all(PlannedChange::is_finished);
+    let current = if cx.succeeded() { titles.len() } else { 1 + usize::from(is_changed) };
+    let status = |index| match StepStatus::for_index(index, current) {
+        StepStatus::Current if cx.run.ended.is_some() => StepStatus::Failed,
+        status => status,
+    };
+    titles.into_iter().enumerate().map(|(index, title)| (status(index), title)).collect()
+}
+
+/// The run's steps, with `current` marked.
+pub(crate) fn for_steps(cx: &Context, current: Option<Step>) -> Vec<(StepStatus, &'static str)> {
     let steps = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
-    let current = cx.step();
     steps.iter().map(|step| (status(cx, *step, current), step.title())).collect()
 }
 

@@ -34,7 +34,7 @@ impl Page for Changes {
             KeyHint::new(&[Command::Left, Command::Right], "node"),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Back], "back"),
-            KeyHint::new(&[Command::Quit], "leave"),
+            KeyHint::new(&[Command::Quit], "quit"),
         ]
     }
 

@@ -167,7 +167,7 @@ impl Page for Cluster {
         if cx.capabilities.back.is_some() {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
-        key_hints.push(KeyHint::new(&[Command::Quit], "leave"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
 

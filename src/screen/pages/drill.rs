@@ -9,7 +9,7 @@ use crate::{
     cluster::MemberName,
     event::{Step, drill::DrillState, words::number},
     screen::{
-        Context, Destination, Dialog, DrillStep, Effect, Page, RunCommand, StepStatus,
+        Context, Destination, Dialog, DrillStep, Effect, Exit, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
@@ -149,7 +149,7 @@ impl Page for Drill {
     fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = choices(cx).get(self.choice).map_or("back", DrillAction::enter_label);
         let (back, quit) =
-            if active_drill(cx).is_some() { ("end", "end") } else { ("back", "back") };
+            if active_drill(cx).is_some() { ("end", "stop") } else { ("back", "quit") };
         vec![
             KeyHint::new(&[Command::Enter], label),
             KeyHint::new(&[Command::Up, Command::Down, Command::Left, Command::Right], "choose"),
@@ -168,6 +168,9 @@ impl Page for Drill {
             Command::Left | Command::Up => self.choice = index.saturating_sub(1),
             Command::Right | Command::Down => {
                 self.choice = (index + 1).min(choices.len().saturating_sub(1));
+            }
+            Command::Quit | Command::Interrupt if active_drill(cx).is_none() => {
+                return vec![Effect::Exit(Exit::Quit)];
             }
             Command::Back | Command::Quit | Command::Interrupt => return self.end(cx),
             Command::Enter => {

@@ -13,8 +13,9 @@ use crate::{
         words::number,
     },
     screen::{
-        Context, Destination, Dialog, Effect, Overlay, Page, RunCommand,
+        Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
+        navigation::breadcrumbs,
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -124,6 +125,24 @@ impl Guided {
         Some(Effect::Open(Destination::ByHand { node, step: self.step(cx) }))
     }
 
+    /// Opens the commands of the step shown, or of the first step with commands. The engine plans
+    /// a step that has not begun once it is watched.
+    pub(crate) fn show_commands(&self, cx: &mut Context) -> Vec<Effect> {
+        (cx.overlay, cx.scroll_offset) = (Some(Overlay::Script), 0);
+        let step = self.commands_step(cx);
+        let is_planned =
+            |node: &&NodeState| node.tasks.iter().any(|task| task.plan.id.step == step);
+        let node = cx.selected().filter(|node| step.has_tasks() && !is_planned(node));
+        let watch =
+            |node: &NodeState| RunCommand::Watch { nodes: vec![node.plan.name.clone()], step };
+        node.filter(|_| !self.is_running(cx)).map(watch).map(Effect::Send).into_iter().collect()
+    }
+
+    /// The step whose commands `x` shows.
+    pub(crate) fn commands_step(&self, cx: &Context) -> Step {
+        self.step(cx).max(Step::Certificates)
+    }
+
     fn run_choice(&mut self, cx: &mut Context, choice: GuidedChoice) -> Vec<Effect> {
         let step = self.step(cx);
         match choice {
@@ -137,8 +156,7 @@ impl Guided {
             GuidedChoice::ByHand(node) => vec![Effect::Open(Destination::ByHand { node, step })],
             GuidedChoice::Preview(node) => {
                 cx.node = cx.run.nodes.iter().position(|n| n.plan.name == node).unwrap_or(0);
-                (cx.overlay, cx.scroll_offset) = (Some(Overlay::Script), 0);
-                vec![Effect::Send(RunCommand::Watch { nodes: vec![node], step })]
+                self.show_commands(cx)
             }
             GuidedChoice::Next(next) => {
                 self.step = Some(next);
@@ -264,6 +282,11 @@ impl Page for Guided {
         // Guided mode waits after each step anyway, so there is no pause to end.
         cx.run_until = None;
         effects
+    }
+
+    /// Marks the step shown, even if it is done: the next one begins when the user says so.
+    fn breadcrumbs(&self, cx: &Context) -> Vec<(StepStatus, &'static str)> {
+        breadcrumbs::for_steps(cx, Some(self.step(cx)))
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {

@@ -15,6 +15,7 @@ use crate::{
             diffs, layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme,
         },
     },
+    steps::reconcile::COST_FINDING_IDS,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,18 +74,15 @@ impl Review {
         actions.filter(|action| *action != ReviewAction::Save || can_save).collect()
     }
 
-    /// Selects the default action: a harmless one on real machines, and guided mode on practice
-    /// machines. A practice cluster that already runs only needs a repair, so all steps run.
+    /// Selects guided mode for a new practice cluster, and otherwise running: on real machines, that
+    /// asks once more. A reset is never preselected.
     fn select_default(&mut self, cx: &mut Context) {
         let actions = self.actions(cx);
-        let preferred = if cx.practice() && cx.was_running {
-            ReviewAction::RunAll
-        } else if cx.practice() {
-            ReviewAction::Guided
-        } else if actions.contains(&ReviewAction::Save) {
-            ReviewAction::Save
-        } else {
-            ReviewAction::Cancel
+        let is_reset = cx.run.started.as_ref().is_some_and(|run| run.intent == Intent::Reset);
+        let preferred = match (cx.practice(), cx.was_running) {
+            (true, false) => ReviewAction::Guided,
+            (false, _) if is_reset => ReviewAction::Cancel,
+            _ => ReviewAction::RunAll,
         };
         self.choice = actions.iter().position(|action| *action == preferred).unwrap_or_default();
     }
@@ -130,7 +128,7 @@ impl Page for Review {
             KeyHint::new(&[Command::Up, Command::Down], ""),
             KeyHint::new(&[Command::Table], "table"),
             KeyHint::new(&[Command::Why], "why"),
-            KeyHint::new(&[Command::Quit], "leave"),
+            KeyHint::new(&[Command::Quit], "quit"),
         ];
         if self.is_short(cx) {
             key_hints.insert(2, KeyHint::new(&[Command::Diffs], "details"));
@@ -182,6 +180,9 @@ impl Page for Review {
             ReviewAction::Cancel => "Nothing has been changed. Enter quits.".to_owned(),
             ReviewAction::Save => {
                 "Enter saves the plan to a file and quits. Nothing has been changed.".to_owned()
+            }
+            ReviewAction::RunAll if cx.mode == RunMode::Live => {
+                "Enter asks once more, then runs all steps. Nothing has been changed.".to_owned()
             }
             ReviewAction::RunAll => {
                 "Runs all steps without waiting. q stops safely, and you can continue later."
@@ -244,8 +245,12 @@ fn start_run() -> Vec<Effect> {
     vec![Effect::Open(Destination::Page(PageId::Run)), Effect::Send(RunCommand::Go)]
 }
 
+/// The costs of the plan with their remedies, and then the other warnings.
 #[must_use]
-pub fn preflight_warnings(cx: &Context) -> Vec<&str> {
+pub fn preflight_warnings(cx: &Context) -> Vec<String> {
     let warnings = cx.run.findings.iter().filter(|f| f.severity == Severity::Look);
-    warnings.map(|f| f.says.as_str()).collect()
+    let (costs, others): (Vec<_>, Vec<_>) =
+        warnings.partition(|f| COST_FINDING_IDS.contains(&f.id.as_str()));
+    let costs = costs.into_iter().map(|cost| format!("{} {}", cost.says, cost.remedy));
+    costs.chain(others.into_iter().map(|f| f.says.clone())).collect()
 }

@@ -38,7 +38,7 @@ impl Page for Run {
         if let Some(last_step) = cx.run_until {
             return format!("Paused: every node stops after {}. p continues.", last_step.title());
         }
-        let Some(step) = cx.step() else { return "All steps are done.".to_owned() };
+        let Some(step) = shown_step(cx) else { return "All steps are done.".to_owned() };
         if cx.run.went && !cx.changes.is_empty() && step != Step::Verify {
             let running = cx.run.nodes.iter().find_map(|node| {
                 let task = node.tasks.iter().find(|task| task.running)?;
@@ -50,12 +50,16 @@ impl Page for Run {
             );
         }
         let activity = match step {
+            // The plan for this existing cluster is empty.
+            _ if cx.run.went && !cx.changes.voters().is_empty() && step != Step::Verify => {
+                "Comparing every node with the cluster file."
+            }
             Step::Preflight => "Checking every machine. Nothing is changed.",
             Step::Members => "Changing the member list.",
             Step::Certificates => "Copying the certificates and the key.",
             Step::Install => "Installing etcd.",
             Step::Configure => "Writing the settings.",
-            Step::Start if cx.was_running => "Starting etcd where needed, one member at a time.",
+            Step::Start if cx.was_running => "Starting etcd where needed.",
             Step::Start => "Starting all members together.",
             Step::Verify => "Checking every member.",
             Step::Drill => "Stopping a member on purpose.",
@@ -84,7 +88,7 @@ impl Page for Run {
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
         key_hints.push(KeyHint::new(&[Command::Script], "commands"));
         key_hints.extend(bookmark(cx));
-        key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "leave" }));
+        key_hints.push(KeyHint::new(&[Command::Quit], if cx.running() { "stop" } else { "quit" }));
         key_hints
     }
 
@@ -106,7 +110,7 @@ impl Page for Run {
     }
 
     fn sidebar_title(&self, cx: &Context) -> String {
-        cx.step().map_or("Done", Step::title).to_owned()
+        shown_step(cx).map_or("Done", Step::title).to_owned()
     }
 
     fn draw_sidebar(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
@@ -114,7 +118,16 @@ impl Page for Run {
     }
 
     fn lesson(&self, cx: &Context) -> Option<Step> {
-        Some(cx.step().unwrap_or(Step::Verify))
+        Some(shown_step(cx).unwrap_or(Step::Verify))
+    }
+}
+
+/// A change takes one node at a time through some of the steps.
+fn shown_step(cx: &Context) -> Option<Step> {
+    match cx.step() {
+        Some(_) if cx.changes.is_verifying() => Some(Step::Verify),
+        Some(_) if !cx.changes.is_empty() => cx.selected().and_then(|node| node.step),
+        step => step,
     }
 }
 

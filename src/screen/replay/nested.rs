@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use super::State;
 use crate::{
-    event::RunState,
+    event::{RunState, changes::ChangeProgress},
     screen::{Context, Effect, Model, Msg, update},
 };
 
@@ -15,11 +15,12 @@ pub struct LoadedReplay {
     pub state: State,
     /// The run's state at the initial position.
     pub run: RunState,
+    pub changes: ChangeProgress,
 }
 
 /// Covers the screen with the replay.
 pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
-    let LoadedReplay { state, run } = loaded;
+    let LoadedReplay { state, run, changes } = loaded;
     if model.parent.is_some() || !model.dialogs.is_empty() {
         return;
     }
@@ -29,6 +30,7 @@ pub(crate) fn open(model: &mut Model, loaded: LoadedReplay) {
         offset: parent.offset,
         appearance: parent.appearance,
         window: parent.window,
+        changes,
         ..Context::default()
     });
     *model = super::open(nested, State { nested: true, ..state }, run, true);

@@ -72,18 +72,17 @@ fn running_model() -> Model {
 }
 
 #[test]
-fn on_live_machines_go_is_not_preselected_and_needs_confirmation() {
+fn on_live_machines_go_needs_a_confirmation_that_is_not_preselected() {
     let mut model = ready_model(RunMode::Live);
     assert_eq!(model.page, PageId::Review);
+    press(&mut model, KeyCode::Left);
     let leaves = press(&mut model, KeyCode::Enter);
     assert!(leaves.iter().any(|e| matches!(e, Effect::Exit(Exit::Quit))));
 
     let mut model = ready_model(RunMode::Live);
-    press(&mut model, KeyCode::Right);
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "it asks first");
     assert!(press(&mut model, KeyCode::Enter).is_empty(), "Cancel is preselected");
-    assert_eq!(model.pages.review.choice, 0, "the default is selected again");
-    press(&mut model, KeyCode::Right);
+    assert_eq!((model.page, model.dialogs.len()), (PageId::Review, 0));
     press(&mut model, KeyCode::Enter);
     press(&mut model, KeyCode::Down);
     let effects = press(&mut model, KeyCode::Enter);

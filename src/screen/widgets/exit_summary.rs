@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// The summary. Its member table is as wide as etcdctl's, however wide the terminal is.
+/// The summary, with a member table that fits the window.
 #[must_use]
 pub fn lines(model: &Model) -> Vec<String> {
     let Some(started) = &model.run.started else { return Vec::new() };
@@ -29,8 +29,7 @@ pub fn lines(model: &Model) -> Vec<String> {
     let total = model.run.nodes.len();
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
     let duration = text::duration(model.run.ms);
-    let mut lines = member_table::lines(&model.run);
-    // Below the table, because its lines wrap at 80 columns and fill the window.
+    let mut lines = member_table::lines(&model.run, model.window.0.into());
     lines.push(match proof(&model.run) {
         Proof::Healthy => {
             format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")

@@ -2,22 +2,20 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{header::cells, row_writer::RowWriter, text, theme::Theme};
+use super::{header::cells, quorum, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     event::{
-        Step, StepOutcome,
-        observation::NodeSeen,
+        Step, StepOutcome, TaskOutcome,
         state::{Link, NodeState},
     },
     screen::{Context, pages::guided::manual_watch},
-    steps::start::START_TASK,
 };
 
 /// The width of the names at 80 columns, in cells.
 const NAME_WIDTH: usize = 13;
 /// The maximum width of a step, and the minimum for the last one, in cells.
 const MAX_STEP_WIDTH: usize = 14;
-const MIN_LAST_WIDTH: usize = 8;
+const MIN_LAST_WIDTH: usize = 11;
 /// The longest progress bar, in cells.
 const MAX_BAR_WIDTH: usize = 7;
 
@@ -43,7 +41,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_
         draw_row(node, theme, index == cx.node, &columns, writer);
     }
     if max_rows >= rows(cx) {
-        draw_quorum(cx, theme, writer);
+        quorum::draw(cx, theme, writer);
     }
 }
 
@@ -77,14 +75,7 @@ impl Columns {
         let widest = NAME_WIDTH + width.saturating_sub(80);
         let name = (names.max().unwrap_or_default() + 2).clamp(NAME_WIDTH, widest);
         let planned = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
-        // Only an existing cluster changes its members.
-        let has_members_step = |node: &NodeState| {
-            node.step == Some(Step::Members) || node.outcome(Step::Members).is_some()
-        };
-        let changes = !cx.changes.is_empty() || cx.run.nodes.iter().any(has_members_step);
-        let members = changes.then_some(Step::Members).into_iter();
-        let steps = planned.iter().copied().filter(|s| *s != Step::Preflight);
-        let steps: Vec<_> = members.chain(steps).collect();
+        let steps: Vec<_> = planned.iter().copied().filter(|s| *s != Step::Preflight).collect();
         let available = width.saturating_sub(3 + name + MIN_LAST_WIDTH);
         let step_width = (available / steps.len().saturating_sub(1).max(1)).min(MAX_STEP_WIDTH);
         Self { name, steps, step_width }
@@ -171,7 +162,8 @@ fn step_cell(
     match outcome {
         StepOutcome::Done | StepOutcome::Unchanged => {
             let text = step_detail(node, step, *took_ms);
-            Line::from(vec![theme.ok(), Span::raw(text::fit(&text, available.saturating_sub(1)))])
+            let fits = text::width(&text) < available;
+            Line::from(vec![theme.ok(), Span::raw(if fits { text } else { String::new() })])
         }
         StepOutcome::Failed => Line::from(vec![theme.error(), " failed".into()]),
         StepOutcome::Differs => Line::from(vec![theme.warning(), " differs".into()]),
@@ -184,10 +176,15 @@ fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
     let survey = node.seen.as_ref();
     match step {
         _ if node.by_hand.contains(&step) => " by you".to_owned(),
-        Step::Certificates if node.outcome(step) == Some(StepOutcome::Unchanged) => String::new(),
+        Step::Certificates | Step::Configure | Step::Start
+            if node.outcome(step) == Some(StepOutcome::Unchanged) =>
+        {
+            " unchanged".to_owned()
+        }
         Step::Certificates => {
             let tasks = node.tasks.iter().filter(|t| t.plan.id.step == step);
-            match tasks.filter(|t| t.plan.id.name != "directory").count() {
+            let copied = tasks.filter(|t| matches!(t.outcome, Some((TaskOutcome::Changed, _))));
+            match copied.filter(|t| t.plan.id.name != "directory").count() {
                 0 => String::new(),
                 1 => " 1 file".to_owned(),
                 files => format!(" {files} files"),
@@ -204,11 +201,6 @@ fn step_detail(node: &NodeState, step: Step, took_ms: u64) -> String {
         }
         _ => String::new(),
     }
-}
-
-fn is_restarting(node: &NodeState) -> bool {
-    node.seen.as_ref().is_some_and(NodeSeen::runs)
-        && node.tasks.iter().any(|task| task.running && task.plan.id.name == START_TASK)
 }
 
 fn has_bar(node: &NodeState) -> bool {
@@ -240,8 +232,7 @@ fn unfinished_cell(
     let activity =
         match (&node.progress, current.and_then(|current| Some((current, tasks.get(current)?)))) {
             (Some((_, activity)), _) => activity.clone(),
-            (None, Some(_)) if is_restarting(node) => "restarting".to_owned(),
-            (None, Some(_)) if step == Step::Start => "starting together".to_owned(),
+            (None, Some(_)) if step == Step::Start => "starting".to_owned(),
             (None, Some((_, task))) if tasks.len() == 1 => task.plan.title.clone(),
             (None, Some((current, task))) => {
                 format!("{} of {}: {}", current + 1, tasks.len(), task.plan.title)
@@ -262,40 +253,4 @@ fn progress_bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
         Span::raw("░".repeat(cells - filled)),
         Span::raw(number),
     ])
-}
-
-/// Draws a dot for each member, and whether there is a quorum.
-fn draw_quorum(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
-    let (total, needed) = (cx.run.nodes.len(), cx.run.quorum());
-    // An existing cluster was up before the run started anything.
-    let was_up = |n: &NodeState| {
-        let checked = n.quorum.is_some() || n.outcome(Step::Start).is_some();
-        !cx.changes.is_empty() && !checked && n.seen.as_ref().is_some_and(NodeSeen::runs)
-    };
-    let is_up = |n: &NodeState| (n.up() || was_up(n)) && !is_restarting(n);
-    let up = cx.run.nodes.iter().filter(|n| is_up(n)).count();
-    let mut line = Line::from("   quorum   ");
-    for node in &cx.run.nodes {
-        line.push_span(if is_up(node) {
-            Span::styled("● ", theme.good)
-        } else {
-            Span::raw("○ ")
-        });
-    }
-    let (count, meaning) = match up {
-        0 => (format!("0 of {total} up, {needed} needed"), ""),
-        up if up < needed => {
-            (format!("{up} of {total} up, {needed} needed"), ". Not stuck: waiting for the others.")
-        }
-        up if up < total && cx.was_running => (format!("{up} of {total} up, {needed} needed"), ""),
-        up if up < total => {
-            (format!("{up} of {total} up"), ": there is a quorum, so they can elect a leader")
-        }
-        up => (format!("{up} of {total} up"), ""),
-    };
-    line.push_span(format!("  {count}"));
-    if line.width() + text::width(meaning) < writer.width() {
-        line.push_span(meaning);
-    }
-    writer.line(line);
 }

@@ -73,7 +73,12 @@ fn cluster_label(model: &Model) -> String {
         }
         return format!(" quorate  {}", env!("CARGO_PKG_VERSION"));
     };
-    let (total, quorum) = (model.run.nodes.len(), model.run.quorum());
+    // While members join or leave, the cluster differs from its file.
+    let total = match model.changes.voters().len() {
+        0 => model.run.nodes.len(),
+        voters => voters,
+    };
+    let quorum = quorum(total);
     format!(" quorate  {} · {} · quorum {quorum}", started.cluster, count(total, "member"))
 }
 

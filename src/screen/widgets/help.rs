@@ -48,10 +48,12 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
     let key_hints = key_hints::hints_without_overlay(model);
     let keys = KEYS.iter().filter_map(|key| {
         let binding = key_hints.iter().find(|hint| hint.commands.contains(&key.command))?;
-        let label =
-            if binding.label.is_empty() { key.description.into() } else { binding.label.clone() };
+        let label = match binding.help_for(key.command) {
+            "" => key.description,
+            label => label,
+        };
         let name = Span::styled(text::fill(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
-        Some(Line::from(vec!["   ".into(), name, label.into_owned().into()]))
+        Some(Line::from(vec!["   ".into(), name, label.to_owned().into()]))
     });
     let title = Line::from(Span::styled(" Keys on this page", theme.strong));
     std::iter::once(title).chain(keys).collect()

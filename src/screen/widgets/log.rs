@@ -1,7 +1,12 @@
 //! A node's latest output, already sanitized by the SSH transport.
 
+use ratatui::text::Line;
+
 use super::{row_writer::RowWriter, text, theme::Theme};
-use crate::screen::{Context, Overlay, live};
+use crate::{
+    event::{TaskOutcome, state::NodeState},
+    screen::{Context, Overlay, live},
+};
 
 /// Below the grid: the selected node's output, or each node's last line if that output is in the
 /// bottom pane.
@@ -39,12 +44,13 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         None => node.plan.name.to_string(),
     };
     writer.rule(&title, theme.strong);
-    if log.is_empty() {
-        writer.line("   No output yet.");
+    let is_overlay = cx.overlay == Some(Overlay::Log);
+    // During a change, the last output is often that of an earlier step.
+    if log.is_empty() || !is_overlay && cx.running() && !cx.changes.is_empty() {
+        return draw_tasks(node, theme, writer);
     }
     let (available, cells) = (writer.rows_left(), writer.width().saturating_sub(4));
     // The overlay wraps long lines; the bottom pane truncates them.
-    let is_overlay = cx.overlay == Some(Overlay::Log);
     let (lines, scrolled): (Vec<_>, _) = if is_overlay {
         (log.iter().flat_map(|line| text::wrap_code(line, cells)).collect(), cx.scroll_offset)
     } else {
@@ -55,4 +61,22 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for line in lines.iter().skip(from).take(available) {
         writer.line(format!("   {line}"));
     }
+}
+
+/// Most tasks print nothing, so their titles show what happens on the node.
+fn draw_tasks(node: &NodeState, theme: &Theme, mut writer: RowWriter<'_>) {
+    let lines = node.tasks.iter().filter_map(|task| {
+        let symbol = match task.outcome {
+            _ if task.running => theme.running(),
+            Some((TaskOutcome::Changed, _)) => theme.ok(),
+            _ => return None,
+        };
+        Some(Line::from(vec!["   ".into(), symbol, format!(" {}", task.plan.title).into()]))
+    });
+    let lines: Vec<_> = lines.collect();
+    if lines.is_empty() {
+        writer.line("   No output yet.");
+    }
+    let hidden = lines.len().saturating_sub(writer.rows_left());
+    lines.into_iter().skip(hidden).for_each(|line| writer.line(line));
 }

@@ -24,26 +24,25 @@ pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
     (predicted(&planned), true)
 }
 
-/// The table as etcdctl prints it, whatever the width.
+/// The table as etcdctl prints it, or the narrow one if that is wider than `columns`.
 #[must_use]
-pub fn lines(run: &RunState) -> Vec<String> {
-    let (members, learners) = members(run);
-    member_table(&members, learners).lines().map(str::to_owned).collect()
+pub fn lines(run: &RunState, columns: usize) -> Vec<String> {
+    let (mut members, learners) = members(run);
+    let full: Vec<_> = member_table(&members, learners).lines().map(str::to_owned).collect();
+    if full.iter().all(|line| text::width(line) <= columns) {
+        return full;
+    }
+    members.sort_by_key(|member| member.id);
+    compact_lines(&members, learners.then_some(LEARNER), columns)
 }
 
 pub(crate) fn draw(cx: &Context, _: &Theme, mut writer: RowWriter<'_>) {
     writer.rule("Member table", Style::new());
-    let full_table = lines(&cx.run);
-    let fits = full_table.first().is_some_and(|line| text::width(line) < writer.width());
-    let lines = if fits {
-        full_table.into_iter().map(|line| format!(" {line}")).collect()
-    } else {
-        let (mut members, learners) = members(&cx.run);
-        members.sort_by_key(|member| member.id);
-        compact_lines(&members, learners.then_some(LEARNER), writer.width())
-    };
-    for line in lines.into_iter().skip(cx.scroll_offset) {
-        writer.line(line);
+    let width = writer.width();
+    for line in lines(&cx.run, width).into_iter().skip(cx.scroll_offset) {
+        // The narrow table has a margin of its own.
+        let has_margin = line.starts_with(' ') || text::width(&line) == width;
+        writer.line(if has_margin { line } else { format!(" {line}") });
     }
 }
 

@@ -3,7 +3,10 @@
 use ratatui::text::{Line, Span};
 
 use super::{prose, row_writer::RowWriter, text, theme::Theme};
-use crate::screen::{Model, PageId};
+use crate::{
+    event::state::TaskState,
+    screen::{Model, PageId},
+};
 
 /// The tasks of the selected node, in order: the check, and the commands that run if it fails.
 pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -11,9 +14,14 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.rule(&format!("{} · commands", node.plan.name), theme.strong);
     let mut skip = model.scroll_offset;
     let available = writer.width().saturating_sub(6);
-    // When working by hand, the user only wants to copy from the current step.
-    let step = model.pages.by_hand.step.filter(|_| model.page == PageId::ByHand);
-    for task in node.tasks.iter().filter(|t| step.is_none_or(|step| step == t.plan.id.step)) {
+    // Step by step, only the commands of the current step matter.
+    let step = match model.page {
+        PageId::ByHand => model.pages.by_hand.step,
+        PageId::Guided => Some(model.pages.guided.commands_step(model)).filter(|s| s.has_tasks()),
+        _ => None,
+    };
+    let is_shown = |task: &&TaskState| step.is_none_or(|step| step == task.plan.id.step);
+    for task in node.tasks.iter().filter(is_shown) {
         let title = format!(" {}  {}", task.plan.id, task.plan.title);
         prose::line(&mut writer, Line::from(Span::styled(title, theme.strong)), &mut skip);
         for (label, script) in
@@ -30,7 +38,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, mut writer: RowWriter<'_>) {
             prose::line(&mut writer, line, &mut skip);
         }
     }
-    if node.tasks.is_empty() {
+    if !node.tasks.iter().any(|task| is_shown(&task)) {
         writer.line("   No commands yet.");
     }
 }

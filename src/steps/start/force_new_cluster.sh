@@ -5,7 +5,7 @@ for try in $(seq 50); do
   case $ActiveState in
     activating) sleep 0.2 ;;
     active) @CAN_READ@ && exit 0; break ;;
-    *) echo "etcd is $ActiveState: it was removed from the cluster, or cannot start"; exit 1 ;;
+    *) echo "etcd has stopped: it was removed from the cluster, or cannot start"; exit 1 ;;
   esac
 done
 systemctl stop etcd

@@ -1,4 +1,5 @@
 @READ_UNIT@
+[ "$ActiveState" != failed ] || { echo 'etcd has failed'; exit 1; }
 case $ActiveState in active|activating) ;; *) echo "etcd is $ActiveState"; exit 1 ;; esac
 @CHECK_EXECUTABLE@
 tr '\0' '\n' <"/proc/$MainPID/environ" | @COMPARE_SETTINGS@

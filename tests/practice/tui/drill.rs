@@ -88,7 +88,8 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
     session.choose(RIGHT, "Enter end the drill");
     session.press("\r");
     session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
-    session.press("q");
+    session.wait_for("Esc back");
+    session.press("\x1b");
     session.wait_for("Your cluster is up.");
     session.press("q");
     let (code, screen) = session.wait_for_exit();
@@ -170,7 +171,8 @@ pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
     session.wait_longer("Enter end the drill", STEP_TIMEOUT_FACTOR);
     session.press("\r");
     session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
-    session.press("q");
+    session.wait_for("Esc back");
+    session.press("\x1b");
     session.wait_for("Your cluster is up.");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);

@@ -1,4 +1,4 @@
-//! On the user's own servers, the review never preselects running, and nothing changes before it.
+//! On the user's own servers, running needs a confirmation, and nothing changes before it.
 
 use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
@@ -11,7 +11,6 @@ use crate::{
 
 const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
-const RIGHT: &str = "\x1b[C";
 
 /// Creates a home directory whose ssh configuration has an alias for each machine.
 fn home(lab: &Lab) -> TempDir {
@@ -66,7 +65,7 @@ fn shows_custom_token(screen: &str) -> bool {
     words.any(|word| word.starts_with("icc-etcdx-2") && word.ends_with("-mine"))
 }
 
-pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) {
+pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &Lab) {
     let (home, before) = (home(lab), lab.fingerprints());
     let mut session = wizard(home.path());
     session.wait_for("Enter practice");
@@ -87,22 +86,23 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     session.wait_for("./icc-etcdx");
     session.press(&format!("{DOWN}{DOWN}\r-mine\r"));
     session.wait_until("a token of one's own", 1, shows_custom_token);
-    continue_to(&mut session, "▸ Save the plan");
+    continue_to(&mut session, "▸ Run all steps");
     assert!(session.text().contains("LIVE · no changes yet"), "{}", session.text());
 
-    // Running needs a confirmation. Canceling it moves the selection away again.
+    // Running needs a confirmation, which is not preselected.
     for cancel_key in ["\r", "\x1b"] {
-        session.press(RIGHT);
-        session.wait_for("▸ Run all steps");
         session.press("\r");
         session.wait_for("Change these machines now?");
         session.wait_for("▸ Cancel");
         session.press(cancel_key);
-        session.wait_for("▸ Save the plan");
-        assert!(!session.text().contains("Change these machines now?"));
+        session.wait_until("the review again", 1, |screen| {
+            screen.contains("▸ Run all steps") && !screen.contains("Change these machines now?")
+        });
     }
 
     // Going back keeps all answers.
+    session.press(LEFT);
+    session.wait_for("▸ Save the plan");
     session.press(LEFT);
     session.wait_for("▸ Back");
     session.press("\r");
@@ -114,7 +114,7 @@ pub(crate) fn promise_3_on_own_machines_the_review_never_rests_on_go(lab: &Lab) 
     for node in NODES {
         session.wait_for(&format!("{node}   {}", lab.address(node)));
     }
-    for page in ["Without a folder, quorate creates", "Data directory", "▸ Save the plan"] {
+    for page in ["Without a folder, quorate creates", "Data directory", "▸ Run all steps"] {
         continue_to(&mut session, page);
     }
     session.press("q");

@@ -214,7 +214,7 @@ impl FailurePanel {
         if can_go_back(cx) {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
-        key_hints.push(KeyHint::new(&[Command::Quit], "leave"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
 

@@ -16,9 +16,15 @@ use crate::{
         Context, kubernetes,
         live::{self, Health, Status},
         pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
-        widgets::{buttons::choice, member_table, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::choice, header::cells, member_table, row_writer::RowWriter, text,
+            theme::Theme, warnings,
+        },
     },
 };
+
+/// The rows at the bottom that a healthy cluster's choices take.
+const CHOICE_ROWS: usize = 2;
 
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
@@ -32,7 +38,7 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
     draw_members(cx, theme, &mut writer);
     writer.blank();
     draw_facts(cx, theme, &mut writer);
-    writer.skip_to_last(2);
+    writer.skip_to_last(cells(CHOICE_ROWS));
     draw_choice_grid(page, cx, theme, &mut writer);
 }
 
@@ -191,9 +197,14 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             format!(" {} to {}: {}", p.from, p.to, p.fault.as_deref().unwrap_or_default()).into(),
         ])),
     }
+    // Warnings come before the other facts. Keep one row for the certificates, and the choices.
+    let manual_rows = usize::from(manual_work_summary(run).is_some());
+    let max_rows = writer.rows_left().saturating_sub(CHOICE_ROWS + manual_rows + 1).max(1);
+    let warnings: Vec<_> = run.findings.iter().map(|finding| finding.says.clone()).collect();
+    let warnings =
+        warnings::lines(&warnings, "   Warning       ", theme, (writer.width(), max_rows));
     // Certificates and disk share a row if space is short.
-    let below =
-        2 + usize::from(manual_work_summary(run).is_some()) + usize::from(!run.findings.is_empty());
+    let below = CHOICE_ROWS + manual_rows + warnings.len();
     draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
     if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
@@ -202,15 +213,8 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let available = writer.width().saturating_sub(17);
         writer.line(format!("   Done by you   {}", text::fit(&text, available)));
     }
-    if let [first, rest @ ..] = run.findings.as_slice() {
-        let more =
-            if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
-        let available = writer.width().saturating_sub(20 + text::width(&more));
-        writer.line(Line::from(vec![
-            "   Warning       ".into(),
-            theme.warning(),
-            format!(" {}{more}", text::fit(&first.says, available)).into(),
-        ]));
+    for line in warnings {
+        writer.line(line);
     }
 }
 
@@ -290,7 +294,8 @@ pub(crate) fn draw_kubernetes_help(page: &Cluster, cx: &Context, mut writer: Row
 
 /// Sidebar text with suggested commands, for a node and for Kubernetes.
 pub(super) fn next_steps(cx: &Context) -> Vec<String> {
-    let mut lines = kubernetes::refusal(cx.version());
+    let mut lines = warnings::paragraphs(&cx.run.findings);
+    lines.extend(kubernetes::refusal(cx.version()));
     lines.extend([
         "On any node, as root:".to_owned(),
         "  etcdctl member list -w table".to_owned(),

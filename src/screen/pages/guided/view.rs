@@ -4,7 +4,10 @@
 use ratatui::text::{Line, Span};
 
 use crate::{
-    event::{Step, words::number},
+    event::{
+        Step,
+        words::{count, number},
+    },
     screen::{
         Context,
         pages::guided::{Guided, GuidedChoice, first_done},
@@ -13,10 +16,7 @@ use crate::{
             theme::Theme,
         },
     },
-    steps::{
-        configure::env_file,
-        training::lesson::{Block, Lesson, lesson},
-    },
+    steps::training::lesson::{Block, Lesson, lesson},
 };
 
 const TEXT_COLUMN: u16 = 13;
@@ -143,7 +143,7 @@ fn file_preview_sections(
     let mut lines: Vec<_> = file.iter().take(shown).map(|l| text::fit(l, width).into()).collect();
     let more = file.len() - shown;
     if more > 0 && available > 0 {
-        lines.push(format!("… and {more} more lines of {}: d", env_file::PATH).into());
+        lines.push(format!("{}; press d to see them", count(more, "more line")).into());
     }
     vec![("Why", why), ("The file", lines)]
 }

@@ -7,16 +7,15 @@ use ratatui::{
 
 use crate::{
     cluster::MemberName,
-    event::{Intent, words::number},
+    event::{Intent, Step, words::number},
     screen::{
         Context, kubernetes,
         pages::review::{Review, preflight_warnings},
-        widgets::{diffs, row_writer::RowWriter, text, theme::Theme},
+        widgets::{diffs, row_writer::RowWriter, text, theme::Theme, warnings},
     },
     steps::{
         certificates,
         configure::{env_file, etcdctl_profile},
-        reconcile::COST_FINDING_IDS,
     },
 };
 
@@ -37,17 +36,21 @@ pub(crate) fn draw(page: &Review, cx: &Context, theme: &Theme, mut writer: RowWr
     writer.line(line);
 }
 
-/// Draws the short review for practice machines: an overview of the five steps.
+/// Draws the short review for practice machines: an overview of the steps.
 fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     writer.blank();
     let machines = match cx.run.nodes.len() {
         1 => "One machine becomes".to_owned(),
         total => format!("{} machines become", text::capitalize(&number(total))),
     };
-    writer.line(Span::styled(format!("   {machines} a cluster, in five steps"), theme.strong));
+    writer.line(Span::styled(
+        format!("   {machines} a cluster, in {} steps", number(Step::BOOTSTRAP.len())),
+        theme.strong,
+    ));
     writer.blank();
     let etcd = cx.version().map_or_else(|| "etcd".to_owned(), |version| format!("etcd {version}"));
     for (number, (title, text)) in (1..).zip([
+        ("Preflight", "done: every machine was checked".to_owned()),
         ("Certificates", "each member can prove who it is".to_owned()),
         ("Install", format!("{etcd}, on every machine")),
         ("Configure", format!("{}, which names all members", env_file::PATH)),
@@ -69,7 +72,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = cx.run.nodes.len();
     writer.blank();
-    let planned = &cx.changes;
+    let planned: Vec<_> = cx.changes.changes().iter().map(|change| &*change.description).collect();
     let heading = match total {
         _ if !planned.is_empty() => "   The cluster changes, one member at a time".to_owned(),
         1 => "   On the one machine".to_owned(),
@@ -83,7 +86,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         " ".repeat(pad).into(),
         Span::styled(plan, theme.strong),
     ]));
-    for line in rolling_changes(planned) {
+    for line in rolling_changes(&planned) {
         if planned.len() > 2 {
             writer.line(format!("   {}", text::fit(&line, writer.width().saturating_sub(4))));
             continue;
@@ -96,20 +99,25 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let label = text::fill(label, 15);
         writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
-    let costs: Vec<_> =
-        cx.run.findings.iter().filter(|f| COST_FINDING_IDS.contains(&f.id.as_str())).collect();
-    for cost in &costs {
-        writer.put(3, Line::from(theme.warning()));
-        writer.wrapped("     ", "     ", &format!("{} {}", cost.says, cost.remedy), Style::new());
+    // Keep the last row for the choices.
+    let max_rows = writer.rows_left().saturating_sub(1);
+    let warnings =
+        warnings::lines(&preflight_warnings(cx), "   ", theme, (writer.width(), max_rows));
+    let has_warnings = !warnings.is_empty();
+    for line in warnings {
+        writer.line(line);
     }
-    // If space is short, keep the warnings and drop the member table.
-    if !costs.is_empty() && writer.rows_left() < total + 5 {
+    if has_warnings && writer.rows_left() < 2 {
         return;
     }
     let deleted = if nodes_to_clean(cx).is_empty() { "Nothing" } else { "Nothing else" };
     writer.line(format!(
         "   {deleted} is deleted. Anything in the way is renamed, with the date added."
     ));
+    // If space is short, keep the warnings and drop the member table.
+    if has_warnings && writer.rows_left() < total + 4 {
+        return;
+    }
     // Leave room for the members, three lines around them, and the choices.
     if writer.rows_left() > total + 4 {
         writer.blank();
@@ -118,7 +126,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 /// Numbers the first few changes and counts the rest, which the full plan lists.
-fn rolling_changes(changes: &[String]) -> Vec<String> {
+fn rolling_changes(changes: &[&str]) -> Vec<String> {
     const MAX_CHANGES: usize = 5;
     let numbered = changes.iter().zip(1..).map(|(change, n)| format!("{n:>2}. {change}"));
     let (available, more) = match changes.len() {
@@ -160,17 +168,17 @@ fn step_changes(cx: &Context) -> Vec<(&'static str, String)> {
     let stopped: Vec<_> = surveys().filter(|s| !s.runs()).map(|s| s.node.as_str()).collect();
     let start = match (stopped.as_slice(), total - stopped.len()) {
         _ if cx.request.restart_unix.is_some() => {
-            format!("restarted on all {}, one at a time", number(total))
+            format!("will restart on all {}, one at a time", number(total))
         }
-        ([], 1..) => "already running; restarted only where settings have changed".to_owned(),
-        ([one], 1..) => format!("started on {one}; already running on the others"),
+        ([], 1..) => "already running; will restart only for changed settings".to_owned(),
+        ([one], 1..) => format!("will start on {one}; running on the others"),
         ([one, other], 1..) => {
-            format!("started on {one} and {other}; already running on the others")
+            format!("will start on {one} and {other}; running on the others")
         }
         (more, 1..) => {
-            format!("started on {} members; already running on the others", number(more.len()))
+            format!("will start on {} members; running on the others", number(more.len()))
         }
-        (_, 0) => "started together, and at every boot".to_owned(),
+        (_, 0) => "will start together, and at every boot".to_owned(),
     };
     let mut changes = vec![
         ("Certificates", describe_certificates(cx)),
@@ -253,13 +261,6 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     line.push_span("preflight: ");
     line.push_span(theme.ok());
     line.push_span(format!(" {total} of {total}"));
-    if let [first, rest @ ..] = preflight_warnings(cx).as_slice() {
-        line.push_span("   ");
-        line.push_span(theme.warning());
-        let more = if rest.is_empty() { String::new() } else { format!(" (+{})", rest.len()) };
-        let available = writer.width().saturating_sub(line.width() + 2 + more.len());
-        line.push_span(format!(" {}{more}", text::fit(first, available)));
-    }
     writer.line(line);
 }
 
@@ -278,7 +279,8 @@ pub(super) fn sidebar_lines(page: &Review, cx: &Context) -> Vec<String> {
     }
     let name = cx.run.started.as_ref().map(|s| s.cluster.to_string()).unwrap_or_default();
     let plan = cx.run.plan.clone().unwrap_or_default();
-    let mut lines = kubernetes::refusal(cx.version());
+    let mut lines = warnings::paragraphs(&cx.run.findings);
+    lines.extend(kubernetes::refusal(cx.version()));
     if cx.can_save_plan() {
         lines.extend([
             "Save the plan writes".to_owned(),

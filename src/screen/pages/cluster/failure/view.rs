@@ -16,7 +16,7 @@ use crate::{
     steps::reconcile::operation::RECOVER,
 };
 
-/// Maximum lines of evidence on the page; the log has all of it.
+/// Maximum lines of evidence on the page, before wrapping; the log has all of it.
 const MAX_EVIDENCE_LINES: usize = 4;
 /// Maximum lines of evidence about how the node differs from the others.
 const MAX_DIFFERENCE_LINES: usize = 2;
@@ -71,7 +71,7 @@ fn describe_fault(
     let field = |get: fn(&Fault) -> &str| fault.map(get).unwrap_or_default();
     let cause = labeled("Cause", field(|f| &f.cause));
     let ruled_out = fault.map(|f| f.ruled_out.join(" · ")).unwrap_or_default();
-    let ruled_out = labeled("Ruled out", &text::fit(&ruled_out, cells.saturating_sub(13)));
+    let ruled_out = labeled("Ruled out", &ruled_out);
     let mut remedy = labeled("Remedy", field(|f| &f.remedy));
     let changed = labeled("Changed", &describe_changes(cx));
     let safe_to_leave =
@@ -81,26 +81,45 @@ fn describe_fault(
     if others + remedy.len() + 3 > available {
         remedy.clear();
     }
-    let max_evidence = available.saturating_sub(others + remedy.len() + 1).min(MAX_EVIDENCE_LINES);
-    // How the node differs from the others is the best clue, so it is never left out.
-    let differences =
-        || fault.iter().flat_map(|f| &f.differences).take(MAX_DIFFERENCE_LINES.min(max_evidence));
-    let remaining = max_evidence - differences().count();
-    let evidence = fault.iter().flat_map(|f| &f.evidence).take(remaining).chain(differences());
-    let evidence = evidence.enumerate().map(|(index, line)| {
-        let label = if index == 0 { "Evidence" } else { "" };
-        format!("   {label:<10}{}", text::fit(line, cells.saturating_sub(13)))
-    });
-    let mut lines: Vec<String> =
-        [cause, evidence.collect(), ruled_out, remedy, changed, safe_to_leave]
-            .into_iter()
-            .flatten()
-            .collect();
+    let max_rows = available.saturating_sub(others + remedy.len() + 1);
+    let evidence = fault.map(|f| evidence_lines(f, cells, max_rows)).unwrap_or_default();
+    let mut lines: Vec<String> = [cause, evidence, ruled_out, remedy, changed, safe_to_leave]
+        .into_iter()
+        .flatten()
+        .collect();
     if lines.len() < available {
         lines.push(String::new());
     }
     lines.truncate(available);
     lines
+}
+
+/// Wraps the evidence into at most `max_rows`, leaving out the entries that do not fit. How the
+/// node differs from the others is the best clue, so that gets its rows first.
+fn evidence_lines(fault: &Fault, cells: usize, max_rows: usize) -> Vec<String> {
+    let cells = cells.saturating_sub(13);
+    let mut rows_left = max_rows;
+    let mut take = |entries: &[String], limit: usize| {
+        let mut rows = Vec::new();
+        for entry in entries.iter().take(limit) {
+            let mut wrapped = text::wrap_code(entry, cells);
+            if wrapped.len() > rows_left {
+                // The start of one overlong entry is better than no evidence.
+                wrapped.truncate(if rows_left == max_rows { rows_left } else { 0 });
+                if let Some(last) = wrapped.last_mut() {
+                    *last = text::fit(&format!("{last} …"), cells);
+                }
+            }
+            rows_left -= wrapped.len();
+            rows.extend(wrapped);
+        }
+        rows
+    };
+    let differences = take(&fault.differences, MAX_DIFFERENCE_LINES);
+    let limit = MAX_EVIDENCE_LINES - fault.differences.len().min(MAX_DIFFERENCE_LINES);
+    let rows = take(&fault.evidence, limit).into_iter().chain(differences);
+    let labels = std::iter::once("Evidence").chain(std::iter::repeat(""));
+    labels.zip(rows).map(|(label, row)| format!("   {label:<10}{row}")).collect()
 }
 
 fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> (String, String) {
