@@ -6,8 +6,9 @@ use std::{
 };
 
 use crate::{
-    cli::support::find::LoadedCluster,
-    cluster::{Cluster, Member, MemberName},
+    backup,
+    cli::support::{backups, find::LoadedCluster},
+    cluster::{Member, MemberName},
     engine::{Connector, RunCommand, connector::ssh::SshConnector},
     event::{RunEvent, Step, TaskOutcome, TaskPlan},
     pki::expired_certificate,
@@ -18,7 +19,7 @@ use crate::{
 };
 
 struct PracticeMachines {
-    cluster: Arc<Cluster>,
+    loaded: LoadedCluster,
     connector: Arc<SshConnector>,
     /// The run whose log records the faults.
     run: Sender<RunCommand>,
@@ -29,7 +30,7 @@ pub(super) fn service(
     connector: Arc<SshConnector>,
     run: Sender<RunCommand>,
 ) -> Arc<dyn FaultService> {
-    Arc::new(PracticeMachines { cluster: Arc::clone(&loaded.cluster), connector, run })
+    Arc::new(PracticeMachines { loaded: loaded.clone(), connector, run })
 }
 
 impl PracticeMachines {
@@ -59,10 +60,16 @@ impl PracticeMachines {
         let _ = self.run.send(RunCommand::Record(events));
     }
 
+    fn back_up(&self) -> color_eyre::Result<()> {
+        let nodes = backups::nodes(&self.loaded, Arc::clone(&self.connector))?;
+        backup::take(&nodes, &backup::default_dir(&self.loaded.file), &mut |_, _| ())?;
+        Ok(())
+    }
+
     fn inject_on(&self, member: &Member, exercise: &Exercise) -> Result<(), String> {
         let now = jiff::Timestamp::now().as_second();
-        let expired = || expired_certificate(&self.cluster, member, now);
-        let script = exercise.fault.script(&self.cluster, &member.name, expired);
+        let expired = || expired_certificate(&self.loaded.cluster, member, now);
+        let script = exercise.fault.script(&self.loaded.cluster, &member.name, expired);
         let script = script.map_err(|error| error.to_string())?;
         let (node, task) = (member.name.clone(), exercise.id().task());
         let plan = TaskPlan {
@@ -95,13 +102,17 @@ impl PracticeMachines {
 
 impl FaultService for PracticeMachines {
     fn inject(&self, exercise: &Exercise) -> Result<(), String> {
-        let mut members = exercise.nodes.iter().filter_map(|node| self.cluster.member(node));
+        if exercise.fault.needs_backup() {
+            self.back_up().map_err(|error| format!("the backup failed: {error}"))?;
+        }
+        let mut members = exercise.nodes.iter().filter_map(|node| self.loaded.cluster.member(node));
         members.try_for_each(|member| self.inject_on(member, exercise))
     }
 
     fn probe(&self, fault: InjectedFault, node: &MemberName) -> Vec<bool> {
-        let Some(member) = self.cluster.member(node) else { return Vec::new() };
-        let outputs = self.run_scripts(member, &fault.probes(&self.cluster)).unwrap_or_default();
+        let Some(member) = self.loaded.cluster.member(node) else { return Vec::new() };
+        let outputs =
+            self.run_scripts(member, &fault.probes(&self.loaded.cluster)).unwrap_or_default();
         outputs.iter().map(|output| output.status == 0).collect()
     }
 }

@@ -20,6 +20,7 @@ use super::{
     find::{LoadedCluster, find},
     lock_file,
     machines::ssh_connector,
+    terminal_table::terminal_table,
 };
 use crate::{
     cli::{
@@ -100,7 +101,7 @@ pub(crate) fn run_plain(
     let connector = plain_connector(global, loaded, accept_new);
     let connector = connector.with_replaced(config.request.replace.clone());
     let ended = run_engine(global, loaded, config, Arc::new(connector), &mut reporter)?;
-    reporter.finish(ended)?;
+    reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(ended.into())
 }
 

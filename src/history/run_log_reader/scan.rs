@@ -10,7 +10,7 @@ use super::{
     source::{Lines, Source},
 };
 use crate::{
-    event::{self, Ended, RunEvent, RunState, Stamped},
+    event::{self, Ended, RunEvent, RunState, Stamped, changes::ChangeProgress},
     history::chapters::ChapterBuilder,
 };
 
@@ -27,6 +27,7 @@ pub(super) struct Snapshot {
     /// The time of the last event applied.
     pub(super) ms: u64,
     pub(super) state: RunState,
+    pub(super) changes: ChangeProgress,
     /// The current run's output events so far, per node, as indices into the output offsets.
     pub(super) outputs: Vec<Range<usize>>,
 }
@@ -43,6 +44,7 @@ pub(super) struct Scan {
     pub(super) ms: u64,
     /// The latest state, without node output.
     pub(super) state: RunState,
+    changes: ChangeProgress,
     /// The byte offsets of the output events, per node.
     pub(super) output_offsets: Vec<Vec<u64>>,
     /// The number of output events in earlier runs, per node.
@@ -73,6 +75,7 @@ impl Scan {
             events: 0,
             ms: 0,
             state: RunState::default(),
+            changes: ChangeProgress::default(),
             output_offsets: Vec::new(),
             earlier_outputs: Vec::new(),
             snapshots: Vec::new(),
@@ -160,6 +163,7 @@ impl Scan {
                     self.ended = Some(*ended);
                 }
                 self.state.apply(self.ms, &stamped.event);
+                self.changes.apply(self.ms, &stamped.event);
                 if is_start {
                     let nodes = self.state.nodes.len().max(self.output_offsets.len());
                     self.output_offsets.resize_with(nodes, Vec::new);
@@ -177,6 +181,7 @@ impl Scan {
                 offset: self.lines.offset(),
                 ms: self.ms,
                 state: self.state.clone(),
+                changes: self.changes.clone(),
                 outputs: outputs.map(|(earlier, offsets)| *earlier..offsets.len()).collect(),
             });
         }

@@ -158,12 +158,11 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         ),
         Dialog::Input { kind: DialogKind::Restore, name, .. } => (
             "Replace all data?",
-            vec![
-                "All members stop, and every write after the snapshot is lost. The current data is \
-                 renamed, with the date added."
-                    .to_owned(),
-                format!("To confirm, type {name}:"),
-            ],
+            ["The current data is renamed, with the date added.".to_owned()]
+                .into_iter()
+                .chain(model.run.restore_loss().into_iter().flat_map(|loss| loss.evidence.clone()))
+                .chain([format!("To confirm, type {name}:")])
+                .collect(),
         ),
         Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
             "Start the lab over?",

@@ -3,7 +3,7 @@
 use super::{record::RestoreRecord, save, shell, snapshot::Snapshot};
 use crate::{
     cluster::{Cluster, Digest},
-    event::Step,
+    event::{Step, changes::REPLACE_DATA_TASK},
     steps::{
         Facts, NodeContext, Script, Task,
         configure::data_dir,
@@ -72,7 +72,7 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     );
     let change = Script::new(exchange(node, record)).with_timeout(restart_guard::TIMEOUT);
     let title = "Stop etcd, and exchange its data for the restored data";
-    Task::new(Step::Configure, "replace-data", title, Script::new(probe), change)
+    Task::new(Step::Configure, REPLACE_DATA_TASK, title, Script::new(probe), change)
 }
 
 fn exchange(node: &NodeContext<'_>, record: &RestoreRecord) -> String {

@@ -125,7 +125,7 @@ fn loss(assessment: &Assessment, surveys: &Surveys, snapshot: &Snapshot, is_ours
         }
         None => "cluster: its revision cannot be read".to_owned(),
     });
-    Finding { evidence, ..found("restore-loses-writes", None, &[]) }
+    Finding { evidence, ..found("restore-loses-writes", None, &[("revision", &revision)]) }
 }
 
 /// A snapshot has no cluster ID, so without its metadata file, the members identify it.

@@ -33,7 +33,8 @@ pub(crate) fn every_mishap_shows_and_can_be_repaired(lab: &Lab) {
     let nodes = ["icc-etcd-5", "icc-etcd-4"];
     let up = || lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     let status = || lab.quorate(&["status", &lab.file()]);
-    for mishap in InjectedFault::ALL {
+    // `backup::restore` has the loss of all data.
+    for mishap in InjectedFault::ALL.into_iter().filter(|fault| !fault.needs_backup()) {
         for node in &nodes[..mishap.affected_members()] {
             let member = cluster.members.iter().find(|m| m.name.as_str() == *node).expect("it");
             let now = jiff::Timestamp::now().as_second();
@@ -46,7 +47,7 @@ pub(crate) fn every_mishap_shows_and_can_be_repaired(lab: &Lab) {
             InjectedFault::TwoStopped => {
                 status().assert_prints("icc-etcd-4 and icc-etcd-5 are down.");
             }
-            InjectedFault::NoData => {
+            InjectedFault::NoData | InjectedFault::AllDataLost => {
                 status().assert_prints("icc-etcd-5 is down.");
             }
             InjectedFault::WrongSetting => {
@@ -108,7 +109,24 @@ fn break_with(session: &mut Session, fault: InjectedFault) {
     session.wait_for("Surprise me");
     session.choose(DOWN, &format!("▸ {}", fault.title()));
     session.press("\r");
-    session.wait_longer("PRACTICE · DEGRADED", STEP_TIMEOUT_FACTOR);
+    let health = if fault.needs_backup() { "NO QUORUM" } else { "DEGRADED" };
+    session.wait_longer(&format!("PRACTICE · {health}"), STEP_TIMEOUT_FACTOR);
+}
+
+fn restore_backup(session: &mut Session) {
+    session.wait_longer("Only a backup brings the data back", STEP_TIMEOUT_FACTOR);
+    session.wait_for("▸ Backups");
+    session.press("\r");
+    session.wait_longer("on this computer.", STEP_TIMEOUT_FACTOR);
+    session.press(&format!("{DOWN}\r"));
+    session.wait_longer("The backup restores", STEP_TIMEOUT_FACTOR);
+    session.press(&format!("{RIGHT}\r"));
+    session.wait_longer("all members at once", STEP_TIMEOUT_FACTOR);
+    session.choose(RIGHT, "Enter run all");
+    session.press("\r");
+    session.wait_for("To confirm, type practice");
+    session.press("practice\r");
+    session.wait_longer("Repaired by quorate after", STEP_TIMEOUT_FACTOR);
 }
 
 fn repair_by_quorate(session: &mut Session) {
@@ -169,6 +187,7 @@ pub(super) fn every_fault_is_repaired_and_reported(lab: &Lab, state: &Path) {
                 continue;
             }
             InjectedFault::ExpiredCertificate => repair_by_hand(&mut session, fault),
+            InjectedFault::AllDataLost => restore_backup(&mut session),
         }
         session.wait_longer(&format!("The fault: {}.", fault.title()), STEP_TIMEOUT_FACTOR);
         assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
@@ -203,7 +222,9 @@ fn assert_report_lists_the_work(lab: &Lab, state: &Path) {
     assert_eq!(row("| icc-etcd-1 | by ").matches("by hand").count(), 5, "{report}");
     for fault in InjectedFault::ALL {
         let expected = match fault {
-            InjectedFault::NoData | InjectedFault::FullDisk => "| none | by quorate, after",
+            InjectedFault::NoData | InjectedFault::FullDisk | InjectedFault::AllDataLost => {
+                "| none | by quorate, after"
+            }
             InjectedFault::Partition => "| the answer | by hand, after",
             _ => "| none | by hand, after",
         };

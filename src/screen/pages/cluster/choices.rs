@@ -181,7 +181,9 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let exercise = cx.live.exercise.as_ref();
     let can_repair = exercise.is_none_or(|e| e.is_revealed() && e.fault.is_repairable());
+    let needs_backup = exercise.is_some_and(|e| e.is_revealed() && e.fault.needs_backup());
     let choices = [
+        (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
         (can_compact(cx), ClusterAction::Compact),
         (cx.capabilities.rerun && !can_renew && can_repair, ClusterAction::Repair),
@@ -190,7 +192,7 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
         (log, ClusterAction::Log),
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),
-        (cx.capabilities.backups, ClusterAction::Backups),
+        (cx.capabilities.backups && !needs_backup, ClusterAction::Backups),
         (true, ClusterAction::Leave),
     ];
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()

@@ -13,11 +13,12 @@ use crate::{
     event::{Intent, observation::KnownMember, words::number},
     pki::inspect::SOON,
     screen::{
-        Context, kubernetes,
+        Context, backups, kubernetes,
         live::{self, Health, Status},
         pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
         widgets::{
-            buttons::choice, header::cells, member_table, row_writer::RowWriter, text, theme::Theme,
+            buttons::choice, header::cells, member_table, row_writer::RowWriter, text,
+            theme::Theme, warnings,
         },
     },
 };
@@ -184,10 +185,17 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let run = &cx.run;
     let total = run.nodes.len();
     draw_version(cx, theme, writer);
+    let listing = backups::listing(cx);
+    if let Some((status, now)) = listing {
+        let last = status.last_good().map(|backup| backup.describe(now));
+        writer.line(format!("   Last backup   {}", last.as_deref().unwrap_or("none found")));
+    }
     let paths: Vec<_> = run.nodes.iter().flat_map(|n| &n.paths).collect();
     let fault = paths.iter().find(|p| p.fault.is_some());
     match fault {
         _ if paths.is_empty() => {}
+        // Good news gives way to the backup and to warnings.
+        None if listing.is_some() && writer.rows_left() < choice_rows(cx) + 5 => {}
         None => writer.line(format!(
             "   Connections   all {} work: every member can reach the other {}",
             paths.len(),
@@ -199,10 +207,18 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             format!(" {} to {}: {}", p.from, p.to, p.fault.as_deref().unwrap_or_default()).into(),
         ])),
     }
+    // Warnings come before the other facts. Keep one row for the certificates, and the choices.
+    let manual_rows = usize::from(manual_work_summary(run).is_some());
+    let max_rows = writer.rows_left().saturating_sub(choice_rows(cx) + manual_rows + 1).max(1);
+    let mut warnings: Vec<_> = run.findings.iter().map(|finding| finding.says.clone()).collect();
+    // A check reports failed backups, too.
+    let backup =
+        listing.filter(|(status, _)| !status.warnings.iter().any(|w| warnings.contains(&w.says)));
+    warnings.extend(backup.and_then(|(status, _)| status.warning()));
+    let warnings =
+        warnings::lines(&warnings, "   Warning       ", theme, (writer.width(), max_rows));
     // Certificates and disk share a row if space is short.
-    let below = choice_rows(cx)
-        + usize::from(manual_work_summary(run).is_some())
-        + usize::from(!run.findings.is_empty());
+    let below = choice_rows(cx) + manual_rows + warnings.len();
     draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
     if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
@@ -211,15 +227,8 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let available = writer.width().saturating_sub(17);
         writer.line(format!("   Done by you   {}", text::fit(&text, available)));
     }
-    if let [first, rest @ ..] = run.findings.as_slice() {
-        let more =
-            if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
-        let available = writer.width().saturating_sub(20 + text::width(&more));
-        writer.line(Line::from(vec![
-            "   Warning       ".into(),
-            theme.warning(),
-            format!(" {}{more}", text::fit(&first.says, available)).into(),
-        ]));
+    for line in warnings {
+        writer.line(line);
     }
 }
 
@@ -299,7 +308,8 @@ pub(crate) fn draw_kubernetes_help(page: &Cluster, cx: &Context, mut writer: Row
 
 /// Sidebar text with suggested commands, for a node and for Kubernetes.
 pub(super) fn next_steps(cx: &Context) -> Vec<String> {
-    let mut lines = kubernetes::refusal(cx.version());
+    let mut lines = warnings::paragraphs(&cx.run.findings);
+    lines.extend(kubernetes::refusal(cx.version()));
     lines.extend([
         "On any node, as root:".to_owned(),
         "  etcdctl member list -w table".to_owned(),
