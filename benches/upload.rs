@@ -98,6 +98,7 @@ fn spec(dir: &Path, (name, address): &(MemberName, std::net::Ipv4Addr)) -> HostS
         known_hosts: Some(dir.join("known_hosts")),
         accept_new_host_keys: false,
         replaced: false,
+        network: quorate::ssh::network::Network::Host,
     }
 }
 

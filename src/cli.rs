@@ -20,7 +20,11 @@ use self::{
         replay, reset, shell, status, up,
     },
 };
-use crate::{exit::Exit, practice::Options, steps::Request};
+use crate::{
+    exit::Exit,
+    practice::{Options, default_dir},
+    steps::Request,
+};
 
 /// Turns bare machines into a highly available, TLS-secured etcd cluster, and shows every step.
 #[derive(Debug, Parser)]
@@ -146,7 +150,8 @@ fn ignore_broken_pipe(result: Result<Exit>) -> Result<Exit> {
 /// Opens the wizard, or prints the help if the TUI is unavailable.
 fn run_without_command(global: &GlobalArgs) -> Result<Exit> {
     if global.wants_tui() {
-        let options = Options { dir: support::find::practice_dir(), ..Options::default() };
+        let dir = support::find::practice_dir_override().unwrap_or_else(|| default_dir(false));
+        let options = Options { dir, ..Options::default() };
         return interactive::wizard::open(&options, false);
     }
     let help = Cli::command().render_help();

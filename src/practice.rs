@@ -1,9 +1,10 @@
 //! Practice machines: three, five or seven disposable containers on this computer. Each has
 //! systemd, sshd, apt, and its own name, address and disk.
 //!
-//! All files live in one directory ([`Options::dir`]), and changes need root. Processes, mounts and
-//! links are read from the kernel on every call, so a killed machine is never reported as running.
-//! The module knows nothing about etcd except its package names.
+//! All files live in one directory ([`Options::dir`]), and changes need root: the real one, or that
+//! of a user namespace ([`Mode`]). Processes, mounts and links are read from the kernel on every
+//! call, so a killed machine is never reported as running. The module knows nothing about etcd
+//! except its package names.
 
 mod check;
 mod command;
@@ -13,7 +14,9 @@ mod keys;
 mod lab;
 mod lab_dir;
 mod machine;
+mod mode;
 mod mounts;
+mod namespace;
 mod network;
 mod process;
 mod releases;
@@ -25,7 +28,9 @@ use std::{fs, net::Ipv4Addr, path::PathBuf, thread};
 pub use self::{
     check::{Check, MACHINES_LABEL, Verdict, check, privileged_commands},
     error::Error,
-    tools::{Package, install, missing_tools},
+    mode::{Mode, default_dir, ensure_manageable, existing_dir, other_owner},
+    namespace::in_namespace,
+    tools::{Package, install, missing_tools, required_tools},
 };
 use self::{
     error::PathContext,
@@ -58,6 +63,8 @@ pub struct Options {
     /// The upstream etcd release for `cluster.toml`, and its source. `None` selects Debian's
     /// package.
     pub etcd: Option<(EtcdVersion, Source)>,
+    /// Use a user namespace even if sudo is available.
+    pub without_root: bool,
 }
 
 impl Default for Options {
@@ -69,6 +76,7 @@ impl Default for Options {
             subnet: None,
             token: None,
             etcd: None,
+            without_root: false,
         }
     }
 }
@@ -116,7 +124,14 @@ pub fn is_practice_dir(dir: &std::path::Path) -> bool {
     LabDir::open(dir).is_some()
 }
 
-/// Whether the caller must rerun as root. Every command except [`status`] needs root.
+/// Returns the Unix socket that leads into the machines' network, if they run without root.
+#[must_use]
+pub fn network_socket(dir: &std::path::Path) -> Option<PathBuf> {
+    LabDir::open(dir).filter(LabDir::is_rootless).map(|lab_dir| network::holder::socket(&lab_dir))
+}
+
+/// Whether the caller must rerun through sudo or [`in_namespace`], as every command except
+/// [`status`] requires.
 #[must_use]
 pub fn needs_root() -> bool {
     !rustix::process::geteuid().is_root()
@@ -145,7 +160,7 @@ pub fn up(options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Runni
     lab_dir.save_settings(&settings)?;
     lab::provision(&lab_dir, &settings, &machines, options, releases::fetch)?;
     let config = machine_config(&lab_dir, &machines)?;
-    network::up(&bridge_name(&lab_dir), settings.subnet)?;
+    network::up(&lab_dir, settings.subnet)?;
     let down: Vec<_> = machines.iter().filter(|m| !m.is_running()).collect();
     in_parallel(&down, |m| {
         m.kill()?;
@@ -168,7 +183,7 @@ pub fn stop(options: &Options) -> Result<(), Error> {
     let (lab_dir, settings) = lock_existing(options)?;
     let machines = machines(&lab_dir, &settings)?;
     in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::stop)?;
-    network::down(&bridge_name(&lab_dir))
+    network::down(&lab_dir)
 }
 
 /// Returns the status of each existing machine. Read-only.
@@ -213,7 +228,7 @@ pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), 
     }
     let new: Vec<_> = machines.iter().filter(|m| names.contains(&m.name)).collect();
     let config = machine_config(&lab_dir, &machines)?;
-    network::up(&bridge_name(&lab_dir), settings.subnet)?;
+    network::up(&lab_dir, settings.subnet)?;
     in_parallel(&new, |machine| {
         machine.kill()?;
         machine.delete_disk()?;
@@ -229,7 +244,7 @@ pub fn recreate_machines(options: &Options, names: &[MemberName]) -> Result<(), 
 /// # Errors
 /// If the caller is not root, or the directory has files or mounts that quorate does not own.
 pub fn delete(options: &Options) -> Result<bool, Error> {
-    if needs_root() {
+    if needs_root() && options.dir.exists() {
         return Err(Error::NeedsRoot);
     }
     let Some(lab_dir) = LabDir::acquire(&options.dir, false)? else { return Ok(false) };
@@ -238,7 +253,7 @@ pub fn delete(options: &Options) -> Result<bool, Error> {
     let all = Settings { machines: 7, ..settings(&lab_dir)? };
     let machines = machines(&lab_dir, &all)?;
     in_parallel(&machines.iter().collect::<Vec<_>>(), Machine::kill)?;
-    network::down(&bridge_name(&lab_dir))?;
+    network::down(&lab_dir)?;
     if let Some(mount) = mounts::under(lab_dir.dir()).first() {
         return Err(Error::Mounted(mount.point.clone()));
     }
@@ -255,7 +270,7 @@ fn lock_or_create(options: &Options) -> Result<LabDir, Error> {
 }
 
 fn lock_existing(options: &Options) -> Result<(LabDir, Settings), Error> {
-    if needs_root() {
+    if needs_root() && options.dir.exists() {
         return Err(Error::NeedsRoot);
     }
     let no_machines = || Error::NoMachines(options.dir.clone());
@@ -273,15 +288,12 @@ fn machines(lab_dir: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error
             dir: lab_dir.machine(&name),
             image: lab_dir.image(settings.release),
             handle: format!("q{tag}-{number}"),
-            bridge: bridge_name(lab_dir),
+            bridge: network::bridge_name(lab_dir),
+            rootless: lab_dir.is_rootless(),
             name,
         })
     };
     (1..=settings.machines).zip(FIRST_HOST..).map(machine).collect()
-}
-
-fn bridge_name(lab_dir: &LabDir) -> String {
-    format!("qrt-{}", lab_dir.tag())
 }
 
 /// Collects the hosts, TLS files and user's SSH key. Generates the key on first use.

@@ -12,6 +12,7 @@ pub mod https;
 pub mod keys;
 mod login;
 mod metered;
+pub mod network;
 pub mod prompt;
 mod script_runner;
 pub mod scripted;

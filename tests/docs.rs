@@ -239,11 +239,13 @@ fn figures_are_the_same_everywhere() {
 #[test]
 fn practice_machines_need_the_same_packages_everywhere() {
     let packages = text("scripts/packages");
-    let (_, list) = packages.split_once("\npractice=(").unwrap();
-    let list: BTreeSet<_> = list.split(')').next().unwrap().split_whitespace().collect();
-    let code = text("src/practice/tools.rs");
-    let named = code.split("name: \"").skip(1).filter_map(|rest| rest.split('"').next());
-    assert_eq!(list, named.collect());
+    let list = |name: &str| -> BTreeSet<_> {
+        let (_, list) = packages.split_once(&format!("\n{name}=(")).unwrap();
+        list.split(')').next().unwrap().split_whitespace().collect()
+    };
+    let needed = |mode| practice::required_tools(mode).map(|package| package.name).collect();
+    assert_eq!(list("practice"), needed(practice::Mode::Root));
+    assert_eq!(list("rootless"), needed(practice::Mode::Rootless));
 }
 
 /// A path of somebody's computer helps nobody else.

@@ -60,6 +60,7 @@ mod practice {
         pub(crate) mod puppet;
         pub(crate) mod release;
         pub(crate) mod reset;
+        pub(crate) mod rootless;
         pub(crate) mod saved_plan;
         pub(crate) mod script;
     }
@@ -79,6 +80,7 @@ mod practice {
         pub(crate) mod scenario;
         pub(crate) mod slot;
         pub(crate) mod unit_log;
+        pub(crate) mod user;
     }
 
     pub(crate) mod tui {

@@ -3,12 +3,17 @@
 
 use std::{fs, path::Path};
 
-use super::{Options, command, lab_dir::LabDir, needs_root, network, tools};
-use crate::cluster::Release;
+use super::{Mode, Options, command, lab_dir::LabDir, namespace, network, tools};
 pub use crate::pki::Verdict;
+use crate::{cluster::Release, sanitize};
 
 /// The disk space for an image and five machines with etcd installed.
 const MIN_FREE_MB: u64 = 900;
+const OBSTACLES: &str = include_str!("check/obstacles.sh");
+const OBSTACLE_LABELS: [&str; 7] =
+    ["container", "namespaces", "user IDs", "packages", "network", "overlay", "cgroup"];
+const OTHER_FOLDER_WITHOUT_ROOT: &str =
+    "use a folder of yours on a local disk, such as --dir /var/tmp/my-practice";
 
 /// The result of checking one requirement.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,14 +45,16 @@ pub fn check(options: &Options) -> Vec<Check> {
     let running = statuses.iter().filter(|status| running(status)).count();
     let to_boot = options.machines.or(settings.as_ref().map(|s| s.machines)).unwrap_or(5);
     let to_boot = to_boot.saturating_sub(running);
-    let bridge = lab_dir.map(|p| super::bridge_name(&p)).unwrap_or_default();
+    let bridge = lab_dir.map(|p| network::bridge_name(&p)).unwrap_or_default();
     let machines = ok(MACHINES_LABEL, format!("{running} of {} are running", statuses.len()));
     let machines = (!statuses.is_empty()).then_some(machines);
-    let checks = vec![
-        check_root(needs_root(), Path::new("/usr/bin/sudo").exists()),
-        check_packages(&tools::missing_tools()),
+    let mode = Mode::of(options);
+    let mut checks = obstacles(mode);
+    checks.extend([
+        check_root(mode, Path::new("/usr/bin/sudo").exists()),
+        check_packages(mode, &tools::missing_tools(mode)),
         check_disk_space(&options.dir, built),
-        check_file_system(&options.dir),
+        check_file_system(mode, &options.dir),
         check_overlayfs(&read("/proc/filesystems"), &kernel_modules()),
         check_cgroups(&read("/proc/filesystems")),
         check_inotify(
@@ -55,18 +62,43 @@ pub fn check(options: &Options) -> Vec<Check> {
             inotify_instances_in_use(),
             to_boot,
         ),
-        check_subnet(network::conflicting_interface(subnet, &bridge), &subnet.to_string()),
-        check_firewall(
-            &read("/proc/sys/net/bridge/bridge-nf-call-iptables"),
-            forward_policy().as_deref(),
-        ),
-        check_network(
-            built,
-            release,
-            &command::run("ip", &["route", "show", "default"]).unwrap_or_default(),
-        ),
-    ];
-    checks.into_iter().chain(machines).collect()
+    ]);
+    if mode == Mode::Rootless {
+        checks.extend(check_writable(&options.dir));
+    } else {
+        // Without root, the machines' network is in a namespace, where nothing else interferes.
+        checks.extend([
+            check_subnet(network::conflicting_interface(subnet, &bridge), &subnet.to_string()),
+            check_firewall(
+                &read("/proc/sys/net/bridge/bridge-nf-call-iptables"),
+                forward_policy().as_deref(),
+            ),
+        ]);
+    }
+    let routes = command::run("ip", &["route", "show", "default"]);
+    // Without `ip`, the route is unknown, and the missing package is reported above.
+    if built || routes.is_ok() {
+        checks.push(check_network(built, release, &routes.unwrap_or_default()));
+    }
+    checks.extend(machines);
+    checks
+}
+
+/// Tries what the machines will need of the kernel. Inside the namespace, that has been done.
+fn obstacles(mode: Mode) -> Vec<Check> {
+    if namespace::owner().is_some() {
+        return Vec::new();
+    }
+    let kind = if mode == Mode::Rootless { "rootless" } else { "root" };
+    let lines = command::run("sh", &["-c", OBSTACLES, "obstacles.sh", kind]).unwrap_or_default();
+    lines.lines().filter_map(parse_obstacle).collect()
+}
+
+fn parse_obstacle(line: &str) -> Option<Check> {
+    let (label, rest) = line.split_once('|')?;
+    let (message, remedy) = rest.rsplit_once('|')?;
+    let label = OBSTACLE_LABELS.into_iter().find(|known| *known == label).unwrap_or("system");
+    Some(problem(label, Verdict::Wrong, sanitize::line(message.as_bytes()), remedy))
 }
 
 fn ok(label: &'static str, message: impl Into<String>) -> Check {
@@ -86,27 +118,40 @@ fn read(path: &str) -> String {
     fs::read_to_string(path).unwrap_or_default()
 }
 
-fn check_root(needed: bool, sudo: bool) -> Check {
+fn check_root(mode: Mode, sudo: bool) -> Check {
     let uses = "for the machines and their network";
-    match (needed, sudo) {
-        (false, _) => ok("root", format!("you are root; needed {uses}")),
-        (true, true) => {
+    match (mode, sudo) {
+        (Mode::Root, _) => ok("root", format!("you are root; needed {uses}")),
+        (Mode::Rootless, _) => ok("root", "not needed: the machines run in a user namespace"),
+        (Mode::Sudo, true) => {
             problem("root", Verdict::Look, format!("sudo asks once, {uses}"), "sudo will ask")
         }
-        (true, false) => {
-            let remedy = "become root with `su`, then run quorate again";
-            problem("root", Verdict::Wrong, "you are not root, and sudo is not installed", remedy)
+        (Mode::Sudo, false) => {
+            let message = "these machines were built with root, and sudo is not installed";
+            let remedy = "for machines that need no root, run `quorate practice --without-root`";
+            problem("root", Verdict::Wrong, message, remedy)
         }
     }
 }
 
-fn check_packages(missing: &[tools::Package]) -> Check {
+fn check_packages(mode: Mode, missing: &[tools::Package]) -> Check {
     if missing.is_empty() {
         return ok("packages", "everything needed is installed");
     }
     let names: Vec<_> = missing.iter().map(|p| p.name).collect();
-    let remedy = format!("quorate asks, then runs: apt-get install {}", names.join(" "));
-    problem("packages", Verdict::Look, format!("not installed: {}", names.join(", ")), remedy)
+    let (verdict, action) = match mode {
+        Mode::Rootless => (Verdict::Wrong, "ask an administrator to run"),
+        Mode::Root | Mode::Sudo => (Verdict::Look, "quorate asks, then runs"),
+    };
+    let remedy = format!("{action}: apt-get install {}", names.join(" "));
+    problem("packages", verdict, format!("not installed: {}", names.join(", ")), remedy)
+}
+
+fn check_writable(dir: &Path) -> Option<Check> {
+    let parent = existing_ancestor(dir);
+    rustix::fs::access(parent, rustix::fs::Access::WRITE_OK).err()?;
+    let message = format!("you cannot write to {}", parent.display());
+    Some(problem("folder", Verdict::Wrong, message, OTHER_FOLDER_WITHOUT_ROOT))
 }
 
 /// Returns `dir` if it exists, or else its nearest existing ancestor.
@@ -140,7 +185,7 @@ fn check_disk_space(dir: &Path, built: bool) -> Check {
     )
 }
 
-fn check_file_system(dir: &Path) -> Check {
+fn check_file_system(mode: Mode, dir: &Path) -> Check {
     let kind = rustix::fs::statfs(existing_ancestor(dir)).map(|s| s.f_type).unwrap_or_default();
     match unsupported_file_system(kind) {
         None => ok("folder", format!("{} can be used for the machines' disks", dir.display())),
@@ -148,7 +193,12 @@ fn check_file_system(dir: &Path) -> Check {
             "folder",
             Verdict::Wrong,
             format!("{} is on {name}, which does not work for the machines' disks", dir.display()),
-            "use a folder on a local disk, such as --dir /var/lib/quorate",
+            match mode {
+                Mode::Rootless => OTHER_FOLDER_WITHOUT_ROOT,
+                Mode::Root | Mode::Sudo => {
+                    "use a folder on a local disk, such as --dir /var/lib/quorate"
+                }
+            },
         ),
     }
 }
@@ -199,7 +249,7 @@ fn inotify_instances_in_use() -> usize {
 }
 
 /// systemd and its services use seven inotify instances per machine, and fail to start without
-/// them. All count against the host's root user, whose default limit is 128 (inotify(7)).
+/// them. All count against the user who starts them, whose default limit is 128 (inotify(7)).
 fn check_inotify(limit: &str, used: usize, machines: usize) -> Check {
     let needed = machines * 7;
     let Ok(limit) = limit.trim().parse::<usize>() else {
@@ -213,7 +263,8 @@ fn check_inotify(limit: &str, used: usize, machines: usize) -> Check {
         "{machines} machines need {needed} inotify instances; only {available} of {limit} are \
                  free"
     );
-    let remedy = format!("sysctl fs.inotify.max_user_instances={}", (used + needed) * 2);
+    let remedy =
+        format!("as root, run: sysctl fs.inotify.max_user_instances={}", (used + needed) * 2);
     problem("watches", Verdict::Wrong, message, remedy)
 }
 
@@ -267,7 +318,7 @@ fn check_network(built: bool, release: Release, routes: &str) -> Check {
 #[must_use]
 pub fn privileged_commands(options: &Options) -> Vec<(String, &'static str)> {
     let dir = options.dir.display();
-    let install: Vec<_> = tools::missing_tools().iter().map(|p| p.name).collect();
+    let install: Vec<_> = tools::missing_tools(Mode::Sudo).iter().map(|p| p.name).collect();
     let mut list = Vec::new();
     if !install.is_empty() {
         let command = format!("apt-get install {}", install.join(" "));
@@ -295,10 +346,11 @@ mod tests {
         let drop = "-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n";
         let accept = "-P FORWARD DROP\n-A FORWARD -i qrt-+ -o qrt-+ -j ACCEPT";
         let cases = [
-            (check_root(false, true), Verdict::Ok),
-            (check_root(true, true), Verdict::Look),
-            (check_root(true, false), Verdict::Wrong),
-            (check_packages(&[]), Verdict::Ok),
+            (check_root(Mode::Root, true), Verdict::Ok),
+            (check_root(Mode::Sudo, true), Verdict::Look),
+            (check_root(Mode::Sudo, false), Verdict::Wrong),
+            (check_root(Mode::Rootless, false), Verdict::Ok),
+            (check_packages(Mode::Root, &[]), Verdict::Ok),
             (check_overlayfs("nodev\tproc\nnodev\toverlay\n", ""), Verdict::Ok),
             (
                 check_overlayfs("nodev\tproc\n", "kernel/fs/overlayfs/overlay.ko.xz: \n"),
@@ -328,6 +380,15 @@ mod tests {
             assert_eq!(check.verdict, verdict, "{check:?}");
             assert_eq!(check.remedy.is_empty(), verdict == Verdict::Ok, "{check:?}");
         }
+    }
+
+    #[test]
+    fn only_root_installs_missing_packages() {
+        let missing = &tools::required_tools(Mode::Rootless).take(1).collect::<Vec<_>>();
+        assert_eq!(check_packages(Mode::Sudo, missing).verdict, Verdict::Look);
+        let check = check_packages(Mode::Rootless, missing);
+        assert_eq!(check.verdict, Verdict::Wrong);
+        assert_eq!(check.remedy, "ask an administrator to run: apt-get install mmdebstrap");
     }
 
     #[test]

@@ -22,6 +22,19 @@ pub enum Error {
          another --dir and --subnet"
     )]
     OwnedByOtherUser { dir: PathBuf, uid: u32 },
+    #[error(
+        "the practice machines in {dir} run without root; run the same command as user {uid}, without sudo"
+    )]
+    BuiltWithoutRoot { dir: PathBuf, uid: u32 },
+    #[error(
+        "the practice machines in {0} need root; leave out --without-root, or choose another --dir"
+    )]
+    BuiltWithRoot(PathBuf),
+    #[error("--without-root does not work for root; run the same command as another user")]
+    RootlessAsRoot,
+    /// The process has no cgroup v2 membership, or the hierarchy is not mounted.
+    #[error("this computer has no cgroup v2 hierarchy; machines without root need one")]
+    NoCgroup,
     /// Another process has locked the directory.
     #[error("quorate is already running for {dir}{}; wait for it to finish, or stop it", pid_suffix(*pid))]
     Busy {
@@ -112,6 +125,8 @@ impl Error {
             self,
             Self::BadDir(_)
                 | Self::DirNotEmpty(_)
+                | Self::BuiltWithRoot(_)
+                | Self::RootlessAsRoot
                 | Self::SettingConflict { .. }
                 | Self::InvalidCount(_)
                 | Self::InvalidSubnet(_)

@@ -3,14 +3,17 @@
 use std::{
     fs::{self, File},
     net::Ipv4Addr,
-    os::unix::fs::{MetadataExt, chown},
+    os::unix::fs::{MetadataExt, PermissionsExt, chown},
     path::{Path, PathBuf},
 };
 
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
-use super::error::{Error, PathContext};
+use super::{
+    error::{Error, PathContext},
+    namespace,
+};
 use crate::{
     atomic_file,
     cluster::{Digest, MemberName, Release, Token},
@@ -18,6 +21,8 @@ use crate::{
 
 /// Marks a directory as managed by quorate, and stores the owner's user ID.
 const MARKER: &str = ".quorate-practice";
+/// Marks a directory whose machines run in a user namespace.
+const ROOTLESS_MARKER: &str = ".quorate-practice-rootless";
 
 /// The settings that the machines were created with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,8 +54,14 @@ impl LabDir {
         let dir = dir.canonicalize().with_path(dir)?;
         validate_path(&dir)?;
         let lock = lock(&dir)?;
-        let owner = claim(&dir)?;
-        Ok(Some(Self { dir, owner, _lock: Some(lock) }))
+        let owner = Self::open(&dir).map_or_else(|| claim(&dir), |existing| Ok(existing.owner))?;
+        let lab_dir = Self { dir, owner, _lock: Some(lock) };
+        lab_dir.ensure_callers()?;
+        if namespace::owner().is_some() {
+            // The machines' files are created with the umask, so it must be root's usual one.
+            rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o022));
+        }
+        Ok(Some(lab_dir))
     }
 
     /// Opens the directory for reading, without a lock. Returns `None` if quorate does not manage
@@ -59,6 +70,27 @@ impl LabDir {
         let dir = dir.canonicalize().ok()?;
         let owner = fs::read_to_string(dir.join(MARKER)).ok()?.trim().parse().ok()?;
         Some(Self { dir, owner, _lock: None })
+    }
+
+    /// Rejects another user's machines. Root can manage any, except those in a user namespace.
+    pub(super) fn ensure_callers(&self) -> Result<(), Error> {
+        let (dir, uid) = (self.dir.clone(), self.owner);
+        if self.is_rootless() && !super::needs_root() && namespace::owner().is_none() {
+            return Err(Error::BuiltWithoutRoot { dir, uid });
+        }
+        if [0, uid].contains(&caller_uid()) {
+            Ok(())
+        } else {
+            Err(Error::OwnedByOtherUser { dir, uid })
+        }
+    }
+
+    pub(super) fn owner(&self) -> u32 {
+        self.owner
+    }
+
+    pub(super) fn is_rootless(&self) -> bool {
+        self.file(ROOTLESS_MARKER).exists()
     }
 
     /// The canonical path.
@@ -114,16 +146,19 @@ impl LabDir {
         self.chown_to_owner(&path)
     }
 
-    /// Gives a file to the user who ran sudo.
+    /// Gives a file to the user who ran sudo. In a user namespace, root's files are the user's.
     pub(super) fn chown_to_owner(&self, path: &Path) -> Result<(), Error> {
+        if self.is_rootless() {
+            return Ok(());
+        }
         chown(path, Some(self.owner), None).with_path(path)
     }
 
     /// Removes the directory recursively. All processes and mounts must be gone first.
     pub(super) fn remove(self) -> Result<(), Error> {
-        // Remove the marker last, so that an interrupted delete can be retried.
+        // Remove the markers last, so that an interrupted delete can be retried.
         for entry in fs::read_dir(&self.dir).with_path(&self.dir)?.flatten() {
-            if entry.file_name() != MARKER {
+            if entry.file_name() != MARKER && entry.file_name() != ROOTLESS_MARKER {
                 remove(&entry.path())?;
             }
         }
@@ -148,7 +183,7 @@ pub(super) fn write_atomic(path: &Path, content: &[u8], mode: u32) -> Result<(),
 
 /// Rejects relative and top-level paths, and any that need quoting in overlay options or unit
 /// files.
-fn validate_path(dir: &Path) -> Result<(), Error> {
+pub(super) fn validate_path(dir: &Path) -> Result<(), Error> {
     let is_safe = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-' | '/');
     let valid = dir.is_absolute()
         && dir.components().count() > 2
@@ -179,28 +214,28 @@ fn lock_holder(inode: u64) -> Option<i32> {
     locks.lines().find_map(parse_holder)
 }
 
-/// Returns the owner's user ID. Claims an empty directory, and rejects another user's.
+/// Marks an empty directory as the caller's, and returns the caller's user ID.
 fn claim(dir: &Path) -> Result<u32, Error> {
-    let marker = dir.join(MARKER);
-    let caller = caller_uid();
-    if let Some(owner) = fs::read_to_string(&marker).ok().and_then(|t| t.trim().parse().ok()) {
-        // Root can manage any user's machines.
-        let allowed = owner == caller || caller == 0;
-        let dir = dir.to_owned();
-        return if allowed { Ok(owner) } else { Err(Error::OwnedByOtherUser { dir, uid: owner }) };
-    }
     let foreign = |e: fs::DirEntry| !e.file_name().to_string_lossy().starts_with(MARKER);
     if fs::read_dir(dir).with_path(dir)?.flatten().any(foreign) {
         return Err(Error::DirNotEmpty(dir.to_owned()));
     }
-    write_atomic(&marker, format!("{caller}\n").as_bytes(), 0o644)?;
+    if namespace::owner().is_some() {
+        // The image's set-user-ID programs would run as this user, for anyone who can reach them.
+        fs::set_permissions(dir, fs::Permissions::from_mode(0o700)).with_path(dir)?;
+        write_atomic(&dir.join(ROOTLESS_MARKER), b"", 0o644)?;
+    }
+    let caller = caller_uid();
+    write_atomic(&dir.join(MARKER), format!("{caller}\n").as_bytes(), 0o644)?;
     Ok(caller)
 }
 
-/// Returns the ID of the user who ran sudo (sudo(8), ENVIRONMENT), or else the real user ID.
-fn caller_uid() -> u32 {
-    let sudo = std::env::var("SUDO_UID").ok().and_then(|uid| uid.parse().ok());
-    sudo.unwrap_or_else(|| rustix::process::getuid().as_raw())
+/// Returns the ID of the user behind the namespace or sudo (sudo(8), ENVIRONMENT), or else the real
+/// user ID.
+pub(super) fn caller_uid() -> u32 {
+    let uid = rustix::process::getuid();
+    let sudo = || std::env::var("SUDO_UID").ok().filter(|_| uid.is_root())?.parse().ok();
+    namespace::owner().or_else(sudo).unwrap_or(uid.as_raw())
 }
 
 #[cfg(test)]

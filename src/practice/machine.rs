@@ -1,16 +1,16 @@
-//! A practice machine: a directory with its disk, booted by systemd-nspawn.
+//! A practice machine: a directory with its disk, booted in its own namespaces.
 //!
 //! The disk is an overlayfs layer on top of the image. Everything else is recreated on each start.
 
 mod cgroup;
 mod disk;
+mod runner;
 
 use std::{
     fs::File,
     io::{Read as _, Seek as _, SeekFrom},
     net::{Ipv4Addr, SocketAddr, TcpStream},
-    os::unix::fs::MetadataExt,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::Stdio,
     time::{Duration, Instant},
 };
@@ -20,7 +20,7 @@ use super::{
     command,
     error::{Error, PathContext},
     lab_dir::remove,
-    mounts, process,
+    mounts, network, process,
     process::{Process, Role, SUPERVISOR_NAME},
 };
 use crate::cluster::MemberName;
@@ -32,13 +32,13 @@ const BOOT_TIMEOUT: Duration = Duration::from_mins(1);
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20);
 const SSH_POLL_INTERVAL: Duration = Duration::from_millis(40);
 
-/// Boots the machine, and restarts it on exit status 133, which means reboot (systemd-nspawn(1),
-/// EXIT STATUS). `$1` is the machine's directory, `$2` lists its `cgroup.procs` files, and the
-/// remaining arguments are the nspawn command.
+/// Boots the machine, and again after each reboot. `$1` is the machine's directory, `$2` lists its
+/// `cgroup.procs` files, `$3` is the runner's exit status for a reboot, and the remaining arguments
+/// are the runner.
 const SUPERVISOR_SCRIPT: &str = r#"
-log=$1/console.log; groups=$2; shift 2
+log=$1/console.log; groups=$2; reboot=$3; shift 3
 for group in $groups; do echo $$ >"$group"; done
-while "$@" >>"$log" 2>&1 </dev/null; [ $? -eq 133 ]; do :; done
+while "$@" >>"$log" 2>&1 </dev/null; [ $? -eq "$reboot" ]; do :; done
 "#;
 
 /// A machine, running or not.
@@ -51,6 +51,8 @@ pub(super) struct Machine {
     /// The nspawn machine name, unique on this computer. The interface name is derived from it.
     pub(super) handle: String,
     pub(super) bridge: String,
+    /// Runs in a user namespace.
+    pub(super) rootless: bool,
 }
 
 impl Machine {
@@ -60,8 +62,9 @@ impl Machine {
     }
 
     /// The interface exists only while the machine runs, and disappears briefly during a reboot.
+    /// Without root, it is visible only inside the machines' network.
     pub(super) fn has_link(&self) -> bool {
-        Path::new("/sys/class/net").join(self.link()).exists()
+        network::exists(&self.link())
     }
 
     /// The mount point of the machine's root file system.
@@ -78,10 +81,10 @@ impl Machine {
         process::all(&self.dir)
     }
 
-    /// Whether the supervisor, nspawn and at least one guest process are all alive.
+    /// Whether the supervisor, the runner and at least one guest process are all alive.
     pub(super) fn is_running(&self) -> bool {
         let processes = self.processes();
-        [Role::Supervisor, Role::Nspawn, Role::Guest]
+        [Role::Supervisor, Role::Runner, Role::Guest]
             .iter()
             .all(|r| processes.iter().any(|p| p.role == *r))
     }
@@ -97,15 +100,10 @@ impl Machine {
 
     /// The supervisor is detached, so it outlives quorate.
     fn spawn_supervisor(&self) -> Result<(), Error> {
-        let mut command = cgroup::detached(&self.handle);
+        let runner = runner::of(self);
+        let mut command = cgroup::detached(self);
         command.args(["sh", "-c", SUPERVISOR_SCRIPT, SUPERVISOR_NAME]).arg(&self.dir);
-        command.arg(cgroup::create(&self.handle)?);
-        // Debian 13 boots only with the unified cgroup hierarchy. Older releases accept any.
-        command.args(["env", "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1", "systemd-nspawn", "-q", "-D"]);
-        command.arg(self.root());
-        command.args(["-M", &self.handle, &format!("--hostname={}", self.name)]);
-        command.args(["--register=no", "--keep-unit", "--resolv-conf=off", "--link-journal=no"]);
-        command.arg(format!("--network-bridge={}", self.bridge)).arg("-b");
+        command.arg(cgroup::create(self)?).arg(runner.reboot_status.to_string()).args(runner.args);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         command.spawn().map(drop).map_err(|e| command::spawn_error("systemd-nspawn", &command, &e))
     }
@@ -147,27 +145,23 @@ impl Machine {
         let processes = self.processes();
         // Kill the supervisor first, or it would restart a machine that is rebooting.
         processes.iter().filter(|p| p.role == Role::Supervisor).for_each(Process::kill);
-        processes.iter().filter(|p| p.role == Role::Nspawn).for_each(Process::terminate);
+        processes
+            .iter()
+            .filter(|p| p.role == Role::Runner)
+            .for_each(|p| runner::shut_down(self, p));
         // Processes that outlast the timeout are killed below.
         let _ = processes.iter().all(|p| p.wait_for_exit(SHUTDOWN_TIMEOUT));
         self.kill()
     }
 
-    /// Kills the machine and cleans up after nspawn.
+    /// Kills the machine and cleans up after its runner.
     pub(super) fn kill(&self) -> Result<(), Error> {
         process::kill_all(|| self.processes())?;
-        super::network::remove_link(&self.link())?;
-        cgroup::remove(&self.handle);
-        // nspawn shares mounts through these directories, and removes them only on a clean exit.
-        for kind in ["propagate", "unix-export"] {
-            remove(&Path::new("/run/systemd/nspawn").join(kind).join(&self.handle))?;
-        }
+        network::remove_link(&self.link())?;
+        cgroup::remove(self);
+        runner::remove_shared_dirs(self)?;
         for mount in mounts::under(&self.dir).iter().rev() {
-            // Remove nspawn's stale lock on the root, which is named by device and inode.
-            if let Ok(root) = mount.point.metadata() {
-                let lock = format!("/run/systemd/nspawn/locks/inode-{}:{}", root.dev(), root.ino());
-                remove(Path::new(&lock))?;
-            }
+            runner::remove_lock(self, &mount.point)?;
             disk::unmount(mount, &self.dir)?;
         }
         Ok(())

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Mount {
     pub(super) point: PathBuf,
+    pub(super) file_system: String,
     /// The writable layer, if the mount is an overlay.
     pub(super) upper: Option<PathBuf>,
 }
@@ -24,10 +25,10 @@ fn parse_line(line: &str) -> Option<Mount> {
     let (head, tail) = line.split_once(" - ")?;
     let point = PathBuf::from(head.split(' ').nth(4)?);
     let mut tail = tail.split(' ');
-    let overlay = tail.next() == Some("overlay");
+    let file_system = tail.next()?.to_owned();
     let options = tail.nth(1).unwrap_or_default();
     let upper = options.split(',').find_map(|o| o.strip_prefix("upperdir=")).map(PathBuf::from);
-    Some(Mount { point, upper: upper.filter(|_| overlay) })
+    Some(Mount { point, upper: upper.filter(|_| file_system == "overlay"), file_system })
 }
 
 #[cfg(test)]
@@ -38,10 +39,17 @@ mod tests {
     fn only_overlays_have_an_upper_dir() {
         let line = "99 79 0:39 / / rw,relatime shared:1 master:2 - overlay overlay \
                     rw,lowerdir=/q/image,upperdir=/q/m/upper,workdir=/q/m/work,uuid=on";
-        let mount = Mount { point: "/".into(), upper: Some("/q/m/upper".into()) };
+        let mount = Mount {
+            point: "/".into(),
+            file_system: "overlay".into(),
+            upper: Some("/q/m/upper".into()),
+        };
         assert_eq!(parse_line(line), Some(mount));
         let line = "22 27 0:21 / /proc rw,relatime - proc proc rw,upperdir=/q/m/upper";
-        assert_eq!(parse_line(line), Some(Mount { point: "/proc".into(), upper: None }));
+        assert_eq!(
+            parse_line(line),
+            Some(Mount { point: "/proc".into(), file_system: "proc".into(), upper: None })
+        );
         assert_eq!(parse_line("nonsense"), None);
     }
 }

@@ -1,11 +1,24 @@
 //! The machines' network: a dedicated bridge without routing, NAT or firewall rules.
 
-use std::{net::Ipv4Addr, path::Path};
+pub(super) mod holder;
 
-use super::{command, error::Error};
+use std::net::Ipv4Addr;
 
-/// Creates the bridge if needed, and gives it the first address of the subnet.
-pub(super) fn up(bridge: &str, subnet: Ipv4Addr) -> Result<(), Error> {
+use rustix::net::{AddressFamily, SocketFlags, SocketType, netdevice, socket_with};
+
+use super::{command, error::Error, lab_dir::LabDir};
+
+pub(super) fn bridge_name(lab_dir: &LabDir) -> String {
+    format!("qrt-{}", lab_dir.tag())
+}
+
+/// Creates the bridge if needed, and gives it the first address of the subnet. Without root, the
+/// bridge is in a network namespace, which the calling thread enters for good.
+pub(super) fn up(lab_dir: &LabDir, subnet: Ipv4Addr) -> Result<(), Error> {
+    if lab_dir.is_rootless() {
+        holder::enter(lab_dir)?;
+    }
+    let bridge = &bridge_name(lab_dir);
     if let Some(interface) = conflicting_interface(subnet, bridge) {
         return Err(Error::SubnetTaken { subnet, interface });
     }
@@ -23,8 +36,8 @@ pub(super) fn up(bridge: &str, subnet: Ipv4Addr) -> Result<(), Error> {
 }
 
 /// Removes the bridge, its address and its route.
-pub(super) fn down(bridge: &str) -> Result<(), Error> {
-    remove_link(bridge)
+pub(super) fn down(lab_dir: &LabDir) -> Result<(), Error> {
+    if lab_dir.is_rootless() { holder::stop(lab_dir) } else { remove_link(&bridge_name(lab_dir)) }
 }
 
 /// Removes an interface if it exists.
@@ -36,8 +49,11 @@ pub(super) fn remove_link(name: &str) -> Result<(), Error> {
     ip(&["link", "delete", name]).or_else(|e| if exists(name) { Err(e) } else { Ok(()) })
 }
 
-fn exists(link: &str) -> bool {
-    Path::new("/sys/class/net").join(link).exists()
+/// Asks through a socket, because /sys/class/net shows the network in which /sys was mounted.
+pub(super) fn exists(link: &str) -> bool {
+    socket_with(AddressFamily::INET, SocketType::DGRAM, SocketFlags::CLOEXEC, None)
+        .and_then(|socket| netdevice::name_to_index(socket, link))
+        .is_ok()
 }
 
 fn ip(args: &[&str]) -> Result<(), Error> {

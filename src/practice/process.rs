@@ -19,12 +19,19 @@ use super::{error::Error, mounts};
 
 /// The `$0` that identifies a supervisor shell.
 pub(super) const SUPERVISOR_NAME: &str = "quorate-practice-keeper";
+/// The `$0` of the script that boots a machine without root.
+pub(super) const BOOT_NAME: &str = "quorate-practice-boot";
+/// The subcommand of `quorate practice` that the holder runs.
+pub(super) const HOLDER_COMMAND: &str = "hold-network";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// The shell that restarts nspawn when the machine reboots.
+    /// The shell that restarts the runner when the machine reboots.
     Supervisor,
-    Nspawn,
+    /// The parent of the machine's init: nspawn, or `unshare` without root.
+    Runner,
+    /// Keeps the network of machines without root.
+    Holder,
     /// The machine's init, or one of its descendants.
     Guest,
     /// Builds an image.
@@ -34,7 +41,7 @@ pub(super) enum Role {
 /// A process that belongs to a machine or an image build.
 #[derive(Debug)]
 pub(super) struct Process {
-    /// For error messages only.
+    /// Never used for signals.
     pub(super) pid: i32,
     pub(super) role: Role,
     pidfd: OwnedFd,
@@ -59,7 +66,9 @@ fn open(pid: i32, dir: &Path, own_namespace: Option<&Path>) -> Option<Process> {
 fn classify(pid: i32, dir: &Path, own_namespace: Option<&Path>) -> Option<Role> {
     let in_other_namespace =
         fs::read_link(format!("/proc/{pid}/ns/mnt")).ok().as_deref() != own_namespace;
-    if in_other_namespace && is_guest(pid, dir) {
+    // pivot_root(2) also moves `unshare` onto the machine's disk.
+    let is_runner = || fs::read(format!("/proc/{pid}/comm")).is_ok_and(|name| name == b"unshare\n");
+    if in_other_namespace && is_guest(pid, dir) && !is_runner() {
         return Some(Role::Guest);
     }
     let command = fs::read(format!("/proc/{pid}/cmdline")).ok()?;
@@ -82,9 +91,13 @@ fn role_from_args(args: &[&str], dir: &Path) -> Option<Role> {
     let in_dir = |arg: &&str| Path::new(arg).starts_with(dir);
     let path_after =
         |arg: &str| rest.iter().skip_while(|w| **w != arg).nth(1).filter(|w| in_dir(w));
+    if matches!(rest, ["practice", HOLDER_COMMAND, "--dir", held, ..] if Path::new(held) == dir) {
+        return Some(Role::Holder);
+    }
     match program.rsplit('/').next()? {
-        "sh" | "setsid" => path_after(SUPERVISOR_NAME).map(|_| Role::Supervisor),
-        "systemd-nspawn" => path_after("-D").map(|_| Role::Nspawn),
+        "sh" | "setsid" if path_after(SUPERVISOR_NAME).is_some() => Some(Role::Supervisor),
+        "sh" | "unshare" if path_after(BOOT_NAME).is_some() => Some(Role::Runner),
+        "systemd-nspawn" => path_after("-D").map(|_| Role::Runner),
         "setpriv" | "unshare" | "perl" | "mmdebstrap" => {
             rest.iter().find(|w| Path::new(w).starts_with(dir.join("image"))).map(|_| Role::Builder)
         }
@@ -122,7 +135,7 @@ impl Process {
 
 /// Kills supervisors first, so that they cannot restart a machine.
 pub(super) fn kill_and_wait(processes: &[Process]) -> Result<(), Error> {
-    for role in [Role::Supervisor, Role::Builder, Role::Nspawn, Role::Guest] {
+    for role in [Role::Supervisor, Role::Builder, Role::Runner, Role::Guest, Role::Holder] {
         processes.iter().filter(|p| p.role == role).for_each(Process::kill);
     }
     let stuck = processes.iter().find(|p| !p.wait_for_exit(Duration::from_secs(10)));
@@ -152,9 +165,14 @@ mod tests {
         let nspawn = ["systemd-nspawn", "-q", "-D", "/q/machines/n1/root", "-b"];
         let builder = ["unshare", "--pid", "mmdebstrap", "bookworm", "/q/image/bookworm.new"];
         assert_eq!(role_from_args(&supervisor, dir), Some(Role::Supervisor));
-        assert_eq!(role_from_args(&nspawn, dir), Some(Role::Nspawn));
+        assert_eq!(role_from_args(&nspawn, dir), Some(Role::Runner));
         assert_eq!(role_from_args(&builder, dir), Some(Role::Builder));
-        let others: [&[&str]; 4] = [
+        let boot = ["unshare", "--pid", "sh", "-c", "text", BOOT_NAME, "/q/machines/n1/root"];
+        assert_eq!(role_from_args(&boot, dir), Some(Role::Runner));
+        let holder = ["/bin/quorate", "practice", HOLDER_COMMAND, "--dir", "/q"];
+        assert_eq!(role_from_args(&holder, dir), Some(Role::Holder));
+        let others: [&[&str]; 5] = [
+            &["/bin/quorate", "practice", HOLDER_COMMAND, "--dir", "/q/other"],
             &["tail", "-f", "/q/machines/n1/console.log"],
             &["systemd-nspawn", "-D", "/qq/machines/n1/root"],
             &["sh", "-c", "ls /q/machines/n1"],

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{command, error::Error};
+use super::{Mode, command, error::Error};
 
 /// A required Debian or Ubuntu package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub struct Package {
     provides: &'static str,
 }
 
-const PACKAGES: [Package; 6] = [
+const PACKAGES: [Package; 7] = [
     Package { name: "mmdebstrap", purpose: "builds the machines' image", provides: "mmdebstrap" },
     Package {
         name: "debian-archive-keyring",
@@ -29,15 +29,21 @@ const PACKAGES: [Package; 6] = [
     Package { name: "iproute2", purpose: "connects them", provides: "ip" },
     Package { name: "util-linux", purpose: "starts and stops the build", provides: "unshare" },
     Package { name: "mount", purpose: "mounts their disks", provides: "mount" },
+    Package { name: "uidmap", purpose: "gives them their user IDs", provides: "newuidmap" },
 ];
 
 /// Searched instead of PATH, which may lack root's directories.
 const BIN_DIRS: [&str; 4] = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
+pub fn required_tools(mode: Mode) -> impl Iterator<Item = Package> {
+    let unused = if mode == Mode::Rootless { "systemd-container" } else { "uidmap" };
+    PACKAGES.into_iter().filter(move |p| p.name != unused)
+}
+
 /// Returns the required packages that are not installed.
 #[must_use]
-pub fn missing_tools() -> Vec<Package> {
-    PACKAGES.into_iter().filter(|p| !is_installed(p.provides)).collect()
+pub fn missing_tools(mode: Mode) -> Vec<Package> {
+    required_tools(mode).filter(|p| !is_installed(p.provides)).collect()
 }
 
 /// Installs `tools` with apt-get, whose output is shown only on failure.

@@ -2,7 +2,9 @@
 
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
-use super::{HostError, host_keys::EntryLocation, ssh_config::ConfigError, sudo::SudoError};
+use super::{
+    HostError, host_keys::EntryLocation, network::Network, ssh_config::ConfigError, sudo::SudoError,
+};
 use crate::cluster::{Login, Member, MemberName};
 
 /// A node, as configured. `None` leaves a setting to `~/.ssh/config` and its defaults.
@@ -21,6 +23,7 @@ pub struct HostSpec {
     pub accept_new_host_keys: bool,
     /// The machine was replaced, so a changed key counts as a new one.
     pub replaced: bool,
+    pub network: Network,
 }
 
 impl HostSpec {
@@ -38,6 +41,7 @@ impl HostSpec {
             known_hosts: login.known_hosts,
             accept_new_host_keys: false,
             replaced: false,
+            network: Network::Host,
         }
     }
 }

@@ -19,6 +19,7 @@ use super::{
     host_keys::{self, KnownHosts, Verdict},
     keys::KeyCache,
     metered::MeteredSocket,
+    network::Network,
     prompt::{HostKeyStatus, PresentedHostKey, Prompt, Prompter, Reply},
     script_runner::REQUEST_TIMEOUT,
     session::{SshSession, WaitError, reason},
@@ -56,7 +57,8 @@ pub(super) fn log_in(
 ) -> Result<AuthenticatedSession, ConnectError> {
     let known_hosts = spec.known_hosts.as_deref();
     let (accept_new, replaced) = (spec.accept_new_host_keys, spec.replaced);
-    let route = SshRoute { keys, prompter, cancel, known_hosts, accept_new, replaced };
+    let network = &spec.network;
+    let route = SshRoute { keys, prompter, cancel, network, known_hosts, accept_new, replaced };
     route.log_in(&resolve_settings(spec, cancel)?, spec.identity.as_deref(), 0)
 }
 
@@ -79,6 +81,10 @@ fn resolve_settings(spec: &HostSpec, cancel: &Cancel) -> Result<Settings, Connec
     if let Some(file) = &spec.known_hosts {
         settings.known_hosts = vec![file.clone()];
     }
+    // No jump host or proxy has a route into a namespace on this computer.
+    if spec.network != Network::Host {
+        (settings.jump, settings.proxy_command) = (Vec::new(), None);
+    }
     Ok(settings)
 }
 
@@ -87,6 +93,7 @@ struct SshRoute<'a> {
     keys: &'a KeyCache,
     prompter: &'a dyn Prompter,
     cancel: &'a Cancel,
+    network: &'a Network,
     /// The `known_hosts` path from the cluster file.
     known_hosts: Option<&'a Path>,
     accept_new: bool,
@@ -209,7 +216,8 @@ impl SshRoute<'_> {
             let (socket, proxy) = socket::proxy(command)?;
             return Ok((socket, None, Some(proxy)));
         }
-        let (socket, address) = socket::connect_host(&settings.host, settings.port, self.cancel)?;
+        let (socket, address) =
+            socket::connect_host(self.network, &settings.host, settings.port, self.cancel)?;
         Ok((socket, Some(address), None))
     }
 

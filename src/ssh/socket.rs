@@ -5,23 +5,20 @@ use std::{
     net::{SocketAddr, TcpStream, ToSocketAddrs},
     os::{fd::OwnedFd, unix::net::UnixStream},
     process::{Child, Command, Stdio},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use rustix::{
-    event::{PollFd, PollFlags, Timespec, poll},
-    net::{AddressFamily, SocketFlags, SocketType, sockopt},
-};
+use rustix::net::sockopt;
 
-use super::{Cancel, connect::ConnectError};
+use super::{Cancel, connect::ConnectError, network::Network};
 
 /// Allows for three name servers, each tried twice for 5 s (resolv.conf(5)).
 const DNS_TIMEOUT: Duration = Duration::from_secs(30);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
-const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Connects to a host by name or address. The first address that answers is used.
 pub(super) fn connect_host(
+    network: &Network,
     host: &str,
     port: u16,
     cancel: &Cancel,
@@ -42,7 +39,7 @@ pub(super) fn connect_host(
     };
     let mut last_error = not_resolved("the name has none".to_owned());
     for address in addresses {
-        match connect(address, cancel) {
+        match connect(network, address, cancel) {
             Ok(socket) => return Ok((socket, address)),
             Err(error @ ConnectError::Cancelled) => return Err(error),
             Err(error) => last_error = error,
@@ -51,36 +48,21 @@ pub(super) fn connect_host(
     Err(last_error)
 }
 
-fn connect(address: SocketAddr, cancel: &Cancel) -> Result<OwnedFd, ConnectError> {
+fn connect(
+    network: &Network,
+    address: SocketAddr,
+    cancel: &Cancel,
+) -> Result<OwnedFd, ConnectError> {
     let connect_error = |e: io::Error| match e.kind() {
+        ErrorKind::Interrupted => ConnectError::Cancelled,
         ErrorKind::ConnectionRefused => ConnectError::Refused { address },
         ErrorKind::TimedOut => {
             ConnectError::TimedOut { endpoint: address.to_string(), after: CONNECT_TIMEOUT }
         }
         _ => ConnectError::Unreachable { address, reason: e.to_string() },
     };
-    let family = if address.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
-    let flags = SocketFlags::NONBLOCK | SocketFlags::CLOEXEC;
-    let socket = rustix::net::socket_with(family, SocketType::STREAM, flags, None)
-        .map_err(|e| connect_error(e.into()))?;
-    match rustix::net::connect(&socket, &address) {
-        Ok(()) | Err(rustix::io::Errno::INPROGRESS) => {}
-        Err(e) => return Err(connect_error(e.into())),
-    }
-    let deadline = Instant::now() + CONNECT_TIMEOUT;
-    let tick = Timespec { tv_sec: 0, tv_nsec: i64::from(CANCEL_POLL_INTERVAL.subsec_nanos()) };
-    while !poll(&mut [PollFd::new(&socket, PollFlags::OUT)], Some(&tick)).is_ok_and(|n| n > 0) {
-        if cancel.is_cancelled() {
-            return Err(ConnectError::Cancelled);
-        }
-        if Instant::now() >= deadline {
-            return Err(connect_error(ErrorKind::TimedOut.into()));
-        }
-    }
-    let socket = TcpStream::from(socket);
-    if let Some(error) = socket.take_error().map_err(connect_error)? {
-        return Err(connect_error(error));
-    }
+    let socket = network.connect(address, CONNECT_TIMEOUT, cancel).map_err(connect_error)?;
+    socket.set_nonblocking(true).map_err(connect_error)?;
     set_tcp_options(&socket).map_err(|e| connect_error(e.into()))?;
     Ok(socket.into())
 }

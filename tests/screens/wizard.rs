@@ -131,6 +131,34 @@ pub(super) fn etcd() -> Model {
     model
 }
 
+/// The Welcome page of a new user, with two long remedies.
+fn without_root_or_prerequisites() -> Model {
+    let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
+    model.capabilities.watch = true;
+    let checks = [
+        (
+            "user IDs",
+            "you need 65536 IDs in /etc/subuid and /etc/subgid",
+            "ask an administrator to run: usermod --add-subuids 100000-165535 --add-subgids \
+             100000-165535 jo",
+        ),
+        (
+            "packages",
+            "not installed: mmdebstrap, debian-archive-keyring, iproute2, uidmap",
+            "ask an administrator to run: apt-get install mmdebstrap debian-archive-keyring \
+             iproute2 uidmap",
+        ),
+    ];
+    let check = |(label, message, remedy): (&'static str, &str, &str)| Check {
+        label,
+        verdict: Verdict::Wrong,
+        message: message.to_owned(),
+        remedy: remedy.to_owned(),
+    };
+    update(&mut model, Msg::HostChecked(checks.map(check).into()));
+    model
+}
+
 #[test]
 fn the_wizard() {
     snapshot("welcome", welcome());
@@ -145,6 +173,7 @@ fn the_wizard() {
     update(&mut model, Msg::HostChecked(vec![check]));
     key(&mut model, KeyCode::Enter);
     snapshot("welcome-not-here", model);
+    snapshot("welcome-ask-administrator", without_root_or_prerequisites());
     let mut model = welcome();
     (0..2).for_each(|_| key(&mut model, KeyCode::Down));
     snapshot("welcome-known", model);

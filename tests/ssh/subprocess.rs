@@ -44,5 +44,6 @@ pub(crate) fn spec(user: &str) -> HostSpec {
         known_hosts: Some(format!("{folder}/known_hosts").into()),
         accept_new_host_keys: false,
         replaced: false,
+        network: quorate::ssh::network::Network::Host,
     }
 }

@@ -2,11 +2,12 @@
 
 use std::{
     io::{self, Write},
-    net::Ipv4Addr,
-    os::unix::process::CommandExt,
+    net::{IpAddr, Ipv4Addr, SocketAddr},
+    os::{fd::AsFd, unix::process::CommandExt},
     path::PathBuf,
     process::Command,
     thread,
+    time::Duration,
 };
 
 use clap::{Args, Subcommand};
@@ -21,16 +22,22 @@ use crate::{
         support::{
             find::CLUSTER_FILE,
             machines::{
-                BuildEvent, print_note, resolve_source, start_machines, start_with_progress,
-                sudo_command,
+                BuildEvent, ensure_startable, print_note, privileged_command, resolve_source,
+                start_error, start_machines, start_with_progress,
             },
         },
     },
     cluster::{EtcdVersion, MemberName, Release, Token, etcd},
     exit::Exit,
-    practice::{self, Options, State},
+    practice::{self, Mode, Options, State},
+    ssh::{
+        Cancel,
+        network::{Network, SocketServer, pass_socket},
+    },
     steps::Request,
 };
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
 
 #[derive(Debug, Args)]
 pub(crate) struct PracticeArgs {
@@ -42,9 +49,13 @@ pub(crate) struct PracticeArgs {
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct PracticeOptions {
-    /// The folder for image, disks and cluster file
-    #[arg(long, global = true, default_value = "/var/lib/quorate")]
-    pub dir: PathBuf,
+    /// The folder for image, disks and cluster file [default: /var/lib/quorate, or
+    /// ~/.local/share/quorate/practice without root]
+    #[arg(long, global = true)]
+    pub dir: Option<PathBuf>,
+    /// Run the machines in a user namespace, even if you can use sudo
+    #[arg(long, global = true)]
+    pub without_root: bool,
     /// The Debian release of the machines [default: bookworm]
     #[arg(long, global = true)]
     pub release: Option<Release>,
@@ -85,15 +96,30 @@ pub(crate) enum PracticeCommand {
     },
     /// Stop the machines, and delete everything made for them
     Delete,
+    /// Keep the network of machines without root, and hand out sockets in it
+    #[command(hide = true)]
+    HoldNetwork,
+    /// Connect to a machine without root, and pass the socket to ssh
+    #[command(hide = true)]
+    Connect { address: IpAddr, port: u16 },
 }
 
 pub(crate) fn practice(global: &GlobalArgs, args: &PracticeArgs) -> Result<Exit> {
-    let options = options(&args.options)?;
+    let starts = matches!(args.verb, None | Some(PracticeCommand::Up { .. }));
+    let options = options(&args.options, starts)?;
+    // Without a folder, there is nothing to stop or delete, and no namespace may be available.
+    let is_missing = || !options.dir.exists() && Mode::of(&options) == Mode::Rootless;
     let Some(command) = &args.verb else { return up_with_cluster(global, &options) };
     match command {
         PracticeCommand::Status => status(&options),
-        _ if practice::needs_root() => {
-            Err(sudo(global, &options)?.exec()).wrap_err("failed to start sudo")
+        PracticeCommand::HoldNetwork => hold_network(&options),
+        PracticeCommand::Connect { address, port } => connect(&options, (*address, *port).into()),
+        _ if practice::needs_root() && (starts || !is_missing()) => {
+            if starts {
+                ensure_startable(&options)?;
+            }
+            let mut command = repeat_as_root(global, &options)?;
+            Err(command.exec()).wrap_err_with(|| start_error(&command))
         }
         PracticeCommand::Up { with_parent } if global.json => {
             up_json(global, &options, *with_parent)
@@ -135,7 +161,9 @@ fn up_with_cluster(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     }
     // Only the machines need root. Set up the cluster as the user, who then owns the run log.
     if practice::needs_root() {
-        let status = sudo(global, options)?.arg("up").status().wrap_err("failed to start sudo")?;
+        ensure_startable(options)?;
+        let mut command = repeat_as_root(global, options)?;
+        let status = command.arg("up").status().wrap_err_with(|| start_error(&command))?;
         if !status.success() {
             return Ok(Exit::Incomplete);
         }
@@ -152,7 +180,7 @@ fn up(global: &GlobalArgs, options: &Options) -> Result<Exit> {
     for (name, address) in &up.machines {
         print_note(global, &format!("{name}  {address}"))?;
     }
-    let custom_dir = options.dir != Options::default().dir;
+    let custom_dir = options.dir != practice::existing_dir();
     let file = up.cluster_file.display().to_string();
     let cluster = if custom_dir { file.as_str() } else { "practice" };
     let headline =
@@ -194,7 +222,8 @@ fn up_json(global: &GlobalArgs, options: &Options, with_parent: bool) -> Result<
     }
 }
 
-fn options(args: &PracticeOptions) -> Result<Options> {
+/// `starts` is whether the command may create machines, which decides the default folder.
+fn options(args: &PracticeOptions, starts: bool) -> Result<Options> {
     let etcd = match (args.etcd, &args.etcd_source) {
         (Some(version), source) => {
             Some((version, resolve_source(source.clone().unwrap_or_default())?))
@@ -206,8 +235,14 @@ fn options(args: &PracticeOptions) -> Result<Options> {
             ));
         }
     };
+    let existing = || {
+        let dir = practice::existing_dir();
+        (!starts && !args.without_root && practice::is_practice_dir(&dir)).then_some(dir)
+    };
+    let dir = args.dir.clone().or_else(existing);
     Ok(Options {
-        dir: args.dir.clone(),
+        dir: dir.unwrap_or_else(|| practice::default_dir(args.without_root)),
+        without_root: args.without_root,
         release: args.release,
         machines: args.machines.as_ref().and_then(|n| n.parse().ok()),
         subnet: args.subnet,
@@ -233,9 +268,35 @@ fn status(options: &Options) -> Result<Exit> {
     Ok(Exit::Success)
 }
 
-/// Builds a command that repeats the current invocation through sudo.
-fn sudo(global: &GlobalArgs, options: &Options) -> Result<Command> {
-    let mut sudo = sudo_command(options, global.quiet)?;
-    sudo.args(std::env::args_os().skip(1));
-    Ok(sudo)
+/// Builds a command that repeats the current invocation with the privileges that it needs.
+fn repeat_as_root(global: &GlobalArgs, options: &Options) -> Result<Command> {
+    let mut command = privileged_command(options, global.quiet)?;
+    command.args(std::env::args_os().skip(1));
+    Ok(command)
+}
+
+/// Prints one line when it listens, and then serves until it is killed.
+fn hold_network(options: &Options) -> Result<Exit> {
+    let path = network_socket(options)?;
+    let server = SocketServer::bind(&path)
+        .wrap_err_with(|| format!("failed to listen on {}", path.display()))?;
+    writeln!(io::stdout(), "listening")?;
+    server.serve();
+    Ok(Exit::Success)
+}
+
+/// Acts as ssh's proxy command.
+fn connect(options: &Options, address: SocketAddr) -> Result<Exit> {
+    let socket = Network::Namespace(network_socket(options)?)
+        .connect(address, CONNECT_TIMEOUT, &Cancel::default())
+        .wrap_err_with(|| format!("failed to connect to {address}"))?;
+    pass_socket(io::stdout().as_fd(), socket.as_fd())
+        .wrap_err("failed to pass the connection to ssh; set ProxyUseFdpass=yes")?;
+    Ok(Exit::Success)
+}
+
+fn network_socket(options: &Options) -> Result<PathBuf> {
+    practice::network_socket(&options.dir).ok_or_else(|| {
+        usage_error(format!("no practice machines without root in {}", options.dir.display()))
+    })
 }

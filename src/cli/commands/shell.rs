@@ -18,7 +18,7 @@ use crate::{
         support::{
             find::{LoadedCluster, find},
             launch::open_vault,
-            machines::ssh_connector,
+            machines::{ensure_readable, ssh_connector, ssh_options},
         },
     },
     cluster::{Member, MemberName},
@@ -53,6 +53,7 @@ pub(crate) struct ShellArgs {
 pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
     let loaded = find(&args.target)?;
     let member = loaded.member(&args.node)?;
+    ensure_readable(&loaded)?;
     let plain_terminal = io::stdin().is_terminal() && !global.wants_tui() && !global.quiet;
     if global.plain || plain_terminal {
         let paint = Paint(global.output_options().color);
@@ -64,6 +65,7 @@ pub(crate) fn shell(global: &GlobalArgs, args: &ShellArgs) -> Result<Exit> {
     }
     let login = member.login.or(&loaded.cluster.login);
     let mut ssh = Command::new("ssh");
+    ssh.args(ssh_options(&loaded)?);
     if let Some(file) = &login.known_hosts {
         ssh.arg("-o").arg(format!("UserKnownHostsFile={}", file.display()));
     }

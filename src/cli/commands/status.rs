@@ -15,7 +15,7 @@ use crate::{
             find::LoadedCluster,
             known_clusters,
             launch::{load_cluster, open_vault},
-            machines::{options_if_all_off, restart_command, ssh_connector, switched_off},
+            machines::{network, options_if_all_off, restart_command, ssh_connector, switched_off},
         },
     },
     cluster::Member,
@@ -103,7 +103,12 @@ fn query_status(
     let ssh = ssh_connector(loaded, prompter, false);
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh, member));
     let log_in = switched_off(loaded).is_empty().then_some(log_in);
-    let reader = StatusReader::new(Arc::clone(&loaded.cluster), open_vault(loaded)?, log_in);
+    let reader = StatusReader::new(
+        Arc::clone(&loaded.cluster),
+        open_vault(loaded)?,
+        network(loaded),
+        log_in,
+    );
     let status = reader.poll();
     let tunneled = reader.is_tunneled().then_some(
         "Port 2379 cannot be reached from this computer, so quorate asked over SSH. \

@@ -1,9 +1,10 @@
 //! Builds practice machines while the TUI shows the progress. A child process does the work as
-//! root; sudo asks for the password in the plain terminal, before the TUI opens.
+//! root, or in a user namespace. sudo asks for the password in the plain terminal, before the TUI
+//! opens.
 
 use std::{
     io::{self, BufRead, BufReader, Read},
-    process::{Command, Stdio},
+    process::Stdio,
     sync::mpsc::{Receiver, channel},
     thread,
 };
@@ -11,8 +12,8 @@ use std::{
 use color_eyre::eyre::{Result, WrapErr};
 
 use crate::{
-    cli::support::machines::{BuildEvent, sudo_command, to_args},
-    practice::{self, Options, State},
+    cli::support::machines::{BuildEvent, ensure_startable, privileged_command, to_args},
+    practice::{self, Mode, Options, State},
     sanitize,
     screen::{self, Context, Model},
     tui,
@@ -40,12 +41,15 @@ pub(crate) fn build(
     if up > 0 && up == machines.len() && matches_options {
         return Ok(BuildOutcome::Up);
     }
-    let mut command = if practice::needs_root() {
+    let uses_sudo = Mode::of(options) == Mode::Sudo;
+    // Root checks this computer while the progress is shown.
+    if let Some(Err(error)) = practice::needs_root().then(|| ensure_startable(options)) {
+        return show_progress(terminal, model, move |_| Err(format!("{error:#}")));
+    }
+    if uses_sudo {
         terminal.release()?;
-        sudo_command(options, false)?
-    } else {
-        Command::new(std::env::current_exe().wrap_err("failed to find the quorate program")?)
-    };
+    }
+    let mut command = privileged_command(options, false)?;
     command.args(["practice", "up", "--json", "--yes", "--with-parent"]).args(to_args(options));
     // The child's stdin carries no data. Closing it cancels the build.
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -61,7 +65,8 @@ pub(crate) fn build(
             .map(|stderr_lines| stderr_lines.iter().collect::<Vec<_>>().join("\n"))
             .unwrap_or_default();
         let reason = if stderr_lines.is_empty() { status.to_string() } else { stderr_lines };
-        return show_progress(terminal, model, move |_| Err(format!("No root access.\n{reason}")));
+        let problem = if uses_sudo { "No root access." } else { "The build did not start." };
+        return show_progress(terminal, model, move |_| Err(format!("{problem}\n{reason}")));
     };
     let lines = lines.into_iter().flatten();
     let outcome = show_progress(terminal, model, move |on_progress| {

@@ -46,9 +46,9 @@ pub(super) fn health_reader(
     vault: Arc<Vault>,
     connector: &Arc<SshConnector>,
 ) -> Arc<dyn Fn() -> Status + Send + Sync> {
-    let connector = Arc::clone(connector);
+    let (network, connector) = (connector.network().clone(), Arc::clone(connector));
     let log_in: Box<LogIn> = Box::new(move |member| log_in(&connector.non_interactive(), member));
-    let status = Arc::new(StatusReader::new(cluster, vault, Some(log_in)));
+    let status = Arc::new(StatusReader::new(cluster, vault, network, Some(log_in)));
     Arc::new(move || status.poll_and_diagnose())
 }
 

@@ -34,14 +34,14 @@ pub(crate) struct LoadedCluster {
     pub note: Option<String>,
 }
 
-/// Returns the directory in which the wizard and the name `practice` find practice machines.
-pub(crate) fn practice_dir() -> PathBuf {
-    let dir = std::env::var_os("QUORATE_PRACTICE_DIR").filter(|dir| !dir.is_empty());
-    dir.map_or_else(|| practice::DEFAULT_DIR.into(), PathBuf::from)
+/// Returns the directory that replaces the default one for the wizard and the name `practice`.
+pub(crate) fn practice_dir_override() -> Option<PathBuf> {
+    env::var_os("QUORATE_PRACTICE_DIR").filter(|dir| !dir.is_empty()).map(PathBuf::from)
 }
 
 pub(crate) fn find(target: &Target) -> Result<LoadedCluster> {
-    let default_file = practice_dir().join(CLUSTER_FILE);
+    let default_dir = practice_dir_override().unwrap_or_else(practice::existing_dir);
+    let default_file = default_dir.join(CLUSTER_FILE);
     // If the default directory has no machines, fall back to those last used with `--dir`.
     let exists = |file: &PathBuf| file.exists();
     let practice_file = || {
@@ -83,7 +83,7 @@ impl LoadedCluster {
     /// Returns the directory of the practice machines, unless it is the default.
     pub(crate) fn custom_practice_dir(&self) -> Option<PathBuf> {
         let dir = self.file.parent().filter(|_| self.practice)?;
-        let default_dir = fs::canonicalize(practice::Options::default().dir);
+        let default_dir = fs::canonicalize(practice::existing_dir());
         (default_dir.ok().as_deref() != Some(dir)).then(|| dir.to_owned())
     }
 

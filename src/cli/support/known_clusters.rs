@@ -12,7 +12,7 @@ use jiff::{Timestamp, Zoned, tz::TimeZone};
 use super::{
     find::{CLUSTER_FILE, LoadedCluster, find},
     launch::open_vault,
-    machines::options_if_all_off,
+    machines::{network, options_if_all_off},
 };
 use crate::{
     cli::args::Target,
@@ -66,7 +66,8 @@ fn live_status(
         return None;
     }
     let vault = open_vault(loaded).ok()?;
-    let status = StatusReader::new(Arc::clone(&loaded.cluster), vault, None).poll();
+    let status =
+        StatusReader::new(Arc::clone(&loaded.cluster), vault, network(loaded), None).poll();
     if !was_up && status.members.iter().all(|member| member.response.is_err()) {
         return None;
     }

@@ -19,7 +19,7 @@ use signal_hook::{
 use super::{
     find::{LoadedCluster, find},
     lock_file,
-    machines::ssh_connector,
+    machines::{ensure_readable, ssh_connector},
 };
 use crate::{
     cli::{
@@ -52,6 +52,7 @@ pub(crate) fn load_cluster(global: &GlobalArgs, target: &Target) -> Result<Loade
 }
 
 pub(crate) fn open_vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
+    ensure_readable(loaded)?;
     let vault = Vault::open(&loaded.cluster, &loaded.etcd);
     vault.map(Arc::new).map_err(|error| {
         let subject =

@@ -1,8 +1,11 @@
-//! Starts practice machines, through sudo if necessary, and detects those that are switched off.
+//! Starts practice machines, through sudo or a user namespace if necessary, and connects to them.
 
 use std::{
+    env,
     ffi::OsString,
+    fs::File,
     io::{self, IsTerminal, Write},
+    path::{Path, PathBuf},
     process::Command,
     sync::Arc,
 };
@@ -21,8 +24,8 @@ use crate::{
     engine::connector::ssh::SshConnector,
     pki::Verdict,
     plain::{ask, lines::Paint},
-    practice::{self, Options},
-    ssh::prompt::Prompter,
+    practice::{self, Check, Mode, Options},
+    ssh::{network::Network, prompt::Prompter},
 };
 
 /// Progress of the process that builds the machines, as JSON lines.
@@ -36,8 +39,44 @@ pub(crate) enum BuildEvent {
 
 /// Returns the members whose practice machines are switched off.
 pub(crate) fn switched_off(loaded: &LoadedCluster) -> Vec<MemberName> {
-    let dir = loaded.file.parent().filter(|_| loaded.practice);
-    dir.map(practice::switched_off).unwrap_or_default()
+    lab_dir(loaded).map(practice::switched_off).unwrap_or_default()
+}
+
+fn lab_dir(loaded: &LoadedCluster) -> Option<&Path> {
+    loaded.file.parent().filter(|_| loaded.practice)
+}
+
+/// Returns the network that the cluster's nodes are in.
+pub(crate) fn network(loaded: &LoadedCluster) -> Network {
+    lab_dir(loaded).and_then(practice::network_socket).map_or(Network::Host, Network::Namespace)
+}
+
+/// Returns the options with which OpenSSH's client reaches the cluster's network.
+pub(crate) fn ssh_options(loaded: &LoadedCluster) -> Result<Vec<String>> {
+    let Some(dir) = lab_dir(loaded).filter(|_| network(loaded) != Network::Host) else {
+        return Ok(Vec::new());
+    };
+    // ssh expands `%`, and then hands the command to a shell.
+    let quote = |path: &Path| {
+        shlex::try_quote(&path.to_string_lossy()).map(|quoted| quoted.replace('%', "%%"))
+    };
+    let proxy = format!("{} practice connect --dir {} %h %p", quote(&program()?)?, quote(dir)?);
+    Ok(vec![format!("-oProxyCommand={proxy}"), "-oProxyUseFdpass=yes".to_owned()])
+}
+
+/// Refuses another user's practice machines, unless that user has shared their keys.
+pub(crate) fn ensure_readable(loaded: &LoadedCluster) -> Result<()> {
+    let Some(owner) = lab_dir(loaded).and_then(practice::other_owner) else { return Ok(()) };
+    let is_denied = |key: &PathBuf| {
+        File::open(key).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
+    };
+    if !is_denied(&loaded.cluster.tls.key) {
+        return Ok(());
+    }
+    let owner = if owner == 0 { "root".to_owned() } else { format!("user {owner}") };
+    Err(refusal_error(format!(
+        "these machines belong to {owner}; for your own, run `quorate practice`"
+    )))
 }
 
 /// Starts a practice cluster's machines if all of them are switched off.
@@ -47,9 +86,10 @@ pub(crate) fn start_if_off(global: &GlobalArgs, loaded: &LoadedCluster) -> Resul
     if !practice::needs_root() {
         return start_with_progress(global, &options).map(drop);
     }
-    let mut sudo = sudo_command(&options, global.quiet)?;
-    sudo.args(["practice", "up", "--quiet"]).args(to_args(&options));
-    let started = sudo.status().wrap_err("failed to start sudo")?;
+    ensure_startable(&options)?;
+    let mut command = privileged_command(&options, global.quiet)?;
+    command.args(["practice", "up", "--quiet"]).args(to_args(&options));
+    let started = command.status().wrap_err_with(|| start_error(&command))?;
     if started.success() {
         Ok(())
     } else {
@@ -77,7 +117,9 @@ pub(crate) fn ssh_connector(
     accept_new: bool,
 ) -> SshConnector {
     let connector = SshConnector::new(loaded.cluster.login.clone(), prompter, accept_new);
-    connector.with_powered_off(switched_off(loaded), restart_command(loaded))
+    connector
+        .with_network(network(loaded))
+        .with_powered_off(switched_off(loaded), restart_command(loaded))
 }
 
 /// Starts the machines, and shows a progress bar or progress lines.
@@ -108,18 +150,20 @@ pub(crate) fn start_machines(
     on_progress: &mut dyn FnMut(u8, String),
 ) -> Result<practice::RunningLab> {
     let paint = Paint(global.output_options().color);
-    for check in practice::check(options) {
+    practice::ensure_manageable(options)?;
+    let checks = practice::check(options);
+    refuse_if_blocked(&checks)?;
+    for check in checks {
         let message = format!("{}: {}", check.label, check.message);
         match check.verdict {
             // Missing packages are handled below, and this process is already root.
             Verdict::Look if !matches!(check.label, "packages" | "root") => {
                 print_note(global, &format!("{} {message}; {}", paint.yellow("!"), check.remedy))?;
             }
-            Verdict::Wrong => return Err(refusal_error(format!("{message}; {}", check.remedy))),
-            Verdict::Ok | Verdict::Look => {}
+            Verdict::Ok | Verdict::Look | Verdict::Wrong => {}
         }
     }
-    let missing = practice::missing_tools();
+    let missing = practice::missing_tools(Mode::of(options));
     if !missing.is_empty() {
         for tool in &missing {
             print_note(global, &format!("missing: {} ({})", tool.name, tool.purpose))?;
@@ -142,6 +186,29 @@ pub(crate) fn start_machines(
     up.wrap_err("failed to start the machines")
 }
 
+/// Refuses if the machines cannot start, before sudo prompts or a user namespace is created.
+pub(crate) fn ensure_startable(options: &Options) -> Result<()> {
+    practice::ensure_manageable(options)?;
+    // With sudo, root checks this computer itself, and can read more.
+    if Mode::of(options) == Mode::Sudo {
+        Ok(())
+    } else {
+        refuse_if_blocked(&practice::check(options))
+    }
+}
+
+/// Lists every failed check, so that one request to an administrator is enough.
+fn refuse_if_blocked(checks: &[Check]) -> Result<()> {
+    let failed = checks.iter().filter(|check| check.verdict == Verdict::Wrong);
+    let lines: String = failed
+        .map(|check| format!("{}: {}; {}\n", check.label, check.message, check.remedy))
+        .collect();
+    if lines.is_empty() {
+        return Ok(());
+    }
+    Err(refusal_error(format!("{lines}To watch a recorded run meanwhile: quorate demo")))
+}
+
 fn progress_bar(global: &GlobalArgs) -> ProgressBar {
     if global.quiet || global.json || global.plain || !io::stderr().is_terminal() {
         return ProgressBar::hidden();
@@ -154,16 +221,32 @@ fn progress_bar(global: &GlobalArgs) -> ProgressBar {
     bar
 }
 
-/// Explains why root is needed, and builds a command that runs quorate through sudo. sudo prompts
-/// on the terminal itself, so quorate never sees the password.
-pub(crate) fn sudo_command(options: &Options, quiet: bool) -> Result<Command> {
-    if !quiet {
-        print_privileged_commands(options)?;
+/// Builds a command that runs quorate as root: in a user namespace, or through sudo after explaining
+/// why. sudo prompts on the terminal itself, so quorate never sees the password.
+pub(crate) fn privileged_command(options: &Options, quiet: bool) -> Result<Command> {
+    practice::ensure_manageable(options)?;
+    let program = program()?;
+    match Mode::of(options) {
+        Mode::Root => Ok(Command::new(program)),
+        Mode::Rootless => Ok(practice::in_namespace(&options.dir, &program)),
+        Mode::Sudo => {
+            if !quiet {
+                print_privileged_commands(options)?;
+            }
+            let mut sudo = Command::new("sudo");
+            sudo.arg("--").arg(program);
+            Ok(sudo)
+        }
     }
-    let program = std::env::current_exe().wrap_err("failed to find the quorate program")?;
-    let mut sudo = Command::new("sudo");
-    sudo.arg("--").arg(program);
-    Ok(sudo)
+}
+
+/// The context for a [`privileged_command`] that could not be started.
+pub(crate) fn start_error(command: &Command) -> String {
+    format!("failed to start {}", command.get_program().display())
+}
+
+fn program() -> Result<PathBuf> {
+    env::current_exe().wrap_err("failed to find the quorate program")
 }
 
 /// Lists the privileged commands, before sudo asks for a password.
@@ -203,6 +286,7 @@ pub(crate) fn to_args(options: &Options) -> Vec<OsString> {
         };
         args.extend(source.into_iter().flat_map(|source| ["--etcd-source".into(), source]));
     }
+    args.extend(options.without_root.then(|| "--without-root".into()));
     args
 }
 

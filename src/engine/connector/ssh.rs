@@ -15,6 +15,7 @@ use crate::{
         Cancel,
         connect::{HostSpec, RootAccess},
         keys::KeyCache,
+        network::Network,
         prompt::{NoPrompter, PresentedHostKey, Prompt, Prompter, Reply},
         shell::{Shell, Size},
         ssh_host::SshHost,
@@ -34,6 +35,7 @@ pub struct SshConnector {
     replaced: Option<MemberName>,
     /// Machines that are known to be switched off, and the command that starts them.
     powered_off: (Vec<MemberName>, String),
+    network: Network,
 }
 
 impl SshConnector {
@@ -43,7 +45,15 @@ impl SshConnector {
         let prompter = Arc::new(PasswordCache::new(prompter));
         let off = (Vec::new(), String::new());
         let (keys, replaced) = (KeyCache::default(), None);
-        Self { login, keys, prompter, accept_new_host_keys: accept_new, replaced, powered_off: off }
+        Self {
+            login,
+            keys,
+            prompter,
+            accept_new_host_keys: accept_new,
+            replaced,
+            powered_off: off,
+            network: Network::Host,
+        }
     }
 
     /// Accepts a changed host key from a member whose machine was replaced.
@@ -59,6 +69,17 @@ impl SshConnector {
         Self { powered_off: (nodes, start), ..self }
     }
 
+    /// Connects in `network` instead of this computer's own.
+    #[must_use]
+    pub fn with_network(self, network: Network) -> Self {
+        Self { network, ..self }
+    }
+
+    #[must_use]
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
     /// Returns a connector for another login that shares the cached credentials.
     #[must_use]
     pub fn with_login(&self, login: Login) -> Self {
@@ -69,6 +90,7 @@ impl SshConnector {
             accept_new_host_keys: self.accept_new_host_keys,
             replaced: None,
             powered_off: (Vec::new(), String::new()),
+            network: self.network.clone(),
         }
     }
 
@@ -106,6 +128,7 @@ impl SshConnector {
         let mut spec = HostSpec::for_member(&self.login, member);
         spec.accept_new_host_keys = self.accept_new_host_keys;
         spec.replaced = self.replaced.as_ref() == Some(&member.name);
+        spec.network = self.network.clone();
         let prompter = LoginPrompter { cache: &self.prompter, cancel };
         let ssh = SshHost::connect(&spec, &self.keys, &prompter, cancel);
         self.prompter.finish_login(ssh.is_ok());

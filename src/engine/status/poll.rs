@@ -4,7 +4,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
-    net::{SocketAddr, TcpStream},
+    net::SocketAddr,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -26,7 +26,7 @@ use crate::{
         vault::Vault,
     },
     event::observation::MemberSeen,
-    ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream},
+    ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
     steps::diagnose::{why_down, why_down::DownCause},
 };
 
@@ -51,6 +51,7 @@ pub fn log_in(connector: &dyn Connector, member: &Member) -> Result<Box<dyn Host
 pub struct StatusReader {
     cluster: Arc<Cluster>,
     vault: Arc<Vault>,
+    network: Network,
     log_in: Option<Box<LogIn>>,
     /// The last poll needed SSH.
     tunneled: AtomicBool,
@@ -72,10 +73,15 @@ struct Causes {
 impl StatusReader {
     /// Creates a reader. Without `log_in`, SSH is never used.
     #[must_use]
-    pub fn new(cluster: Arc<Cluster>, vault: Arc<Vault>, log_in: Option<Box<LogIn>>) -> Self {
+    pub fn new(
+        cluster: Arc<Cluster>,
+        vault: Arc<Vault>,
+        network: Network,
+        log_in: Option<Box<LogIn>>,
+    ) -> Self {
         let (tunneled, hosts) = (AtomicBool::new(false), Mutex::default());
         let (causes, quotas) = (Mutex::default(), Mutex::default());
-        Self { cluster, vault, log_in, tunneled, hosts, causes, quotas }
+        Self { cluster, vault, network, log_in, tunneled, hosts, causes, quotas }
     }
 
     /// Polls all members, and diagnoses those that are down.
@@ -173,7 +179,7 @@ impl StatusReader {
 
     /// Logs in only if the member answers, but its JSON gateway cannot be used.
     fn query_directly(&self, member: &Member) -> Result<MemberSeen, RequestError> {
-        match self.query_one(&mut DirectHost, member) {
+        match self.query_one(&mut DirectHost(&self.network), member) {
             Err(error) if needs_login(&error) => {
                 self.query_over_ssh(self.take_host(member).map_err(|_| error)?, member)
             }
@@ -250,9 +256,9 @@ impl StatusReader {
 }
 
 /// A [`Host`] that dials from this computer, without SSH. It cannot run scripts.
-struct DirectHost;
+struct DirectHost<'a>(&'a Network);
 
-impl Host for DirectHost {
+impl Host for DirectHost<'_> {
     fn run(
         &mut self,
         _: &[Call<'_>],
@@ -264,7 +270,7 @@ impl Host for DirectHost {
     }
 
     fn dial(&mut self, to: SocketAddr, _: Duration) -> Result<Box<dyn ByteStream + '_>, HostError> {
-        let connected = TcpStream::connect_timeout(&to, TIMEOUT).and_then(|wire| {
+        let connected = self.0.connect(to, TIMEOUT, &Cancel::default()).and_then(|wire| {
             wire.set_read_timeout(Some(TIMEOUT))?;
             wire.set_nodelay(true)?;
             Ok(wire)

@@ -1,5 +1,6 @@
 //! Gives each machine its own cgroup. nspawn creates `payload` and `supervisor` in the cgroup it
-//! starts in, so two machines cannot share one.
+//! starts in, so two machines cannot share one. Without root, the cgroups are below the one that
+//! quorate runs in, which has been delegated to the user.
 
 use std::{
     fs,
@@ -7,19 +8,22 @@ use std::{
     process::Command,
 };
 
-use super::super::{
+use super::Machine;
+use crate::practice::{
     command,
     error::{Error, PathContext},
+    lab_dir::write_atomic,
+    mounts,
 };
 
-/// The same test as `sd_booted(3)`. On such a host, systemd creates the cgroup.
-fn host_runs_systemd() -> bool {
-    Path::new("/run/systemd/system").is_dir()
+/// The same test as `sd_booted(3)`. On such a host, systemd creates the cgroup for root.
+fn is_systemd_unit(machine: &Machine) -> bool {
+    !machine.rootless && Path::new("/run/systemd/system").is_dir()
 }
 
 /// Returns a wrapper for a command that must outlive quorate and the user's login session.
-pub(super) fn detached(handle: &str) -> Command {
-    if !host_runs_systemd() {
+pub(super) fn detached(machine: &Machine) -> Command {
+    if !is_systemd_unit(machine) {
         return command::command("setsid");
     }
     let mut command = command::command("systemd-run");
@@ -30,18 +34,22 @@ pub(super) fn detached(handle: &str) -> Command {
         "--property=Delegate=yes",
         "--property=KillMode=process",
     ]);
-    command.arg(format!("--unit={}", unit_name(handle)));
+    command.arg(format!("--unit={}", unit_name(&machine.handle)));
     command
 }
 
 /// Creates the cgroups, and returns the space-separated `cgroup.procs` paths for the supervisor to
 /// join. Returns an empty string under systemd.
-pub(super) fn create(handle: &str) -> Result<String, Error> {
-    if host_runs_systemd() {
+pub(super) fn create(machine: &Machine) -> Result<String, Error> {
+    if is_systemd_unit(machine) {
         return Ok(String::new());
     }
+    if machine.rootless {
+        let group = own_cgroup().ok_or(Error::NoCgroup)?.join(cgroup_name(machine));
+        write_atomic(&record(machine), group.as_os_str().as_encoded_bytes(), 0o644)?;
+    }
     let mut files = Vec::new();
-    for group in cgroup_dirs(handle) {
+    for group in cgroup_dirs(machine) {
         fs::create_dir_all(&group).with_path(&group)?;
         files.push(group.join("cgroup.procs").to_string_lossy().into_owned());
     }
@@ -49,12 +57,12 @@ pub(super) fn create(handle: &str) -> Result<String, Error> {
 }
 
 /// Removes the cgroup after its processes have exited. The next start reuses any empty leftover.
-pub(super) fn remove(handle: &str) {
-    if host_runs_systemd() {
-        let _ = command::run("systemctl", &["stop", &unit_name(handle)]);
+pub(super) fn remove(machine: &Machine) {
+    if is_systemd_unit(machine) {
+        let _ = command::run("systemctl", &["stop", &unit_name(&machine.handle)]);
         return;
     }
-    for group in cgroup_dirs(handle) {
+    for group in cgroup_dirs(machine) {
         remove_tree(&group);
     }
 }
@@ -65,11 +73,35 @@ fn unit_name(handle: &str) -> String {
 
 /// Returns one cgroup for each hierarchy that the guest's systemd uses (cgroups(7)): the unified
 /// one, plus the named one on a hybrid host.
-fn cgroup_dirs(handle: &str) -> impl Iterator<Item = PathBuf> {
+fn cgroup_dirs(machine: &Machine) -> Vec<PathBuf> {
+    if machine.rootless {
+        let recorded = fs::read_to_string(record(machine)).map(PathBuf::from);
+        return recorded
+            .into_iter()
+            .filter(|group| group.ends_with(cgroup_name(machine)))
+            .collect();
+    }
     let root = Path::new("/sys/fs/cgroup");
     let hierarchies = [root.to_owned(), root.join("unified"), root.join("systemd")];
     let mounted = hierarchies.into_iter().filter(|h| h.join("cgroup.procs").exists());
-    mounted.map(move |h| h.join(format!("quorate-{handle}")))
+    mounted.map(|h| h.join(cgroup_name(machine))).collect()
+}
+
+fn cgroup_name(machine: &Machine) -> String {
+    format!("quorate-{}", machine.handle)
+}
+
+/// The file with the path of the machine's cgroup, since a later command may run in another one.
+fn record(machine: &Machine) -> PathBuf {
+    machine.dir.join("cgroup")
+}
+
+/// Returns the directory of this process's cgroup in the unified hierarchy.
+fn own_cgroup() -> Option<PathBuf> {
+    let membership = fs::read_to_string("/proc/self/cgroup").ok()?;
+    let path = membership.lines().find_map(|line| line.strip_prefix("0::/"))?;
+    let hierarchy = mounts::of_process("self").into_iter().find(|m| m.file_system == "cgroup2")?;
+    Some(hierarchy.point.join(path))
 }
 
 /// Removes cgroup directories depth-first. The kernel removes their files.

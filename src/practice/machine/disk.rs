@@ -45,8 +45,10 @@ pub(super) fn mount(machine: &Machine) -> Result<(), Error> {
             fs::DirBuilder::new().mode(0o755).create(dir).with_path(dir)?;
         }
     }
+    // Only the real root can write the `trusted.` attributes that overlayfs uses by default.
     let options = format!(
-        "lowerdir={},upperdir={},workdir={}",
+        "{}lowerdir={},upperdir={},workdir={}",
+        if machine.rootless { "userxattr," } else { "" },
         machine.image.display(),
         upper.display(),
         work.display()

@@ -221,7 +221,9 @@ impl Page for Welcome {
                 "Checking this computer first. Practice starts right after.".to_owned()
             }
             Some(MenuItem::Practice) if self.blocking_check().is_some() => {
-                "Practice cannot start here yet: ✗ shows why, and what to do.".to_owned()
+                let demo = " Or watch a recorded run.";
+                let demo = if cx.capabilities.watch { demo } else { "" };
+                format!("Practice cannot start here yet: ✗ shows what to do.{demo}")
             }
             Some(MenuItem::ResumeDraft) => "Continues with all your answers.".to_owned(),
             Some(MenuItem::KnownCluster(_, true)) => {

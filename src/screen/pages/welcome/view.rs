@@ -40,7 +40,12 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
     }
     writer.blank();
     draw_clusters(page, theme, &mut writer, &choices, fixed_items);
-    writer.skip_to_last(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
+    // Failed checks and their remedies get all the rows that are left.
+    if page.blocking_check().is_none() || page.selected(cx) != Some(MenuItem::Practice) {
+        writer.skip_to_last(u16::try_from(ROWS_BELOW).unwrap_or(u16::MAX));
+    } else if choices.len() > fixed_items {
+        writer.blank();
+    }
     match page.selected(cx) {
         Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
             draw_section(theme, &mut writer, "What you need", &OWN_SERVERS_HELP);
@@ -52,7 +57,7 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
         Some(MenuItem::KnownCluster(..)) => draw_cluster_details(page, cx, theme, &mut writer),
         Some(MenuItem::Practice) | None => {
             writer.rule("Practice on this computer: what you need", theme.strong);
-            draw_checks(page, theme, &mut writer);
+            draw_checks(page, cx, theme, &mut writer);
         }
     }
 }
@@ -146,7 +151,7 @@ fn cluster_spans(known: &ClusterSummary, style: Style, theme: &Theme) -> Vec<Spa
 }
 
 /// Draws the prerequisite checks. Failed ones come first, each with its remedy.
-fn draw_checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     if page.checks.is_empty() {
         writer.line(Line::from(vec![
             "   ".into(),
@@ -160,16 +165,23 @@ fn draw_checks(page: &Welcome, theme: &Theme, writer: &mut RowWriter<'_>) {
         !failed(check) && (check.verdict == Verdict::Look || ALWAYS_SHOWN.contains(&check.label))
     };
     let all = &page.checks;
-    for check in all.iter().filter(failed).chain(all.iter().filter(is_listed)) {
+    let lead = " ".repeat(18);
+    for check in all.iter().filter(failed) {
+        let label = format!(" {}", check.label);
+        writer.put(3, Line::from(vec![theme.verdict(check.verdict), label.into()]));
+        writer.wrapped(&lead, &lead, &check.message, Style::new());
+        writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
+    }
+    if page.blocking_check().is_some() && cx.capabilities.watch {
+        let offer = " meanwhile    choose \"Watch a recorded run\", which needs no machines";
+        writer.line(Line::from(vec!["   ".into(), theme.ok(), offer.into()]));
+    }
+    for check in all.iter().filter(is_listed) {
         let symbol = theme.verdict(check.verdict);
-        let available = writer.width().saturating_sub(18);
+        let available = writer.width().saturating_sub(lead.len());
         let label = text::fill(check.label, 12);
         let text = text::fit(&check.message, available);
         writer.line(Line::from(vec!["   ".into(), symbol, format!(" {label} {text}").into()]));
-        if check.verdict == Verdict::Wrong {
-            let lead = " ".repeat(18);
-            writer.wrapped(&lead, &lead, &check.remedy, theme.strong);
-        }
     }
     let undo_hint = Line::from(vec![
         "   ".into(),

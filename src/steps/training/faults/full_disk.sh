@@ -4,6 +4,10 @@ disk=/var/lib/practice-disk
 archives=/var/cache/apt/archives
 unit=/etc/systemd/system/practice-disk.service
 if ! [ -e $unit ]; then
+  grep -qE '^ *0 +0 ' /proc/self/uid_map || {
+    echo 'machines without root cannot mount a disk; choose another fault' >&2
+    exit 1
+  }
   command -v mkfs.ext4 >/dev/null || {
     echo 'these machines have no mkfs.ext4, but new ones do' >&2
     exit 1

@@ -1,0 +1,97 @@
+//! Chooses how machines get their privileges, and the folder that goes with that choice.
+
+use std::{
+    path::{Path, PathBuf},
+    sync::LazyLock,
+};
+
+use directories::ProjectDirs;
+
+use super::{
+    DEFAULT_DIR, Options, command,
+    error::Error,
+    is_practice_dir,
+    lab_dir::{LabDir, caller_uid, validate_path},
+    namespace, needs_root,
+};
+
+static CAN_SUDO: LazyLock<bool> =
+    LazyLock::new(|| command::run("sh", &["-c", include_str!("mode/can_sudo.sh")]).is_ok());
+
+/// How quorate gets the privileges to manage machines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mode {
+    /// The caller is root.
+    Root,
+    Sudo,
+    /// The caller is root only inside a user namespace.
+    Rootless,
+}
+
+impl Mode {
+    /// Existing machines keep their mode. New ones use root if it is available.
+    #[must_use]
+    pub fn of(options: &Options) -> Self {
+        if namespace::owner().is_some() {
+            return Self::Rootless;
+        }
+        if !needs_root() {
+            return Self::Root;
+        }
+        let rootless = match LabDir::open(&options.dir) {
+            Some(lab_dir) => lab_dir.is_rootless(),
+            None => options.without_root || Some(&options.dir) == user_dir().as_ref() || !*CAN_SUDO,
+        };
+        if rootless { Self::Rootless } else { Self::Sudo }
+    }
+}
+
+/// Refuses machines that the caller cannot manage, before sudo prompts or a namespace is created.
+///
+/// # Errors
+/// If the folder's path is invalid, the machines are another user's, or their mode is not the requested one.
+pub fn ensure_manageable(options: &Options) -> Result<(), Error> {
+    validate_path(&options.dir)?;
+    if options.without_root && Mode::of(options) == Mode::Root {
+        return Err(Error::RootlessAsRoot);
+    }
+    let Some(lab_dir) = LabDir::open(&options.dir) else { return Ok(()) };
+    lab_dir.ensure_callers()?;
+    if options.without_root && !lab_dir.is_rootless() {
+        return Err(Error::BuiltWithRoot(options.dir.clone()));
+    }
+    Ok(())
+}
+
+/// Returns the ID of the user who owns the machines in `dir`, unless that is the caller.
+#[must_use]
+pub fn other_owner(dir: &Path) -> Option<u32> {
+    LabDir::open(dir).map(|lab_dir| lab_dir.owner()).filter(|owner| *owner != caller_uid())
+}
+
+/// The folder for a user's machines without root. Root has none.
+fn user_dir() -> Option<PathBuf> {
+    let is_user = needs_root() || namespace::owner().is_some();
+    let dirs = ProjectDirs::from("", "", "quorate").filter(|_| is_user)?;
+    Some(dirs.data_local_dir().join("practice"))
+}
+
+/// The folder in which to look for machines: the user's own if it has any, or else the system's.
+#[must_use]
+pub fn existing_dir() -> PathBuf {
+    user_dir().filter(|dir| is_practice_dir(dir)).unwrap_or_else(|| DEFAULT_DIR.into())
+}
+
+/// The folder in which to start machines: where the caller has some, or else where they can be
+/// created.
+#[must_use]
+pub fn default_dir(without_root: bool) -> PathBuf {
+    let system = Path::new(DEFAULT_DIR);
+    let can_use_system = || {
+        let is_callers = || other_owner(system).is_none();
+        let has_root = || if is_practice_dir(system) { is_callers() } else { *CAN_SUDO };
+        !without_root && namespace::owner().is_none() && has_root()
+    };
+    let own = user_dir().filter(|dir| is_practice_dir(dir) || !can_use_system());
+    own.unwrap_or_else(|| system.to_owned())
+}
