@@ -144,6 +144,11 @@ pub fn before_run(config: &RunConfig, overview: &Overview) -> (Option<Observatio
         surveys,
     ));
     found.extend(steps::check_across_nodes(&config.cluster, surveys));
+    // A missed restore explains why the node's data looks foreign.
+    let missed = found.iter().filter(|f| f.id == "missed-restore");
+    let missed: Vec<_> = missed.map(|f| f.node.clone()).collect();
+    let symptoms = ["foreign-data", "foreign-etcd", "not-a-member"];
+    found.retain(|f| !(missed.contains(&f.node) && symptoms.contains(&f.id.as_str())));
     (expiry, overview.explain_blocker(config, &found).into_iter().chain(found).collect())
 }
 

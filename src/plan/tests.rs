@@ -145,8 +145,8 @@ fn a_refusal_says_what_would_be_right() {
     }
     let (wrong, right) = formatter::PlanFormatter::new(&lab())
         .describe_reason(planned(&observed).refusal().unwrap());
-    let want = "too few members still have their data for a quorum; bring back their disks, or restore a \
-                snapshot";
+    let want = "too few members still have their data for a quorum; bring back their disks, or \
+                run `quorate restore`";
     assert_eq!(format!("{wrong}; {right}"), want);
 }
 

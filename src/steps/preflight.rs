@@ -271,6 +271,9 @@ pub fn summarize(node: &NodeContext<'_>) -> NodeSeen {
     present.extend(node.facts.etcd_runs().then(|| NodeSeen::RUNS.to_owned()));
     present.extend(node.facts.data.map(|data| match (node.foreign_data(), data) {
         (None, _) => "this cluster's data".to_owned(),
+        _ if node.facts.restored.as_ref().is_some_and(|record| record.is_applied(node.facts)) => {
+            "restored data".to_owned()
+        }
         (Some(_), Data::Member(_, cluster)) => format!("data of cluster {cluster}"),
         (Some(_), Data::Unknown) => "unknown data".to_owned(),
     }));

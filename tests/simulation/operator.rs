@@ -291,7 +291,7 @@ impl Operator {
             }
             Reason::NeedsVersion { cluster: version, .. }
             | Reason::SnapshotVersion { snapshot: version, .. } => {
-                self.release = release_of(version)
+                self.release = release_of(version);
             }
             Reason::QuorumHasData => self.request.recover = false,
             _ => {}

@@ -172,3 +172,16 @@ fn left_behind(observer: Observer<'_>) -> Option<Finding> {
     (!names.is_empty())
         .then(|| found("members-left-behind", None, &[("members", &names.join(", "))]))
 }
+
+/// Reports a node that came back with the data from before the last restore.
+pub(super) fn missed_restore(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    name: &MemberName,
+    node: &SurveyedNode,
+) -> Option<Finding> {
+    let (record, existing) = assessment.restored.as_ref().zip(assessment.existing.as_ref())?;
+    let (_, owner) = node.facts.owner().filter(|_| !node.inputs.may_move_aside)?;
+    (existing.id == record.cluster && record.replaces.contains(&owner))
+        .then(|| found("missed-restore", Some(name), &[("name", &cluster.name)]))
+}
