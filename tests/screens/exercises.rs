@@ -157,7 +157,7 @@ impl Lab {
 #[test]
 fn a_surprise_gives_a_hint_and_only_then_the_answer() {
     let mut lab = Lab::new(HEALTHY);
-    lab.model.now = Duration::from_mins(1);
+    lab.model.now = Duration::from_secs(70);
     lab.break_with("Surprise me");
     let exercise = lab.model.live.exercise.clone().expect("an exercise");
     assert_eq!((exercise.fault, exercise.nodes.len()), (InjectedFault::TwoStopped, 2));
