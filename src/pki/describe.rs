@@ -13,7 +13,7 @@ use crate::sanitize;
 /// Longer names are truncated. A DNS name has at most 253 characters.
 const LONGEST: usize = 253;
 /// The maximum number of names read from one certificate.
-const MOST: usize = 1000;
+const MAX_NAMES: usize = 1000;
 
 /// The names and addresses that a certificate is valid for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -94,7 +94,7 @@ pub fn short_fingerprint(cert: &X509) -> String {
 #[must_use]
 pub fn names(cert: &X509) -> Names {
     let mut names = Names::default();
-    for name in cert.subject_alt_names().iter().flatten().take(MOST) {
+    for name in cert.subject_alt_names().iter().flatten().take(MAX_NAMES) {
         if let Some(dns) = name.dnsname() {
             names.dns.push(printable(dns.as_bytes()));
         }

@@ -38,7 +38,7 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
             ("KNOWN", &data_dir::ALLOWED_ENTRIES),
             ("EFFECTIVE", &format!("{} {}", env_file::READ_COMMAND, env_file::PATH)),
             ("READ", &env_file::READ_COMMAND),
-            ("LEAST", &MIN_FREE_KIB),
+            ("MIN_FREE_KIB", &MIN_FREE_KIB),
             ("STATE", &STATE_DIR),
             ("MARK", &env_file::KEY_LIST_PREFIX),
             ("UNIT", &tarball::UNIT_HEADER),

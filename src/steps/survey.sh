@@ -55,14 +55,14 @@ fi
 df -PkT "$at" | while read -r _ type _ used free _ mount; do
   case $free in *[!0-9]*) continue ;; esac
   echo "disk $free $type"
-  [ "$free" -lt @LEAST@ ] || continue
+  [ "$free" -lt @MIN_FREE_KIB@ ] || continue
   # What `apt-get clean` would free there.
   cache=
   eval "$(apt-config shell cache Dir::Cache::archives/d 2>/dev/null)"
   if [ -d "$cache" ] && [ "$(stat -c %d "$cache")" = "$(stat -c %d "$at")" ]; then
     cached=$(du -sk "$cache" | cut -f 1)
     echo "cached $cached"
-    [ $((free + cached)) -lt @LEAST@ ] || continue
+    [ $((free + cached)) -lt @MIN_FREE_KIB@ ] || continue
   fi
   # Where the space went: folders with more than a tenth of it, the innermost ones.
   timeout 5 du -xk "$mount" 2>/dev/null | awk -v used="$used" '$1 * 10 > used {

@@ -90,7 +90,7 @@ pub(crate) enum PracticeCommand {
     Status,
     /// Give machines fresh disks
     New {
-        /// Their names
+        /// The names of the machines
         #[arg(value_name = "NODE", required = true)]
         nodes: Vec<MemberName>,
     },

@@ -13,7 +13,7 @@ use crate::{
     },
 };
 
-/// Between two surveys while members start or elect a leader.
+/// The pause between two surveys while members start or elect a leader.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Coordinator {

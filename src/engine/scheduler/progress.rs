@@ -137,7 +137,7 @@ pub struct Locks {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ManualStep {
     pub step: Step,
-    /// It is time for the next check.
+    /// The next check is due.
     pub due: bool,
     /// An earlier check found the step incomplete.
     pub was_incomplete: bool,

@@ -50,7 +50,7 @@ pub struct FolderContents {
     pub problems: Vec<(String, String)>,
     /// The files' current paths, if the cluster can use them as they are.
     pub in_place: Option<TlsPaths>,
-    /// Their paths relative to the cluster file, once they are saved next to it.
+    /// The files' paths relative to the cluster file, once they are saved next to it.
     pub saved_paths: TlsPaths,
 }
 
@@ -317,7 +317,7 @@ pub(crate) fn column_of(cx: &Context, member: &MemberName) -> Option<usize> {
     folder_contents(cx)?.columns.iter().position(|column| column.member == *member)
 }
 
-/// Says where the signing requests were saved, or why they were not.
+/// Reports where the signing requests were saved, or why they were not.
 pub(crate) fn on_csrs_written(cx: &mut Context, result: Result<PathBuf, String>) {
     cx.notice = Some(match result {
         Ok(folder) => {

@@ -125,7 +125,7 @@ fn describe_counts(contents: &FolderContents) -> String {
     if text.is_empty() { "no certificates or keys in it".to_owned() } else { text.join(", ") }
 }
 
-/// Says which keys were found outside the folder, next to the signing requests.
+/// Lists the keys that were found outside the folder, next to the signing requests.
 fn csr_keys_note(contents: &FolderContents) -> Option<String> {
     let mut folders: Vec<_> = contents.csr_keys.iter().filter_map(|file| file.parent()).collect();
     folders.dedup();
