@@ -6,6 +6,7 @@ mod bolt;
 mod checksum;
 mod error;
 mod inventory;
+mod metadata;
 mod nodes;
 mod rehearse;
 mod snapshot_file;
@@ -15,10 +16,11 @@ mod take;
 pub use self::{
     error::BackupError,
     inventory::{list, status},
+    metadata::Metadata,
     nodes::Nodes,
     rehearse::{Rehearsal, rehearse},
     snapshot_file::open,
-    store::{Metadata, default_dir},
+    store::default_dir,
     take::{Backup, fetch, take},
 };
 

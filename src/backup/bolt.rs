@@ -19,7 +19,7 @@ pub(super) struct Database<'a> {
     file: &'a File,
     page_bytes: u64,
     root: Bucket,
-    /// The size that the database says it has.
+    /// The size according to the meta page.
     pub(super) bytes: u64,
 }
 

@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, fs, path::Path};
 
-use super::{error::BackupError, nodes::Nodes, store::Metadata};
+use super::{error::BackupError, metadata::Metadata, nodes::Nodes};
 use crate::{
     cluster::ClusterName,
     sanitize,

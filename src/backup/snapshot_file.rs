@@ -13,7 +13,7 @@ use super::{
     bolt::Database,
     checksum::{CHECKSUM_BYTES, Verifier},
     error::BackupError,
-    store::Metadata,
+    metadata::Metadata,
 };
 use crate::{
     cluster::{Digest, MemberId},

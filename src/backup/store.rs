@@ -2,54 +2,23 @@
 
 use std::{
     fs::{self, DirBuilder, File},
-    io::{self, BufWriter, Read, Write},
+    io::{self, BufWriter, Write},
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
 };
 
-use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
-use super::{checksum::Verifier, error::BackupError, snapshot_file};
+use super::{checksum::Verifier, error::BackupError, metadata::Metadata, snapshot_file};
 use crate::{
-    atomic_file,
-    cluster::{ClusterId, ClusterName, Digest, EtcdVersion, MemberName},
-    pki::gitignore,
-    steps::backup::snapshot::SnapshotContent,
+    atomic_file, cluster::Digest, pki::gitignore, steps::backup::snapshot::SnapshotContent,
 };
 
-pub(super) const FORMAT: u32 = 1;
-const MAX_METADATA_BYTES: u64 = 1 << 20;
 const PARTIAL_PREFIX: &str = ".quorate-partial-";
 
 #[must_use]
 pub fn default_dir(cluster_file: &Path) -> PathBuf {
     cluster_file.with_file_name("backups")
-}
-
-/// The content of `NAME.json`. The optional fields are unknown for a file that a node saved.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Metadata {
-    pub format: u32,
-    pub cluster: ClusterName,
-    pub cluster_id: Option<ClusterId>,
-    pub node: MemberName,
-    pub etcd_version: Option<EtcdVersion>,
-    pub taken_unix: i64,
-    /// Whether the member was known to be up to date.
-    pub quorum: Option<bool>,
-    pub bytes: u64,
-    /// The checksum at the end of the snapshot, which covers the rest of the file.
-    pub sha256: Digest,
-    #[serde(flatten)]
-    pub content: SnapshotContent,
-}
-
-impl Metadata {
-    pub(super) fn read(snapshot: &Path) -> Option<Self> {
-        let file = File::open(snapshot.with_extension("json")).ok()?;
-        serde_json::from_reader(io::BufReader::new(file).take(MAX_METADATA_BYTES)).ok()
-    }
 }
 
 /// A snapshot that is being received. It is deleted unless it is verified and kept.

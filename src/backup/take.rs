@@ -11,8 +11,9 @@ use serde::Serialize;
 use super::{
     Progress,
     error::BackupError,
+    metadata::{FORMAT, Metadata},
     nodes::{Node, Nodes},
-    store::{FORMAT, Metadata, PartialFile},
+    store::PartialFile,
 };
 use crate::{
     cluster::{ClusterId, Member},

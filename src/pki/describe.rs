@@ -11,7 +11,7 @@ use openssl::{
 use crate::sanitize;
 
 /// Longer names are truncated. A DNS name has at most 253 characters.
-const LONGEST: usize = 253;
+const MAX_NAME_CHARS: usize = 253;
 /// The maximum number of names read from one certificate.
 const MAX_NAMES: usize = 1000;
 
@@ -59,7 +59,7 @@ fn in_words(name: &X509NameRef) -> String {
 
 /// Names in certificates are untrusted text.
 fn printable(bytes: &[u8]) -> String {
-    sanitize::truncated_line(&String::from_utf8_lossy(bytes), LONGEST)
+    sanitize::truncated_line(&String::from_utf8_lossy(bytes), MAX_NAME_CHARS)
 }
 
 /// Whether the subject is also the issuer, as in a root certificate.
