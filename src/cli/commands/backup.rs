@@ -6,13 +6,14 @@ use std::{
 };
 
 use clap::Args;
-use color_eyre::eyre::{Result, WrapErr};
+use color_eyre::eyre::{Result, eyre};
 use serde_json::json;
 
 use crate::{
-    backup::{self, Backup},
+    backup::{self, Backup, BackupError},
     cli::{
         args::{GlobalArgs, Target},
+        error::refusal_error,
         support::{
             backups::{self, rehearse, with_progress_bar},
             launch::{load_cluster, plain_connector},
@@ -52,7 +53,13 @@ pub(crate) fn backup(global: &GlobalArgs, args: &BackupArgs) -> Result<Exit> {
     }
     let backup =
         with_progress_bar(global, "Saving", |progress| backup::take(&nodes, &dir, progress))
-            .wrap_err_with(|| format!("failed to back up {}", loaded.cluster.name))?;
+            .map_err(|error| {
+                let message = format!("failed to back up {}: {error}", loaded.cluster.name);
+                match error {
+                    BackupError::Denied(_) | BackupError::NoSpace { .. } => refusal_error(message),
+                    _ => eyre!(message),
+                }
+            })?;
     let rehearsal = args
         .rehearse
         .then(|| rehearse(global, &nodes, &backup::open(&backup.path)?))
