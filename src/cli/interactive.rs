@@ -120,7 +120,11 @@ fn run_once(
     let _lock = claim_cluster(loaded, &config)?;
     let log = shared_log.take().map_or_else(|| create_log(&config), Ok)?;
     let has_faults = config.practice && config.intent != Intent::Reset;
-    let exercise = has_faults.then(|| exercises::in_progress(runs::newest_first(log.path())));
+    let exercise = has_faults.then(|| {
+        let started = config.start_event("");
+        let earlier = runs::newest_first(log.path());
+        exercises::in_progress(earlier.filter(|run| run.has_same_cluster(&started)))
+    });
     let (prompter, questions) = tui::prompter();
     let connector = if let Some(login) = origin.and_then(|(_, login)| login) {
         login.relay.set(Some(Arc::new(prompter)));

@@ -52,10 +52,13 @@ pub fn markdown(events: &[Stamped], detail: Detail) -> String {
     out.push_str(&work::render_changes(&runs));
     out.extend(runs.iter().map(|run| drill::render_drills(&run.events)));
     out.push_str("## Problems\n\n");
-    if latest.findings.is_empty() {
+    // The run has fixed the findings that its final state no longer has.
+    let mut problems = latest.findings.clone();
+    problems.retain(|(_, finding)| latest.state.findings.contains(finding));
+    if problems.is_empty() {
         out.push_str("None.\n\n");
     } else {
-        let _ = writeln!(out, "{}", render_findings(&latest.findings));
+        let _ = writeln!(out, "{}", render_findings(&problems));
     }
     out.push_str(&render_questions(&work::steps(&records)));
     match detail {

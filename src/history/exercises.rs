@@ -78,9 +78,9 @@ pub fn in_progress(newest_first: impl Iterator<Item = Run>) -> Option<ExerciseRe
     // An exercise begins only after a run has succeeded, and the next success ends it.
     let mut runs = Vec::new();
     for run in newest_first {
-        let succeeded = run.succeeded();
+        let is_oldest = run.succeeded() || run.began_on_fresh_nodes();
         runs.insert(0, run);
-        if succeeded {
+        if is_oldest {
             break;
         }
     }

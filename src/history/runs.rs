@@ -38,7 +38,7 @@ impl Run {
     }
 
     /// Whether the first survey found nothing of etcd on any node.
-    fn began_on_fresh_nodes(&self) -> bool {
+    pub(super) fn began_on_fresh_nodes(&self) -> bool {
         let mut fresh = BTreeMap::new();
         for stamped in &self.events {
             if let RunEvent::Seen { what: Observation::Node(seen) } = &stamped.event {
@@ -48,10 +48,11 @@ impl Run {
         fresh.values().filter(|is_fresh| **is_fresh).count() == self.started.members.len()
     }
 
-    /// Clusters can share a name, and a cluster's IDs can change, so neither tells them apart.
-    fn has_same_cluster(&self, other: &Self) -> bool {
-        let is_shared = |address| other.started.members.iter().any(|m| m.address == address);
-        self.started.token == other.started.token
+    /// Compares tokens and addresses, because clusters can share a name, and IDs can change.
+    #[must_use]
+    pub fn has_same_cluster(&self, other: &RunStarted) -> bool {
+        let is_shared = |address| other.members.iter().any(|m| m.address == address);
+        self.started.token == other.token
             && self.started.members.iter().any(|member| is_shared(member.address))
     }
 }
@@ -104,7 +105,8 @@ pub fn newest_first(log: &Path) -> impl Iterator<Item = Run> + use<> {
 pub fn lab(mut newest_first: impl Iterator<Item = Run>) -> Vec<Run> {
     let mut lab: Vec<_> = newest_first.next().into_iter().collect();
     while lab.last().is_some_and(|oldest| !oldest.began_on_fresh_nodes()) {
-        let is_related = |run: &Run| lab.first().is_some_and(|newest| newest.has_same_cluster(run));
+        let is_related =
+            |run: &Run| lab.first().is_some_and(|newest| run.has_same_cluster(&newest.started));
         let Some(run) = newest_first.find(is_related).filter(|run| !run.is_reset()) else { break };
         lab.push(run);
     }

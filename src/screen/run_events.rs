@@ -25,6 +25,7 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
         RunEvent::Ready => {
             let mut surveys = model.run.nodes.iter().filter_map(|node| node.seen.as_ref());
             model.was_running = surveys.any(NodeSeen::runs);
+            exercise::on_surveyed(model);
             if model.page == PageId::Run && needs_review(model) {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }

@@ -14,6 +14,7 @@ use quorate::{
     screen::{
         Capabilities, Context, Effect, Exit, Model, Msg, RunCommand, RunMode, live,
         pages::cluster::{ClusterAction, choices},
+        replay::{self, nested::LoadedReplay},
         update,
         widgets::exit_summary,
     },
@@ -226,11 +227,16 @@ fn an_exercise_ends_with_the_next_run_that_succeeds() {
     first.assert_export_matches();
     assert!(report::markdown(&first.log, Detail::Summary).contains("| none | not repaired |"));
     let failed = AGREES.replace(r#""ended":"well""#, r#""ended":"incomplete""#);
-    let check = Lab::resume(&failed, &first.log);
+    let in_use = |log: &str| log.replace(r#""there":[]"#, r#""there":["etcd is running"]"#);
+    let check = Lab::resume(&in_use(&failed), &first.log);
     assert_eq!(check.model.live.exercise.as_ref().map(|e| e.fault), Some(InjectedFault::NoData));
     let earlier = [first.log, check.log].concat();
+    let on_new_machines = Lab::resume(HEALTHY, &earlier);
+    on_new_machines.assert_shows(&["Your cluster is up."], &["Repaired"]);
+    let with_fresh_run = [earlier.clone(), Lab::new(&failed).log].concat();
+    assert_eq!(exercises::in_progress(runs::split(&with_fresh_run).into_iter().rev()), None);
     for (log, by) in [(HEALTHY, "by quorate"), (AGREES, "by hand")] {
-        let next = Lab::resume(log, &earlier);
+        let next = Lab::resume(&in_use(log), &earlier);
         next.assert_shows(&[&format!("Repaired {by} after")], &[]);
         let report = report::markdown(&[earlier.clone(), next.log].concat(), Detail::Summary);
         assert!(report.contains(&format!("data | icc-etcd-5 | none | {by}, after")), "{report}");
@@ -258,6 +264,18 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
         lab.assert_shows(&["HEALTHY"], &[]);
         lab.assert_export_matches();
     }
+}
+
+#[test]
+fn a_poll_that_returns_during_a_replay_reaches_the_live_page() {
+    let mut lab = Lab::new(HEALTHY);
+    let status = status(&lab.model, &[4]);
+    let loaded = LoadedReplay { state: replay::State::default(), run: lab.model.run.clone() };
+    lab.send(Msg::ReplayLoaded(Ok(Box::new(loaded))));
+    lab.send(Msg::Refreshed(Box::new(status)));
+    lab.assert_shows(&["REPLAY"], &["is down"]);
+    lab.press(&[Char('q')]);
+    lab.assert_shows(&["DEGRADED"], &[]);
 }
 
 #[test]

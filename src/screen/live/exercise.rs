@@ -152,6 +152,14 @@ pub(super) fn on_poll(cx: &mut Context, is_healthy: bool) -> Vec<Effect> {
     Vec::new()
 }
 
+/// Forgets an exercise from an earlier run if the machines have been replaced since.
+pub(crate) fn on_surveyed(cx: &mut Context) {
+    let mut surveys = cx.run.nodes.iter().map(|node| node.seen.as_ref());
+    if surveys.all(|seen| seen.is_some_and(|seen| seen.there.is_empty())) {
+        cx.live.exercise = None;
+    }
+}
+
 /// Ends an exercise from an earlier run if this one has succeeded.
 pub(crate) fn on_verdict(cx: &mut Context) -> Option<Effect> {
     if cx.succeeded() { finish(cx, repaired_by(&cx.run)) } else { None }

@@ -48,6 +48,8 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
     match msg {
         Msg::Run(_)
         | Msg::EngineExited
+        | Msg::Refreshed(_)
+        | Msg::FaultInjected(_)
         | Msg::Shell(_)
         | Msg::ShellEnded(_)
         | Msg::ShellFinding(_) => {

@@ -124,6 +124,9 @@ pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab
 pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = open_cluster(lab, state.path());
+    // A drill can follow a check, too.
+    session.press("r");
+    session.wait_longer("All five members are up.", STEP_TIMEOUT_FACTOR);
     first_stop(&mut session);
     session.signal(Signal::KILL);
     let gone =
