@@ -1,5 +1,6 @@
 //! Runs in the TUI, with the same engine, log and exit codes as plain output.
 
+mod backups;
 pub(super) mod building;
 mod faults;
 mod services;
@@ -67,7 +68,8 @@ pub(super) fn run_loop(
     let mut next = RunConfig { keep_open: true, ..config.clone() };
     let mut log = None;
     loop {
-        let (exit, ended) = run_once(terminal, loaded, next.clone(), accept_new, origin, &mut log)?;
+        let tui::Outcome { exit, ended, request } =
+            run_once(terminal, loaded, next.clone(), accept_new, origin, &mut log)?;
         match (exit, ended) {
             // After a reset, review the setup.
             (screen::Exit::Rerun, Some(Ended::Well)) if next.intent == Intent::Reset => {
@@ -84,13 +86,18 @@ pub(super) fn run_loop(
                         Arc::new(Request { remove_packages: true, ..Request::default() });
                 }
             }
-            (screen::Exit::Check, _) => next.intent = Intent::Check,
-            (exit @ (screen::Exit::Repair | screen::Exit::Operate { .. }), _) => {
-                next.request = if let screen::Exit::Operate { operation, node } = exit {
-                    let node = loaded.cluster.members.get(node).map(|member| &member.name);
-                    Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
-                } else {
-                    Arc::clone(&config.request)
+            // A check compares the cluster with its file, whatever the last run was asked to do.
+            (screen::Exit::Check, _) => {
+                (next.intent, next.request) = (Intent::Check, Arc::default());
+            }
+            (screen::Exit::Repair | screen::Exit::Operate { .. } | screen::Exit::Restore, _) => {
+                next.request = match exit {
+                    screen::Exit::Operate { operation, node } => {
+                        let node = loaded.cluster.members.get(node).map(|member| &member.name);
+                        Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
+                    }
+                    screen::Exit::Restore => request,
+                    _ => Arc::clone(&config.request),
                 };
                 (next.intent, next.approved, next.reviewed) = (Intent::Up, false, None);
                 // The certificates may have changed.
@@ -114,7 +121,7 @@ fn run_once(
     accept_new: bool,
     origin: Origin<'_>,
     shared_log: &mut Option<RunLog>,
-) -> Result<(screen::Exit, Option<Ended>)> {
+) -> Result<tui::Outcome> {
     let now = jiff::Timestamp::now();
     set_start_time(&mut config, now);
     let _lock = claim_cluster(loaded, &config)?;
@@ -143,6 +150,7 @@ fn run_once(
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
     let health = services::health_reader(cluster, vault, &connector);
+    let backups = backups::runner(loaded, &connector);
     let (intent, request) = (config.intent, Arc::clone(&config.request));
     let run = engine::start(config, connector.clone()).wrap_err("failed to start")?;
     let faults = has_faults.then(|| faults::service(loaded, connector, run.commands.clone()));
@@ -175,6 +183,7 @@ fn run_once(
         shell_opener: Some(shell_opener),
         poll_status: Some(health),
         faults,
+        backups: Some(backups),
         archive: Some(Arc::new(archive)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
@@ -191,7 +200,7 @@ fn run_once(
         Ok(log) => *shared_log = Some(log?),
         Err(_) => return Err(Report::msg("internal error in the log; please report it")),
     }
-    Ok((outcome.exit, outcome.ended))
+    Ok(outcome)
 }
 
 /// Writes every event to the log, even after the screen is closed, and passes it on to the screen.

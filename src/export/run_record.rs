@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     event::{
         Finding, Observation, RunEvent, RunState, Stamped, Step, TaskId, TaskOutcome, TaskPlan,
-        observation::NodeSeen, words,
+        changes::ChangeProgress, observation::NodeSeen, words,
     },
     screen::widgets::text::elapsed,
 };
@@ -38,6 +38,9 @@ pub(crate) struct Task {
 pub(crate) struct RunRecord {
     /// The final state.
     pub(crate) state: RunState,
+    pub(crate) changes: ChangeProgress,
+    /// When each change to an existing cluster began, by its number, and the count of members then.
+    pub(crate) change_starts: BTreeMap<usize, (u64, String)>,
     /// In planning order.
     pub(crate) tasks: Vec<Task>,
     /// Each finding with its time in milliseconds.
@@ -62,6 +65,10 @@ impl RunRecord {
     }
 
     fn apply(&mut self, ms: u64, event: &RunEvent) {
+        self.changes.apply(ms, event);
+        if let Some((number, _)) = self.changes.current() {
+            self.change_starts.entry(number).or_insert_with(|| (ms, self.changes.describe_count()));
+        }
         match event {
             RunEvent::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);

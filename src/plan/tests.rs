@@ -67,6 +67,7 @@ fn healthy() -> Observed {
         access: Some(Access::Open),
         space: Space::Enough,
         unmounted: None,
+        restore: None,
     }
 }
 
@@ -109,8 +110,11 @@ fn a_member_that_lost_its_data_leaves_and_joins_again() {
     observed.reports.remove(3);
     let node = observed.nodes[3].as_mut().unwrap();
     (node.unit, node.data) = (Unit::Failed, None);
-    let want =
-        ["Remove icc-etcd-4's old entry", "Add icc-etcd-4 as a learner", "Let icc-etcd-4 vote"];
+    let want = [
+        "Remove icc-etcd-4's old entry",
+        "Add icc-etcd-4 as a learner",
+        "Promote icc-etcd-4 to a voting member",
+    ];
     assert_eq!(plan_lines(&observed), want);
 }
 
@@ -168,4 +172,31 @@ fn a_stopped_member_starts_before_any_other_restarts() {
     let whys = plan_lines(&observed);
     assert_eq!(whys[0], "Bring back icc-etcd-4, which has its data");
     assert_eq!(whys[1..], [2, 3, 5, 1].map(|n| format!("Restart icc-etcd-{n}")));
+}
+
+fn kinds(observed: &Observed, request: &Request) -> (Vec<ChangeKind>, Option<Reason>) {
+    let plan = plan(Situation { observed, request, rules: Rules::ALL });
+    (plan.changes.iter().map(|change| change.kind).collect(), plan.blocker)
+}
+
+#[test]
+fn the_alarm_stays_while_a_defragmented_database_is_still_full() {
+    let full = Observed { space: Space::Full, ..healthy() };
+    let request = Request { compact: true, defragment: vec![3], ..Request::default() };
+    let planned = [ChangeKind::Compact, ChangeKind::Defragment, ChangeKind::Disarm];
+    assert_eq!(kinds(&full, &request), (planned.into(), None));
+    assert_eq!(kinds(&full, &Request::default()), (Vec::new(), Some(Reason::NoSpace)));
+}
+
+#[test]
+fn a_snapshot_needs_an_etcd_that_can_read_it() {
+    for (snapshot, target, is_readable) in
+        [(4, 7, true), (3, 4, true), (3, 5, false), (6, 5, false)]
+    {
+        let version = |minor| Some(EtcdVersion::new(3, minor, 0));
+        let observed = Observed { target_version: version(target), ..healthy() };
+        let restore = Some(RestoreRequest { version: version(snapshot) });
+        let (_, blocker) = kinds(&observed, &Request { restore, ..Request::default() });
+        assert_eq!(blocker.is_none(), is_readable, "3.{snapshot} on 3.{target}: {blocker:?}");
+    }
 }

@@ -13,13 +13,13 @@ use jiff::tz::Offset;
 use super::{
     Dialog, Effect, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    live,
+    backups, live,
     pages::welcome::MenuItem,
     replay,
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
-    event::{Ended, Intent, RunState, Step, state::NodeState},
+    event::{Ended, Intent, RunState, Step, changes::ChangeProgress, state::NodeState},
     ssh::host_keys::EntryLocation,
     steps::Request,
 };
@@ -71,6 +71,8 @@ pub struct Capabilities {
     pub refresh: bool,
     /// Issue new certificates, which needs the CA's key on this computer.
     pub renew: bool,
+    /// List, save and restore backups.
+    pub backups: bool,
     /// Break practice machines.
     pub inject_faults: bool,
     /// Return to this part of the wizard.
@@ -164,8 +166,9 @@ pub struct Context {
     pub window: (u16, u16),
     /// The current status of the cluster.
     pub live: live::State,
-    /// The planned changes to an existing cluster, applied one member at a time.
-    pub changes: Vec<String>,
+    pub backups: backups::State,
+    /// The planned changes to an existing cluster, and its voting members.
+    pub changes: ChangeProgress,
     /// The slowest disk's average flush time in microseconds, and its node.
     pub slowest_disk: Option<(u64, MemberName)>,
     /// The issuer of the members' certificates.
@@ -206,6 +209,13 @@ impl Context {
     #[must_use]
     pub fn selected(&self) -> Option<&NodeState> {
         self.run.nodes.get(self.node)
+    }
+
+    /// Selects the node that a change works on, so that the output pane follows it.
+    pub(crate) fn select_busy_node(&mut self) {
+        let busy = self.changes.busy_node();
+        let index = self.run.nodes.iter().position(|node| Some(&node.plan.name) == busy);
+        self.node = index.unwrap_or(self.node);
     }
 
     pub(crate) fn select_previous_node(&mut self) {

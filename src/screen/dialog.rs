@@ -59,6 +59,8 @@ pub enum DialogKind {
     },
     /// Confirms undoing the whole run.
     UndoAll,
+    /// Confirms replacing all data with a snapshot.
+    Restore,
     /// Confirms resetting the practice machines.
     StartOver,
     /// Asks for a bookmark's name.
@@ -188,6 +190,12 @@ impl Dialog {
 
     /// The user confirms by typing the cluster's name.
     #[must_use]
+    pub fn restore(name: String) -> Self {
+        Self::Input { kind: DialogKind::Restore, name, input: TextInput::default() }
+    }
+
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
     pub fn start_over(name: String) -> Self {
         Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
     }
@@ -239,6 +247,7 @@ impl Dialog {
                 kind:
                     DialogKind::LoseQuorum { .. }
                     | DialogKind::UndoAll
+                    | DialogKind::Restore
                     | DialogKind::StartOver
                     | DialogKind::Bookmark,
                 ..
@@ -269,6 +278,7 @@ impl Dialog {
             // Hide the hint for Enter while the input is empty.
             _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
+            Self::Input { kind: DialogKind::Restore, .. } => "restore",
             Self::Input { kind: DialogKind::StartOver, .. } => "start over",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
             Self::Input { kind: DialogKind::Bookmark, .. } => "save",
@@ -395,6 +405,7 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
+        DialogKind::Restore => forward_answer(model, kind, Choice::StartRun),
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }

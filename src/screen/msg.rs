@@ -11,6 +11,7 @@ use super::{
         etcd::{Answers, SaveError},
         nodes::{LoginResult, SshRoute},
     },
+    backups::{BackupJob, BackupReport},
     input::form::Completion,
     live::Exercise,
     pages::welcome::ClusterSummary,
@@ -50,6 +51,8 @@ pub enum Msg {
     },
     /// The result of a status poll.
     Refreshed(Box<Status>),
+    /// The progress or result of [`Effect::Backup`].
+    Backup(Box<BackupReport>),
     /// The path of the saved report.
     ReportWritten(Result<PathBuf, String>),
     /// More of a replay's log was read.
@@ -206,6 +209,8 @@ pub enum Effect {
     },
     /// Ask all members for their status; responds with [`Msg::Refreshed`].
     Refresh,
+    /// Work with backups; responds with [`Msg::Backup`].
+    Backup(BackupJob),
     /// Write a report of this run; responds with [`Msg::ReportWritten`].
     Report,
     /// Read a replay's log up to `to_ms` milliseconds into the run.
@@ -270,8 +275,21 @@ pub enum Exit {
         /// Index of the selected node.
         node: usize,
     },
+    /// Restore the snapshot in [`super::Context::request`]; the plan is shown first.
+    Restore,
     /// The user chose what to do next: [`super::Context::menu_choice`].
     MenuChoice,
     /// The terminal is gone, or the system asked quorate to exit.
     Terminated,
+}
+
+impl Exit {
+    /// Whether another run follows on the same screen.
+    #[must_use]
+    pub fn starts_run(self) -> bool {
+        matches!(
+            self,
+            Self::UndoAll | Self::Rerun | Self::Check | Self::Repair | Self::Operate { .. }
+        )
+    }
 }

@@ -8,7 +8,7 @@ use tui_input::InputRequest;
 use super::{
     Artifact, Destination, Dialog, Effect, Exit, Model, Msg, Overlay, PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
-    dialog,
+    backups, dialog,
     input::keymap::{Command, command_for},
     live, navigation, pages, replay, run_events, status_line,
 };
@@ -75,6 +75,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.now = now;
             let mut effects = replay::tick(model);
             effects.extend(live::tick(&mut model.cx));
+            effects.extend(backups::tick(&mut model.cx));
             return effects;
         }
         Msg::SeekDone(seek) => return replay::on_seek_done(model, *seek),
@@ -87,6 +88,7 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
         Msg::FaultInjected(result) => live::exercise::on_injected(cx, result),
         Msg::FaultProbed { node, passed } => live::repair_shell::on_probed(cx, &node, passed),
+        Msg::Backup(report) => return pages.backups.on_report(cx, *report),
         Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return on_paste(model, &text),
@@ -303,6 +305,11 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
             return page.handle_command(cx, command);
         }
         (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
+        (Command::Script, PageId::Guided)
+            if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
+        {
+            return model.pages.guided.show_commands(&mut model.cx);
+        }
         (Command::Script, _) => toggle_overlay(model, Overlay::Script),
         (Command::Checks, _) => toggle_overlay(model, Overlay::Checks),
         (_, _) if model.replay.is_some() => return replay::handle_command(model, command),

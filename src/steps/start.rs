@@ -14,9 +14,11 @@ use std::time::Duration;
 
 use super::{
     NodeContext, Script, Task,
+    backup::{record::RestoreRecord, restore},
     certificates::{CA, CLIENT_CA, client_pair},
     configure::{data_dir, env_file},
     install::{drop_in, tarball},
+    survey::inspect,
     task::script::fill,
     verify::{DENIALS, Query},
 };
@@ -27,12 +29,13 @@ pub(crate) const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,
 /// Also sets `$SubState`, because an upstream release's unit restarts instead of becoming `failed`.
 const READ_RELEASE_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,SubState,MainPID)\"\n";
 pub(super) const ACTIVE_PROBE: &str = "state=$(systemctl is-active etcd)\n\
+     [ \"$state\" != failed ] || { echo 'etcd has failed'; exit 1; }\n\
      [ \"$state\" = active ] || { echo \"etcd is $state\"; exit 1; }\n";
 /// Slightly longer than the 90 s that systemd gives etcd to start (`DefaultTimeoutStartSec=`).
 const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// The name of the task whose probe detects whether etcd needs a start or a restart.
-pub const START_TASK: &str = "started";
+pub const START_TASK: &str = crate::event::changes::START_TASK;
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
 /// machine, the probe of [`START_TASK`] can run in between.
@@ -76,7 +79,8 @@ pub(super) fn reload_units() -> Task {
 ///
 /// A normal start comes first, to detect that there is a quorum after all or the member was
 /// removed.
-pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
+pub(super) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreRecord>) -> Task {
+    let [back_up, bump_revision] = restore::around_recovery(node, record);
     let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
     let read = format!("{} 2>&1 | grep -q -e '^{{\"header\"'{denials}", read.trim_end());
@@ -86,15 +90,18 @@ pub(super) fn force_new_cluster(node: &NodeContext<'_>) -> Task {
         &[
             ("READ_UNIT", &READ_UNIT),
             ("CAN_READ", &read),
+            ("BACK_UP", &back_up),
+            ("BUMP_REVISION", &bump_revision),
             ("EXECUTABLE", &tarball::executable(node)),
         ],
     );
     Task::new(
         Step::Start,
         "alone",
-        "Let it forget the other members",
+        "Save a backup, and drop the other members",
         Script::new(probe),
-        Script::new(change).with_timeout(restart_guard::TIMEOUT),
+        Script::new(change)
+            .with_timeout(restart_guard::TIMEOUT + 4 * inspect::read_timeout(node.facts)),
     )
 }
 

@@ -30,10 +30,20 @@ fn test(path: [&str; 3], fixture: Fixture, body: fn(&Lab)) -> Test {
 
 /// Groups with long tests come first, so that all labs finish at about the same time.
 pub(crate) fn tests() -> Vec<Test> {
-    [reconcile(), campaign::rounds(), faults(), tui(), setup(), safety(), health(), baseline()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        reconcile(),
+        backup(),
+        campaign::rounds(),
+        faults(),
+        tui(),
+        setup(),
+        safety(),
+        health(),
+        baseline(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 fn reconcile() -> Vec<Test> {
@@ -101,6 +111,20 @@ fn faults() -> Vec<Test> {
     }
 }
 
+fn backup() -> Vec<Test> {
+    tests! { backup:
+        restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
+        restore::fresh_disks_get_every_key_with_the_package => cluster(3),
+        restore::fresh_disks_get_every_key_with_a_release => bare(3),
+        restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
+        restore::every_obstacle_is_refused_before_a_member_stops => cluster(3),
+        restore::recover_saves_a_backup_and_invalidates_caches => bare(5),
+        save::a_backup_is_private_and_works_without_a_quorum => cluster(3),
+        schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3),
+        defragment::a_database_full_of_history_takes_writes_again => cluster(3),
+    }
+}
+
 fn tui() -> Vec<Test> {
     tests! { tui:
         by_hand::icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter => bare(5),
@@ -117,7 +141,7 @@ fn tui() -> Vec<Test> {
         failure::everything_is_taken_back_and_whoever_helps_gets_no_key => bare(5),
         faults::every_mishap_shows_and_can_be_repaired => cluster(5),
         replay::replay_equals_life_in_every_cell => cluster(5),
-        review::promise_3_on_own_machines_the_review_never_rests_on_go => bare(5),
+        review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie),
     }
 }

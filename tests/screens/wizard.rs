@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
-    cluster::{Etcd, EtcdVersion, Release, etcd::Source, kubeadm},
+    cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
     practice,
     practice::{Check, Verdict},
     screen::{
@@ -10,7 +10,7 @@ use quorate::{
         answers::{
             certificates,
             draft::Draft,
-            etcd::{Answers, PURPOSE, SaveError},
+            etcd::{Answers, BACKUPS, PURPOSE, SaveError},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
         pages::welcome::{ClusterSummary, MenuItem},
@@ -353,7 +353,9 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
             panic!("{}", ui_text(model))
         };
         model.etcd.form.focus = PURPOSE;
-        made.etcd.clone()
+        let mut etcd = made.etcd.clone();
+        assert_eq!(etcd.backup.take(), Some(BackupPolicy::default()), "backups are proposed");
+        etcd
     };
     assert_eq!(answered(&mut model), kubeadm::etcd(kubeadm::RECOMMENDED));
     snapshot("etcd-purpose", at_purpose());
@@ -539,6 +541,7 @@ fn not_yet_leads_back() {
         let mut model = model_at(NO_PACKAGES, 500);
         model.capabilities.back = Some(OpenedFrom::Pages);
         assert!(ui_text(&model).contains("▸ Review"), "{}", ui_text(&model));
+        update(&mut model, Msg::Key(KeyCode::Left.into()));
         let effects = update(&mut model, Msg::Key(code.into()));
         let back = |effect: &Effect| matches!(effect, Effect::Exit(Exit::Back));
         assert!(effects.iter().any(back), "{code:?}");
@@ -547,4 +550,27 @@ fn not_yet_leads_back() {
     model.capabilities.back = Some(OpenedFrom::Pages);
     let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Back)]));
+}
+
+#[test]
+fn machines_that_exist_are_started_not_built() {
+    let [mut model, _] = building();
+    model.pages.building.exist = true;
+    let screen = super::ui_text(&model);
+    assert!(screen.contains("Starting the machines") && !screen.contains("Building"), "{screen}");
+    let mut model = welcome();
+    let known = &mut model.pages.welcome.known[0];
+    quorate::screen::pages::welcome::SWITCHED_OFF.clone_into(&mut known.summary);
+    let item = MenuItem::KnownCluster(known.name.clone(), known.unfinished);
+    model.pages.welcome.select(&model.cx, &item);
+    assert!(super::ui_text(&model).contains("Starts the machines, then checks"));
+}
+
+#[test]
+fn the_backup_schedule_is_checked_and_can_be_left_out() {
+    let mut state = etcd().cx.etcd;
+    state.form.set(BACKUPS, "0 3 * * *");
+    assert!(state.etcd().is_err_and(|message| message.contains("not a systemd calendar event")));
+    state.form.set(BACKUPS, "");
+    assert_eq!(state.etcd().map(|etcd| etcd.backup), Ok(None));
 }

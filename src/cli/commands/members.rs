@@ -7,9 +7,12 @@ use color_eyre::eyre::{Result, bail};
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
-        support::launch::{load_cluster, run_config, run_engine},
+        support::{
+            launch::{load_cluster, plain_connector, run_config, run_engine},
+            terminal_table::terminal_table,
+        },
     },
-    event::{Ended, Intent, table::member_table},
+    event::{Ended, Intent},
     exit::Exit,
     plain::{
         OutputOptions, Reporter, Verbosity,
@@ -23,7 +26,8 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let config = run_config(&loaded, Intent::Members)?;
     let manner = OutputOptions { verbosity: Verbosity::Quiet, ..global.output_options() };
     let mut reporter = Reporter::new(io::sink(), manner);
-    let ended = run_engine(global, &loaded, config, false, &mut reporter)?;
+    let connector = plain_connector(global, &loaded, false).into();
+    let ended = run_engine(global, &loaded, config, connector, &mut reporter)?;
     let responder = reporter.state().nodes.iter().find_map(|node| node.member.as_ref());
     let mut out = io::stdout();
     match responder {
@@ -31,10 +35,7 @@ pub(crate) fn members(global: &GlobalArgs, target: &Target) -> Result<Exit> {
             serde_json::to_writer_pretty(&mut out, &member.knows)?;
             writeln!(out)?;
         }
-        Some(member) => {
-            let table = member_table(&member.knows, member.version.knows_learners());
-            writeln!(out, "{table}")?;
-        }
+        Some(_) => writeln!(out, "{}", terminal_table(reporter.state()))?,
         None => {}
     }
     if ended != Ended::Well {

@@ -90,7 +90,7 @@ impl Exercise {
     }
 }
 
-/// Breaks practice machines, but never the leader. Without `fault`, picks one as a surprise.
+/// Breaks practice machines, sparing the leader if they can. Without `fault`, picks one as a surprise.
 pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effect> {
     if cx.live.exercise.as_ref().is_some_and(Exercise::is_injecting) {
         cx.notice = Some("The last fault is still being injected.".to_owned());
@@ -100,7 +100,7 @@ pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effec
     let index = usize::try_from(cx.now.as_millis()).unwrap_or_default() % InjectedFault::ALL.len();
     let is_surprise = fault.is_none();
     let Some(fault) = fault.or(InjectedFault::ALL.get(index).copied()) else { return Vec::new() };
-    let leader = super::leader(cx);
+    let leader = super::leader(cx).filter(|_| !fault.needs_backup());
     let names = cx.run.nodes.iter().rev().map(|node| node.plan.name.clone());
     let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.affected_members());
     let (nodes, started_at) = (nodes.collect(), now(cx));
@@ -187,6 +187,7 @@ pub fn status_line(cx: &Context) -> Option<&'static str> {
     Some(match (exercise.stage, exercise.is_revealed(), exercise.fault.is_repairable()) {
         (Stage::Injecting | Stage::Injected, ..) => "Breaking it now. It takes a moment to show.",
         (_, false, _) => "Find out what is wrong: s opens a shell there. Press h for help.",
+        _ if exercise.fault.needs_backup() => "Only a backup brings the data back. Choose Backups.",
         (_, _, true) => "Find out what is wrong: s opens a shell there. Repair does it for you.",
         (_, _, false) => "quorate cannot repair this for you. Fix it in a shell; press h for help.",
     })

@@ -18,6 +18,7 @@ use crate::{
         live::{self, Exercise, Health, Status, exercise},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
+    steps::reconcile::operation::COMPACT,
 };
 
 pub use self::choices::{ClusterAction, choices, needs_repair};
@@ -182,7 +183,7 @@ impl Page for Cluster {
         if cx.capabilities.back.is_some() {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
-        key_hints.push(KeyHint::new(&[Command::Quit], "leave"));
+        key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
         key_hints
     }
 
@@ -212,6 +213,15 @@ impl Page for Cluster {
                     return vec![Effect::SaveArtifact(Artifact::Certificates)];
                 }
                 Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
+                Some(ClusterAction::Compact) => {
+                    return vec![Effect::Exit(Exit::Operate {
+                        operation: &COMPACT,
+                        node: cx.node,
+                    })];
+                }
+                Some(ClusterAction::Backups) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Backups))];
+                }
                 Some(ClusterAction::Shell) => return vec![Effect::Open(Destination::Shell)],
                 Some(ClusterAction::Help) => return self.give_help(cx),
                 Some(ClusterAction::StartOver) => {

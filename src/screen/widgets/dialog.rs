@@ -156,6 +156,14 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
+        Dialog::Input { kind: DialogKind::Restore, name, .. } => (
+            "Replace all data?",
+            ["The current data is renamed, with the date added.".to_owned()]
+                .into_iter()
+                .chain(model.run.restore_loss().into_iter().flat_map(|loss| loss.evidence.clone()))
+                .chain([format!("To confirm, type {name}:")])
+                .collect(),
+        ),
         Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
             "Start the lab over?",
             vec![
@@ -165,7 +173,7 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::StartOver, .. }
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::StartOver, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }

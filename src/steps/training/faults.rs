@@ -127,6 +127,17 @@ const EXPIRED_CERTIFICATE: Row = Row {
     }],
 };
 
+const ALL_DATA_LOST: Row = Row {
+    id: "all-data-lost",
+    title: "Lose all data",
+    members: usize::MAX,
+    hint: "look at /var/lib/etcd, and then at the other members'.",
+    answer: "No member has data left, so there is nobody to copy it from. quorate saved a backup \
+             just before. Restore it under Backups, where w explains how that works.",
+    is_repairable: false,
+    checks: NO_DATA.checks,
+};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InjectedFault {
     TwoStopped,
@@ -135,16 +146,18 @@ pub enum InjectedFault {
     Partition,
     FullDisk,
     ExpiredCertificate,
+    AllDataLost,
 }
 
 impl InjectedFault {
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::TwoStopped,
         Self::NoData,
         Self::WrongSetting,
         Self::Partition,
         Self::FullDisk,
         Self::ExpiredCertificate,
+        Self::AllDataLost,
     ];
 
     /// The inverse of [`Self::id`].
@@ -188,6 +201,12 @@ impl InjectedFault {
         self.row().is_repairable
     }
 
+    /// Whether the fault hits every member, so that only a backup can undo it.
+    #[must_use]
+    pub fn needs_backup(self) -> bool {
+        self == Self::AllDataLost
+    }
+
     /// The checklist for a repair by hand, in order.
     #[must_use]
     pub fn checks(self) -> &'static [RepairCheck] {
@@ -210,6 +229,7 @@ impl InjectedFault {
             Self::Partition => &PARTITION,
             Self::FullDisk => &FULL_DISK,
             Self::ExpiredCertificate => &EXPIRED_CERTIFICATE,
+            Self::AllDataLost => &ALL_DATA_LOST,
         }
     }
 
@@ -227,7 +247,7 @@ impl InjectedFault {
         let others = cluster.members.iter().filter(|member| member.name != *node);
         Ok(Script::new(match self {
             Self::TwoStopped => "systemctl stop etcd\n".to_owned(),
-            Self::NoData => format!(
+            Self::NoData | Self::AllDataLost => format!(
                 "systemctl stop etcd\n\
                  mv {}/member \"/root/etcd-data.$(date +%s)\" || exit 1\n\
                  systemctl start --no-block etcd\n",

@@ -10,6 +10,7 @@ use crate::{
         Context,
         live::{self, Exercise},
     },
+    steps::reconcile::operation::COMPACT,
 };
 
 /// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.
@@ -21,6 +22,10 @@ pub enum ClusterAction {
     Renew,
     /// Make the cluster match its file.
     Repair,
+    /// Free space in a database that is full.
+    Compact,
+    /// Save, rehearse or restore a backup.
+    Backups,
     /// Open a shell on a member that is down.
     Shell,
     /// Give a hint for the injected fault, then the answer.
@@ -55,6 +60,8 @@ impl ClusterAction {
         match self {
             Self::Renew => "Renew certificates".to_owned(),
             Self::Repair => repair_title(cx),
+            Self::Compact => COMPACT.title.to_owned(),
+            Self::Backups => "Backups".to_owned(),
             Self::Shell => format!("Shell on {}", node()),
             Self::Help => match cx.live.exercise.as_ref().and_then(Exercise::next_help) {
                 Some(Hint::Hint) => "Give me a hint".to_owned(),
@@ -80,6 +87,8 @@ impl ClusterAction {
             Self::Renew => "then shows the plan",
             Self::Repair if can_start(cx) => "touches nothing else",
             Self::Repair => "shows the plan first",
+            Self::Compact => COMPACT.description,
+            Self::Backups => "save one, or restore one",
             Self::Shell => "with a checklist above the shell",
             Self::Help => "the report notes it",
             Self::CheckAgain => "checks everything on every machine",
@@ -92,7 +101,8 @@ impl ClusterAction {
     pub(super) fn enter_label(self) -> &'static str {
         match self {
             Self::Renew => "renew",
-            Self::Repair => "see the plan",
+            Self::Repair | Self::Compact => "see the plan",
+            Self::Backups => "backups",
             Self::Shell => "shell",
             Self::Help => "show it",
             Self::StartOver => "start over",
@@ -158,6 +168,7 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
     }
     choices.extend((can_connect && !is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.extend(cx.capabilities.rerun.then_some(ClusterAction::Change));
+    choices.extend(cx.capabilities.backups.then_some(ClusterAction::Backups));
     choices.push(ClusterAction::Leave);
     choices.extend((cx.practice() && cx.capabilities.rerun).then_some(ClusterAction::StartOver));
     choices
@@ -170,17 +181,26 @@ fn unhealthy_choices(cx: &Context) -> Vec<ClusterAction> {
     let can_renew = cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired();
     let exercise = cx.live.exercise.as_ref();
     let can_repair = exercise.is_none_or(|e| e.is_revealed() && e.fault.is_repairable());
+    let needs_backup = exercise.is_some_and(|e| e.is_revealed() && e.fault.needs_backup());
     let choices = [
+        (cx.capabilities.backups && needs_backup, ClusterAction::Backups),
         (can_renew, ClusterAction::Renew),
+        (can_compact(cx), ClusterAction::Compact),
         (cx.capabilities.rerun && !can_renew && can_repair, ClusterAction::Repair),
         (cx.capabilities.shell, ClusterAction::Shell),
         (exercise.and_then(Exercise::next_help).is_some(), ClusterAction::Help),
         (log, ClusterAction::Log),
         (cx.capabilities.rerun, ClusterAction::CheckAgain),
         (cx.capabilities.rerun, ClusterAction::Change),
+        (cx.capabilities.backups && !needs_backup, ClusterAction::Backups),
         (true, ClusterAction::Leave),
     ];
     choices.into_iter().filter(|(offered, _)| *offered).map(|(_, action)| action).collect()
+}
+
+/// Whether the database is full, which compaction may fix.
+pub(super) fn can_compact(cx: &Context) -> bool {
+    cx.capabilities.rerun && live::status(cx).is_some_and(live::Status::is_full)
 }
 
 pub(super) fn choices_per_row(cx: &Context) -> usize {
