@@ -10,6 +10,9 @@ use crate::{
     steps::{Facts, Script, verify::is_denial},
 };
 
+/// etcd words a denied stream differently from a denied request: `auth: user not found`.
+const STREAM_DENIAL: &str = "desc = auth: ";
+
 #[derive(Clone)]
 pub struct Nodes {
     pub cluster: Arc<Cluster>,
@@ -83,7 +86,9 @@ impl Node<'_> {
         let output = output.map_err(|error| self.error(&error))?;
         match output.stderr.lines().last() {
             _ if output.status == 0 => Ok(output.stdout),
-            Some(line) if is_denial(line) => Err(BackupError::Denied(self.member.name.clone())),
+            Some(line) if is_denial(line) || line.contains(STREAM_DENIAL) => {
+                Err(BackupError::Denied(self.member.name.clone()))
+            }
             Some(line) => Err(self.error(&line)),
             None => Err(self.error(&format!("the script failed with status {}", output.status))),
         }

@@ -199,7 +199,7 @@ fn play_plain(global: &GlobalArgs, mut log: RunLogReader, follow: bool) -> Resul
             let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
             // As text, each run has its own summary and its own clock.
             if let Some(ended) = reporter.state().ended.filter(|_| is_start && !global.json) {
-                reporter.finish(ended)?;
+                reporter.finish(ended, &terminal_table(reporter.state()))?;
                 start_ms = stamped.ms;
             }
             stamped.ms = stamped.ms.saturating_sub(start_ms);

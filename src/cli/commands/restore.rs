@@ -31,7 +31,7 @@ use crate::{
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
-    /// A snapshot on this computer, or NODE:/PATH for one on a node
+    /// A snapshot on this computer, or `NODE:/PATH` for one on a node
     pub file: String,
     #[command(flatten)]
     pub target: Target,

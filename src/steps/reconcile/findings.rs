@@ -39,6 +39,9 @@ pub fn findings(
     {
         findings.extend(restore::findings(inputs, assessment, surveys, snapshot));
     }
+    findings.extend(
+        nodes().filter_map(|(m, node)| restore::missed_restore(cluster, assessment, &m.name, node)),
+    );
     if !changes {
         let timers =
             nodes().filter_map(|(m, node)| Some((&m.name, node.facts.backup_timer.as_ref()?)));
