@@ -20,6 +20,7 @@ pub(crate) fn apply(model: &mut Model, stamped: &Stamped) -> Vec<Effect> {
         }
         RunEvent::Ready => {
             model.was_running = model.changes.was_running();
+            exercise::on_surveyed(model);
             if model.page == PageId::Run && needs_review(model) {
                 return vec![Effect::Open(Destination::Page(PageId::Review))];
             }
