@@ -286,6 +286,7 @@ fn machines(lab_dir: &LabDir, settings: &Settings) -> Result<Vec<Machine>, Error
         Ok(Machine {
             address: network::host(settings.subnet, host),
             dir: lab_dir.machine(&name),
+            lab_dir: lab_dir.dir().to_owned(),
             image: lab_dir.image(settings.release),
             handle: format!("q{tag}-{number}"),
             bridge: network::bridge_name(lab_dir),

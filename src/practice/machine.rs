@@ -47,6 +47,8 @@ pub(super) struct Machine {
     pub(super) name: MemberName,
     pub(super) address: Ipv4Addr,
     pub(super) dir: PathBuf,
+    /// The directory of all machines.
+    pub(super) lab_dir: PathBuf,
     pub(super) image: PathBuf,
     /// The nspawn machine name, unique on this computer. The interface name is derived from it.
     pub(super) handle: String,
@@ -81,12 +83,14 @@ impl Machine {
         process::all(&self.dir)
     }
 
-    /// Whether the supervisor, the runner and at least one guest process are all alive.
+    /// Whether the supervisor, the runner and at least one guest process are all alive. Without
+    /// root, so must be the holder of the network.
     pub(super) fn is_running(&self) -> bool {
         let processes = self.processes();
         [Role::Supervisor, Role::Runner, Role::Guest]
             .iter()
             .all(|r| processes.iter().any(|p| p.role == *r))
+            && (!self.rootless || network::holder::find(&self.lab_dir).is_some())
     }
 
     /// Creates the disk if needed, mounts it, and boots the machine.

@@ -87,10 +87,11 @@ pub fn existing_dir() -> PathBuf {
 #[must_use]
 pub fn default_dir(without_root: bool) -> PathBuf {
     let system = Path::new(DEFAULT_DIR);
-    let can_use_system = || {
-        let is_callers = || other_owner(system).is_none();
-        let has_root = || if is_practice_dir(system) { is_callers() } else { *CAN_SUDO };
-        !without_root && namespace::owner().is_none() && has_root()
+    let can_use_system = || match (without_root, is_practice_dir(system)) {
+        (true, _) => false,
+        (false, true) => other_owner(system).is_none(),
+        // Inside the namespace, the question of sudo has been answered.
+        (false, false) => namespace::owner().is_none() && *CAN_SUDO,
     };
     let own = user_dir().filter(|dir| is_practice_dir(dir) || !can_use_system());
     own.unwrap_or_else(|| system.to_owned())

@@ -42,19 +42,16 @@ pub fn in_namespace(dir: &Path, program: &Path) -> Command {
         command.args(["systemd-run", "--user", "--scope", "--quiet", "--collect"]);
         command.arg("--property=Delegate=yes");
     }
-    match LabDir::open(dir).and_then(|lab_dir| holder::find(&lab_dir)) {
-        Some(holder) => {
-            command.args(["nsenter", "--user", "--mount", "--preserve-credentials", "--target"]);
-            command.arg(holder.pid.to_string());
-            // Entering a mount namespace resets the working directory.
-            if let Ok(dir) = env::current_dir() {
-                command.args(["env", "--chdir"]).arg(dir);
-            }
+    if let Some(holder) = LabDir::open(dir).and_then(|lab_dir| holder::find(lab_dir.dir())) {
+        command.args(["nsenter", "--user", "--mount", "--preserve-credentials", "--target"]);
+        command.arg(holder.pid.to_string());
+        // Entering a mount namespace resets the working directory.
+        if let Ok(dir) = env::current_dir() {
+            command.args(["env", "--chdir"]).arg(dir);
         }
-        None => {
-            command.args(["unshare", "--map-root-user", "--map-auto"]);
-            command.args(["--mount", "--propagation=slave"]);
-        }
+    } else {
+        command.args(["unshare", "--map-root-user", "--map-auto"]);
+        command.args(["--mount", "--propagation=slave"]);
     }
     command.arg(program);
     command

@@ -139,6 +139,7 @@ fn setup() -> Vec<Test> {
         bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
         rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing(),
+        rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
         rootless::what_is_missing_is_named_before_any_download => nothing(),
         rootless::root_in_a_container_is_refused_before_any_download => nothing(),
         rootless::a_user_is_told_that_machines_belong_to_root => bare(3),

@@ -42,8 +42,7 @@ pub(crate) fn build(
         return Ok(BuildOutcome::Up);
     }
     let uses_sudo = Mode::of(options) == Mode::Sudo;
-    // Root checks this computer while the progress is shown.
-    if let Some(Err(error)) = practice::needs_root().then(|| ensure_startable(options)) {
+    if let Err(error) = ensure_startable(options) {
         return show_progress(terminal, model, move |_| Err(format!("{error:#}")));
     }
     if uses_sudo {

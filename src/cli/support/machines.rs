@@ -189,12 +189,11 @@ pub(crate) fn start_machines(
 /// Refuses if the machines cannot start, before sudo prompts or a user namespace is created.
 pub(crate) fn ensure_startable(options: &Options) -> Result<()> {
     practice::ensure_manageable(options)?;
-    // With sudo, root checks this computer itself, and can read more.
-    if Mode::of(options) == Mode::Sudo {
-        Ok(())
-    } else {
-        refuse_if_blocked(&practice::check(options))
+    // Root checks this computer later, and can read more of it than a user before sudo.
+    if Mode::of(options) == Mode::Rootless {
+        refuse_if_blocked(&practice::check(options))?;
     }
+    Ok(())
 }
 
 /// Lists every failed check, so that one request to an administrator is enough.

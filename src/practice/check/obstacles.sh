@@ -21,6 +21,8 @@ in_container() {
   report container "$1" 'use a computer or a virtual machine, not a container'
 }
 
+cgroups_are() { findmnt -n -l -t cgroup2 -o VFS-OPTIONS | grep -q "^$1"; }
+
 with_root() {
   # Bits 12 and 21 are CAP_NET_ADMIN and CAP_SYS_ADMIN. Not even sudo can exceed the bounding set.
   bounds=0x$(sed -n 's/^CapBnd:[[:space:]]*//p' /proc/self/status)
@@ -28,8 +30,7 @@ with_root() {
     in_container 'even root cannot mount disks or create networks here'
   elif [ "$(id -u)" = 0 ] && ! attempt unshare --mount --net --pid --fork --mount-proc true; then
     in_container "even root cannot create namespaces here ($error)"
-  elif [ ! -d /run/systemd/system ] && findmnt -t cgroup2 -O ro >/dev/null &&
-    ! findmnt -t cgroup2 -O rw >/dev/null; then
+  elif [ ! -d /run/systemd/system ] && cgroups_are ro && ! cgroups_are rw; then
     in_container 'the cgroups are read-only here'
   fi
 }

@@ -24,18 +24,19 @@ pub(in crate::practice) fn socket(lab_dir: &LabDir) -> PathBuf {
     lab_dir.file("network.sock")
 }
 
-pub(in crate::practice) fn find(lab_dir: &LabDir) -> Option<Process> {
-    all(lab_dir).into_iter().next()
+/// `dir` is the canonical path of the machines' directory.
+pub(in crate::practice) fn find(dir: &Path) -> Option<Process> {
+    all(dir).into_iter().next()
 }
 
-fn all(lab_dir: &LabDir) -> Vec<Process> {
-    process::all(lab_dir.dir()).into_iter().filter(|p| p.role == Role::Holder).collect()
+fn all(dir: &Path) -> Vec<Process> {
+    process::all(dir).into_iter().filter(|p| p.role == Role::Holder).collect()
 }
 
 /// Moves this thread, and the threads and processes that it starts later, into the machines'
 /// network. Starts the holder if necessary.
 pub(super) fn enter(lab_dir: &LabDir) -> Result<(), Error> {
-    let pid = match find(lab_dir).filter(|_| socket(lab_dir).exists()) {
+    let pid = match find(lab_dir.dir()).filter(|_| socket(lab_dir).exists()) {
         Some(holder) => holder.pid.to_string(),
         None => start(lab_dir)?.to_string(),
     };
@@ -65,6 +66,6 @@ fn start(lab_dir: &LabDir) -> Result<u32, Error> {
 
 /// Ends the holder. The kernel then removes the network, with its bridge.
 pub(super) fn stop(lab_dir: &LabDir) -> Result<(), Error> {
-    process::kill_all(|| all(lab_dir))?;
+    process::kill_all(|| all(lab_dir.dir()))?;
     remove(&socket(lab_dir))
 }

@@ -46,6 +46,12 @@ pub(crate) fn a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster(la
     // This joins the namespaces of the running machines. After a stop, they are new.
     user.sh("quorate practice new icc-etcd-2").assert_exit(0);
     repair(&user);
+    let holder = user.sh(&format!("pgrep -u {} -f 'practice hold-networ[k]'", user.name));
+    user.sh(&format!("kill -KILL {}", holder.assert_exit(0).stdout)).assert_exit(0);
+    wait_until("the machines have lost their network", || {
+        user.sh("quorate practice status").stdout.matches("broken").count() == 3
+    });
+    repair(&user);
     let dir = user.home.join(OWN_DIR);
     let as_root = lab.quorate(&["practice", "stop", "--dir", &dir.to_string_lossy()]);
     as_root.assert_exit(1).assert_prints("run without root; run the same command as user");
@@ -116,12 +122,24 @@ fn on_first(user: &User, script: &str) -> String {
 fn assert_real_machines(user: &User) {
     assert_eq!(on_first(user, "hostname"), "icc-etcd-1");
     assert_eq!(on_first(user, "ps -o user= -C etcd"), "etcd");
-    assert_eq!(on_first(user, "systemctl is-system-running --wait"), "running");
     let boot_id = "cat /proc/sys/kernel/random/boot_id";
     let before = on_first(user, boot_id);
     try_on_first(user, "reboot");
     wait_until("the reboot", || matches!(try_on_first(user, boot_id), (0, id) if id != before));
     wait_until("its member is back", || user.sh("quorate status practice").code == 0);
+    assert_eq!(on_first(user, "systemctl is-system-running --wait"), "running");
+}
+
+pub(crate) fn sudo_is_used_if_it_is_available_and_wanted(lab: &Lab) {
+    let user = User::create(lab);
+    let assert_shows = |option: &str, text: &str| {
+        let command = format!("quorate practice --dir {}/lab {option}", user.home.display());
+        user.terminal(&command).wait_for(text);
+    };
+    assert_shows("", "not needed: the machines run in a user namespace");
+    output_of(Command::new("usermod").args(["-a", "-G", "sudo", &user.name])).assert_exit(0);
+    assert_shows("", "sudo asks once");
+    assert_shows("--without-root", "not needed: the machines run in a user namespace");
 }
 
 pub(crate) fn what_is_missing_is_named_before_any_download(lab: &Lab) {
@@ -180,15 +198,23 @@ fn copy_scripts(to: &Path) {
 
 pub(crate) fn root_in_a_container_is_refused_before_any_download(lab: &Lab) {
     let try_script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/try");
-    for (program, args) in [(program(), &["practice", "up"][..]), (try_script, &[])] {
-        let mut command = Command::new("setpriv");
-        command.arg("--bounding-set=-sys_admin").arg(program).args(args);
-        command.args(["--subnet", &lab.subnet(), "--dir"]).arg(lab.dir());
-        output_of(&mut command)
-            .assert_exit(3)
-            .assert_prints("container: even root cannot mount disks or create networks here")
-            .assert_prints("To watch a recorded run meanwhile");
-        assert!(!lab.dir().exists());
+    let no_capability = r#"exec setpriv --bounding-set=-sys_admin "$@""#;
+    // The new /run hides this computer's systemd, which would create the cgroups.
+    let read_only = r#"mount -t tmpfs tmpfs /run
+        for point in $(findmnt -n -l -t cgroup2 -o TARGET); do mount -o remount,bind,ro "$point"; done
+        exec "$@""#;
+    for (container, problem) in [
+        (no_capability, "container: even root cannot mount disks or create networks here"),
+        (read_only, "container: the cgroups are read-only here"),
+    ] {
+        for (program, args) in [(&program(), &["practice", "up"][..]), (&try_script, &[])] {
+            let mut command = Command::new("unshare");
+            command.args(["--mount", "sh", "-ec", container, "sh"]).arg(program).args(args);
+            command.args(["--subnet", &lab.subnet(), "--dir"]).arg(lab.dir());
+            let refusal = output_of(&mut command);
+            refusal.assert_exit(3).assert_prints(problem).assert_prints("watch a recorded run");
+            assert!(!lab.dir().exists());
+        }
     }
     lab.practice(&["up", "--without-root"]).assert_exit(2).assert_prints("as another user");
 }
