@@ -127,7 +127,9 @@ pub fn is_practice_dir(dir: &std::path::Path) -> bool {
 /// Returns the Unix socket that leads into the machines' network, if they run without root.
 #[must_use]
 pub fn network_socket(dir: &std::path::Path) -> Option<PathBuf> {
-    LabDir::open(dir).filter(LabDir::is_rootless).map(|lab_dir| network::holder::socket(&lab_dir))
+    LabDir::open(dir)
+        .filter(LabDir::is_rootless)
+        .map(|lab_dir| network::holder::socket(lab_dir.dir()))
 }
 
 /// Whether the caller must rerun through sudo or [`in_namespace`], as every command except
@@ -205,7 +207,7 @@ pub fn status(options: &Options) -> Result<Vec<Status>, Error> {
 #[must_use]
 pub fn switched_off(dir: &std::path::Path) -> Vec<MemberName> {
     let machines = existing_machines(dir).unwrap_or_default().into_iter();
-    machines.filter(|m| !m.has_link() && !m.is_running()).map(|m| m.name).collect()
+    machines.filter(|m| !m.seems_up() && !m.is_running()).map(|m| m.name).collect()
 }
 
 /// Returns the machines in `dir`, running or not.

@@ -173,7 +173,7 @@ fn check_disk_space(dir: &Path, built: bool) -> Check {
     let needed = if built { MIN_FREE_MB / 2 } else { MIN_FREE_MB };
     let available =
         if free < 10_000 { format!("{free} MB") } else { format!("{} GB", free / 1_000) };
-    let message = format!("needs {needed} MB in {}; {available} free", dir.display());
+    let message = format!("needs {needed} MB; {available} free in {}", dir.display());
     if free >= needed {
         return ok("disk", message);
     }

@@ -63,10 +63,14 @@ impl Machine {
         format!("vb-{}", self.handle)
     }
 
-    /// The interface exists only while the machine runs, and disappears briefly during a reboot.
-    /// Without root, it is visible only inside the machines' network.
-    pub(super) fn has_link(&self) -> bool {
-        network::exists(&self.link())
+    /// A quick test that reads no list of processes. It can miss a running machine: the interface
+    /// disappears briefly during a reboot.
+    pub(super) fn seems_up(&self) -> bool {
+        if self.rootless {
+            cgroup::is_populated(self) && network::holder::is_listening(&self.lab_dir)
+        } else {
+            network::exists(&self.link())
+        }
     }
 
     /// The mount point of the machine's root file system.

@@ -45,4 +45,5 @@ cd /
 umount --lazy /run/.old-root
 rmdir /run/.old-root
 # Without these capabilities, systemd skips the units that manage the kernel and the clock.
-exec setpriv --bounding-set=-sys_module,-sys_rawio,-sys_time env -i container=quorate /sbin/init
+exec setpriv --bounding-set=-audit_read,-sys_module,-sys_rawio,-sys_time \
+  env -i container=quorate /sbin/init

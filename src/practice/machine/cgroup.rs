@@ -67,6 +67,12 @@ pub(super) fn remove(machine: &Machine) {
     }
 }
 
+/// Whether any process is in the machine's cgroup. Always false for a systemd unit.
+pub(super) fn is_populated(machine: &Machine) -> bool {
+    let events = |group: &PathBuf| fs::read_to_string(group.join("cgroup.events")).ok();
+    cgroup_dirs(machine).iter().filter_map(events).any(|events| events.contains("populated 1"))
+}
+
 fn unit_name(handle: &str) -> String {
     format!("quorate-{handle}.service")
 }

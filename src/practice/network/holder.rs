@@ -5,7 +5,7 @@ use std::{
     env,
     fs::File,
     io::{BufRead, BufReader, Read},
-    os::fd::AsFd,
+    os::{fd::AsFd, unix::net::UnixStream},
     path::{Path, PathBuf},
     process::Stdio,
 };
@@ -20,8 +20,13 @@ use crate::practice::{
 };
 
 /// The Unix socket on which the holder hands out sockets of the machines' network.
-pub(in crate::practice) fn socket(lab_dir: &LabDir) -> PathBuf {
-    lab_dir.file("network.sock")
+pub(in crate::practice) fn socket(dir: &Path) -> PathBuf {
+    dir.join("network.sock")
+}
+
+/// Quicker than [`find`], but always false if the socket's path is too long (unix(7)).
+pub(in crate::practice) fn is_listening(dir: &Path) -> bool {
+    UnixStream::connect(socket(dir)).is_ok()
 }
 
 /// `dir` is the canonical path of the machines' directory.
@@ -36,7 +41,7 @@ fn all(dir: &Path) -> Vec<Process> {
 /// Moves this thread, and the threads and processes that it starts later, into the machines'
 /// network. Starts the holder if necessary.
 pub(super) fn enter(lab_dir: &LabDir) -> Result<(), Error> {
-    let pid = match find(lab_dir.dir()).filter(|_| socket(lab_dir).exists()) {
+    let pid = match find(lab_dir.dir()).filter(|_| socket(lab_dir.dir()).exists()) {
         Some(holder) => holder.pid.to_string(),
         None => start(lab_dir)?.to_string(),
     };
@@ -49,7 +54,7 @@ pub(super) fn enter(lab_dir: &LabDir) -> Result<(), Error> {
 fn start(lab_dir: &LabDir) -> Result<u32, Error> {
     // Machines that have outlived their holder have no network, and cannot be given the new one.
     process::kill_all(|| process::all(lab_dir.dir()))?;
-    remove(&socket(lab_dir))?;
+    remove(&socket(lab_dir.dir()))?;
     let program = env::current_exe().with_path(Path::new("/proc/self/exe"))?;
     let mut command = command::command("setsid");
     command.args(["unshare", "--net"]).arg(program).args(["practice", HOLDER_COMMAND, "--dir"]);
@@ -67,5 +72,5 @@ fn start(lab_dir: &LabDir) -> Result<u32, Error> {
 /// Ends the holder. The kernel then removes the network, with its bridge.
 pub(super) fn stop(lab_dir: &LabDir) -> Result<(), Error> {
     process::kill_all(|| all(lab_dir.dir()))?;
-    remove(&socket(lab_dir))
+    remove(&socket(lab_dir.dir()))
 }

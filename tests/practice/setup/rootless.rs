@@ -58,13 +58,13 @@ pub(crate) fn a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster(la
     assert!(!user.sh(&format!("find {OWN_DIR} -prune -perm 700")).stdout.is_empty(), "private");
     on_first(&user, SHUTDOWN_WITNESS);
     user.sh("quorate practice stop").assert_exit(0);
-    assert!(!user.has_processes());
+    wait_until("no process is left", || !user.has_processes());
     user.sh("quorate status practice").assert_exit(1).assert_prints("switched off");
     repair(&user);
     assert_eq!(on_first(&user, "ls /root/shut-down"), "/root/shut-down", "a stop is graceful");
 
     user.sh("quorate practice delete").assert_exit(0).assert_prints("nothing is left");
-    assert!(!user.has_processes());
+    wait_until("no process is left", || !user.has_processes());
     assert_eq!(user.cgroups(), Vec::<&Path>::new());
     assert!(!dir.exists());
     user.sh("quorate practice delete").assert_exit(0).assert_prints("nothing to delete");
