@@ -47,6 +47,8 @@ pub(super) struct Machine {
     pub(super) name: MemberName,
     pub(super) address: Ipv4Addr,
     pub(super) dir: PathBuf,
+    /// The directory of all machines.
+    pub(super) lab_dir: PathBuf,
     pub(super) image: PathBuf,
     /// The nspawn machine name, unique on this computer. The interface name is derived from it.
     pub(super) handle: String,
@@ -61,10 +63,14 @@ impl Machine {
         format!("vb-{}", self.handle)
     }
 
-    /// The interface exists only while the machine runs, and disappears briefly during a reboot.
-    /// Without root, it is visible only inside the machines' network.
-    pub(super) fn has_link(&self) -> bool {
-        network::exists(&self.link())
+    /// A quick test that reads no list of processes. It can miss a running machine: the interface
+    /// disappears briefly during a reboot.
+    pub(super) fn seems_up(&self) -> bool {
+        if self.rootless {
+            cgroup::is_populated(self) && network::holder::is_listening(&self.lab_dir)
+        } else {
+            network::exists(&self.link())
+        }
     }
 
     /// The mount point of the machine's root file system.
@@ -81,12 +87,14 @@ impl Machine {
         process::all(&self.dir)
     }
 
-    /// Whether the supervisor, the runner and at least one guest process are all alive.
+    /// Whether the supervisor, the runner and at least one guest process are all alive. Without
+    /// root, so must be the holder of the network.
     pub(super) fn is_running(&self) -> bool {
         let processes = self.processes();
         [Role::Supervisor, Role::Runner, Role::Guest]
             .iter()
             .all(|r| processes.iter().any(|p| p.role == *r))
+            && (!self.rootless || network::holder::find(&self.lab_dir).is_some())
     }
 
     /// Creates the disk if needed, mounts it, and boots the machine.
