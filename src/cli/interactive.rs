@@ -22,7 +22,7 @@ use self::services::Archive;
 use super::support::{
     find::LoadedCluster,
     launch::{claim_cluster, create_log, open_vault, set_start_time},
-    machines::ssh_connector,
+    machines::{network, ssh_connector},
 };
 use crate::{
     engine,
@@ -33,6 +33,7 @@ use crate::{
     pki::{Authority, describe::issuer},
     screen,
     screen::{Capabilities, Context, Model, OpenedFrom, RunMode, live},
+    ssh::network::Network,
     steps::Request,
     tui,
 };
@@ -166,6 +167,7 @@ fn run_once(
         request,
         live: live::State::resume(exercise.flatten()),
         practice_dir: loaded.custom_practice_dir(),
+        is_rootless: network(loaded) != Network::Host,
         appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
         capabilities: Capabilities {

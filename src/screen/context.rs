@@ -130,6 +130,8 @@ pub struct Context {
     pub mode: RunMode,
     /// The folder of the practice machines, if it is not the default one.
     pub practice_dir: Option<PathBuf>,
+    /// The practice machines run in a user namespace.
+    pub is_rootless: bool,
     pub capabilities: Capabilities,
     pub page: PageId,
     pub run: RunState,

@@ -179,14 +179,16 @@ fn a_surprise_gives_a_hint_and_only_then_the_answer() {
 
 #[test]
 fn surprises_cover_every_fault() {
-    let surprise = |ms: usize| {
+    let surprise = |ms: usize, is_rootless: bool| {
         let mut lab = Lab::new(HEALTHY);
+        lab.model.is_rootless = is_rootless;
         lab.model.now = Duration::from_millis(60_000 + ms as u64);
         lab.break_with("Surprise me");
         lab.model.live.exercise.clone().expect("an exercise").fault
     };
-    let faults: Vec<_> = (0..InjectedFault::ALL.len()).map(surprise).collect();
+    let faults: Vec<_> = (0..InjectedFault::ALL.len()).map(|ms| surprise(ms, false)).collect();
     assert!(InjectedFault::ALL.iter().all(|fault| faults.contains(fault)), "{faults:?}");
+    assert!((0..faults.len()).all(|ms| surprise(ms, true) != InjectedFault::FullDisk));
 }
 
 #[test]

@@ -96,10 +96,8 @@ pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effec
         cx.notice = Some("The last fault is still being injected.".to_owned());
         return Vec::new();
     }
-    // The moment of a key press is random enough.
-    let index = usize::try_from(cx.now.as_millis()).unwrap_or_default() % InjectedFault::ALL.len();
     let is_surprise = fault.is_none();
-    let Some(fault) = fault.or(InjectedFault::ALL.get(index).copied()) else { return Vec::new() };
+    let Some(fault) = fault.or_else(|| surprise(cx)) else { return Vec::new() };
     let leader = super::leader(cx).filter(|_| !fault.needs_backup());
     let names = cx.run.nodes.iter().rev().map(|node| node.plan.name.clone());
     let nodes = names.filter(|name| Some(name) != leader.as_ref()).take(fault.affected_members());
@@ -109,6 +107,14 @@ pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effec
     (cx.live.exercise, cx.live.last_repair) = (Some(exercise.clone()), None);
     let bookmark = RunCommand::Bookmark(format!("Fault: {}", fault.title()));
     vec![Effect::Send(bookmark), Effect::InjectFault(exercise)]
+}
+
+fn surprise(cx: &Context) -> Option<InjectedFault> {
+    // Machines without root cannot mount the disk to fill.
+    let is_possible = |fault: &InjectedFault| !cx.is_rootless || *fault != InjectedFault::FullDisk;
+    let faults: Vec<_> = InjectedFault::ALL.into_iter().filter(is_possible).collect();
+    // The moment of a key press is random enough.
+    faults.get(usize::try_from(cx.now.as_millis()).ok()? % faults.len()).copied()
 }
 
 pub(crate) fn on_injected(cx: &mut Context, result: Result<(), String>) {
