@@ -20,6 +20,7 @@ use crate::{
     event::{RunStarted, Stamped, Step, observation::KnownMember},
     history::runs::{self, Run},
     screen::widgets::member_table,
+    steps::reconcile::COST_FINDING_IDS,
 };
 
 /// The report's questions, with one section for each step ID.
@@ -55,6 +56,8 @@ pub fn markdown(events: &[Stamped], detail: Detail) -> String {
     // The run has fixed the findings that its final state no longer has.
     let mut problems = latest.findings.clone();
     problems.retain(|(_, finding)| latest.state.findings.contains(finding));
+    // The user has accepted a plan's costs.
+    problems.retain(|(_, finding)| !COST_FINDING_IDS.contains(&finding.id.as_str()));
     if problems.is_empty() {
         out.push_str("None.\n\n");
     } else {
