@@ -53,6 +53,9 @@ impl<W: Write> Reporter<W> {
     /// # Errors
     /// If writing to the output fails.
     pub fn report(&mut self, event: &Stamped) -> io::Result<()> {
+        if matches!(event.event, RunEvent::RunStarted(_)) {
+            self.state = RunState::default();
+        }
         self.state.apply(event.ms, &event.event);
         let previous = self.changes.current().map(|(_, change)| change.clone());
         self.changes.apply(event.ms, &event.event);

@@ -23,9 +23,6 @@ use crate::{
     },
 };
 
-/// The rows at the bottom that a healthy cluster's choices take.
-const CHOICE_ROWS: usize = 2;
-
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     writer.blank();
     draw_headline(cx, theme, &mut writer);
@@ -33,13 +30,21 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
     if live::if_unhealthy(cx).is_some() {
         draw_causes(cx, &mut writer);
         writer.blank();
+        if let Some(help) = cx.live.exercise.as_ref().and_then(live::Exercise::help_text) {
+            writer.wrapped("   ", "   ", &help, theme.warn);
+            writer.blank();
+        }
         return draw_choice_list(page, cx, theme, &mut writer);
     }
     draw_members(cx, theme, &mut writer);
     writer.blank();
     draw_facts(cx, theme, &mut writer);
-    writer.skip_to_last(cells(CHOICE_ROWS));
+    writer.skip_to_last(cells(choice_rows(cx)));
     draw_choice_grid(page, cx, theme, &mut writer);
+}
+
+fn choice_rows(cx: &Context) -> usize {
+    choices(cx).len().div_ceil(choices_per_row(cx)).max(2)
 }
 
 fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -49,12 +54,11 @@ fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut Ro
         let mut line = Line::default();
         for (index, title) in (nth * row..).zip(chunk) {
             let (pointer, style) = theme.pointer(index == page.choice);
-            // Align each choice with the one above or below it.
-            let below = titles.get(index + row).or_else(|| titles.get(index.wrapping_sub(row)));
-            let neighbor_width = below.map_or(0, |title| text::width(title));
+            let column = titles.iter().skip(index % row).step_by(row);
+            let column_width = column.map(|title| text::width(title)).max().unwrap_or_default();
             line.push_span(pointer);
             line.push_span(Span::styled(title.clone(), style));
-            line.push_span(" ".repeat(neighbor_width.saturating_sub(text::width(title))));
+            line.push_span(" ".repeat(column_width.saturating_sub(text::width(title))));
         }
         writer.line(line);
     }
@@ -81,8 +85,7 @@ pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter
 fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
     let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
     for member in live::down_members(cx) {
-        let cause = live::down_cause(cx, member).map(|cause| cause.message.clone());
-        let Some(cause) = cause.or_else(|| member.problem()) else { continue };
+        let Some(cause) = live::describe_problem(cx, member) else { continue };
         match causes.iter_mut().find(|(known, _)| *known == cause) {
             Some((_, members)) => members.push(&member.name),
             None => causes.push((cause, vec![&member.name])),
@@ -199,12 +202,12 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     // Warnings come before the other facts. Keep one row for the certificates, and the choices.
     let manual_rows = usize::from(manual_work_summary(run).is_some());
-    let max_rows = writer.rows_left().saturating_sub(CHOICE_ROWS + manual_rows + 1).max(1);
+    let max_rows = writer.rows_left().saturating_sub(choice_rows(cx) + manual_rows + 1).max(1);
     let warnings: Vec<_> = run.findings.iter().map(|finding| finding.says.clone()).collect();
     let warnings =
         warnings::lines(&warnings, "   Warning       ", theme, (writer.width(), max_rows));
     // Certificates and disk share a row if space is short.
-    let below = CHOICE_ROWS + manual_rows + warnings.len();
+    let below = choice_rows(cx) + manual_rows + warnings.len();
     draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
     if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
