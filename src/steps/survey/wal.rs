@@ -4,11 +4,16 @@ use crate::cluster::{ClusterId, MemberId};
 
 /// Returns a shell condition that is true if `dir` has no member's data. An etcd that was rejected
 /// at startup leaves no WAL, no snapshot and an empty four-page database. `dir` must be quoted.
+///
+/// etcd 3.6 adds a fifth page, and grows the file to 16 MB. bbolt stores the number of pages at
+/// byte 56. A member's database can have five pages too, but it has the bucket `members`.
 #[must_use]
 pub fn no_data_condition(dir: &str) -> String {
+    let db = format!("{dir}/member/snap/db");
     format!(
         "[ ! -e {dir}/member/wal ] && ! ls {dir}/member/snap/*.snap >/dev/null 2>&1 && \
-         [ \"$(stat -c %s {dir}/member/snap/db 2>/dev/null || echo 0)\" -le 16384 ]"
+         {{ [ \"$(stat -c %s {db} 2>/dev/null || echo 0)\" -le 16384 ] || \
+         {{ [ \"$(od -An -j56 -N8 -tu8 {db} | tr -d ' ')\" = 5 ] && ! grep -qa members {db}; }}; }}"
     )
 }
 
@@ -181,6 +186,13 @@ mod tests {
         // A non-empty database counts as data, even if the WAL was moved or deleted.
         fs::write(member.join("snap/db"), vec![0; 20480]).unwrap();
         assert!(!nobodys());
+        for (pages, buckets, is_empty) in
+            [(5_u64, "meta", true), (5, "key members meta", false), (6, "meta", false)]
+        {
+            let db = [&[0; 56][..], &pages.to_ne_bytes(), &[0; 16384], buckets.as_bytes()].concat();
+            fs::write(member.join("snap/db"), db).unwrap();
+            assert_eq!(nobodys(), is_empty, "{pages} pages with {buckets}");
+        }
         fs::write(member.join("snap/db"), vec![0; 16384]).unwrap();
         fs::write(member.join("snap/1-2.snap"), "").unwrap();
         assert!(!nobodys());
