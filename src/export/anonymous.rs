@@ -138,6 +138,11 @@ fn replace_strings(value: Value, replacer: &mut Replacer) -> Value {
         Value::Object(fields) => fields
             .into_iter()
             .map(|(name, value)| {
+                // The ID of a membership request ends with the member: `members.add-NAME`.
+                let request = value.as_str().filter(|id| id.starts_with("members."));
+                if let Some((verb, member)) = request.and_then(|id| id.split_once('-')).filter(|_| name == "task" || name == "id") {
+                    return (name, format!("{verb}-{}", replacer.replace(member)).into());
+                }
                 // These values are identifiers of the log format, and must not change.
                 let is_schema_field = matches!(name.as_str(), "is" | "kind" | "step" | "steps" | "task" | "id" if !is_hex_id(&value));
                 (name, if is_schema_field { value } else { replace_strings(value, replacer) })
