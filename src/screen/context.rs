@@ -271,6 +271,11 @@ impl Context {
     /// The first step that not all nodes have finished.
     #[must_use]
     pub fn step(&self) -> Option<Step> {
+        // Preflight continues after the surveys while it waits for a member that is starting.
+        let is_up = self.run.started.as_ref().is_some_and(|s| s.intent == Intent::Up);
+        if is_up && self.running() && !self.run.ready && !self.run.went {
+            return Some(Step::Preflight);
+        }
         let steps = self.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
         steps.iter().copied().find(|step| !self.run.nodes.iter().all(|n| n.is_past(*step)))
     }

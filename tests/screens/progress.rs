@@ -74,6 +74,15 @@ fn a_serving_cluster_is_never_shown_without_its_quorum() {
 }
 
 #[test]
+fn nothing_is_claimed_before_the_plan_is_ready() {
+    let unplanned = REPAIR.lines().take_while(|line| !line.contains("\"kind\":\"quorum\""));
+    let screen = ui_text(&model_at(&unplanned.collect::<Vec<_>>().join("\n"), u64::MAX));
+    for text in ["▸ Preflight", "not checked yet", "Checking every machine."] {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
+}
+
+#[test]
 fn the_replay_of_a_repair_reviews_its_changes() {
     let screen = ui_text(&replayed(super::ROLLED_BACK, 2000));
     assert!(screen.contains("1. Restart icc-etcd-2") && screen.contains("▸ Run all"), "{screen}");

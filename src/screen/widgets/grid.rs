@@ -38,7 +38,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>, max_
     let shown = nodes.len().min(max_rows);
     let first = (cx.node + 1).saturating_sub(shown).min(nodes.len() - shown);
     for (index, node) in nodes.iter().enumerate().skip(first).take(shown) {
-        draw_row(node, theme, index == cx.node, &columns, writer);
+        draw_row(cx, node, theme, index == cx.node, &columns, writer);
     }
     if max_rows >= rows(cx) {
         quorum::draw(cx, theme, writer);
@@ -95,6 +95,7 @@ impl Columns {
 }
 
 fn draw_row(
+    cx: &Context,
     node: &NodeState,
     theme: &Theme,
     selected: bool,
@@ -104,7 +105,7 @@ fn draw_row(
     let (pointer, style) = theme.pointer(selected);
     let shown = text::fit(node.plan.name.as_str(), columns.name - 1);
     writer.put(0, Line::from(vec![pointer, Span::styled(shown, style)]));
-    if !node.is_past(Step::Preflight) {
+    if !node.is_past(Step::Preflight) || cx.step() == Some(Step::Preflight) {
         writer.put(cells(3 + columns.name), preflight_status(node, theme));
         writer.blank();
         return;
@@ -139,6 +140,10 @@ fn preflight_status(node: &NodeState, theme: &Theme) -> Line<'static> {
         (Link::Idle, _) => Line::raw("·"),
         (Link::Connecting, _) => running(format!("connecting to {}", node.plan.address)),
         (Link::Up { user, .. }, _) => match &node.seen {
+            Some(survey) if node.is_past(Step::Preflight) => Line::from(vec![
+                theme.ok(),
+                format!(" {}, logged in as {user}", survey.system).into(),
+            ]),
             Some(survey) => running(format!("{}, logged in as {user}; checking", survey.system)),
             None => running(format!("logged in as {user}; checking")),
         },
@@ -235,7 +240,10 @@ fn unfinished_cell(
             (None, Some(_)) if step == Step::Start => "starting".to_owned(),
             (None, Some((_, task))) if tasks.len() == 1 => task.plan.title.clone(),
             (None, Some((current, task))) => {
-                format!("{} of {}: {}", current + 1, tasks.len(), task.plan.title)
+                let position = format!("{} of {}", current + 1, tasks.len());
+                let full = format!("{position}: {}", task.plan.title);
+                // The output pane has the whole title of the selected node's task.
+                if text::width(&full) + 2 <= available { full } else { position }
             }
             (None, None) => "checking".to_owned(),
         };

@@ -50,13 +50,11 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         return draw_tasks(node, theme, writer);
     }
     let (available, cells) = (writer.rows_left(), writer.width().saturating_sub(4));
-    // The overlay wraps long lines; the bottom pane truncates them.
-    let (lines, scrolled): (Vec<_>, _) = if is_overlay {
-        (log.iter().flat_map(|line| text::wrap_code(line, cells)).collect(), cx.scroll_offset)
-    } else {
-        let last = log.len().saturating_sub(available);
-        (log.iter().skip(last).map(|line| text::fit(line, cells + 1)).collect(), 0)
-    };
+    // The pane shows only the end of the log, so it need not wrap the rest.
+    let (skip, scrolled) =
+        if is_overlay { (0, cx.scroll_offset) } else { (log.len().saturating_sub(available), 0) };
+    let lines: Vec<_> =
+        log.iter().skip(skip).flat_map(|line| text::wrap_code(line, cells)).collect();
     let from = lines.len().saturating_sub(available + scrolled);
     for line in lines.iter().skip(from).take(available) {
         writer.line(format!("   {line}"));

@@ -9,6 +9,10 @@ use crate::{
 };
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+    // A survey cannot tell a member that serves from one that keeps failing to start.
+    if cx.changes.voters().is_empty() && cx.step() == Some(Step::Preflight) {
+        return writer.line("   quorum   not checked yet");
+    }
     let (members, count, meaning) =
         if cx.changes.voters().is_empty() { during_setup(cx) } else { of_existing_cluster(cx) };
     let mut line = Line::from("   quorum   ");
