@@ -116,6 +116,8 @@ fn invalid_arguments_are_explained() {
         (&["export", "Cargo.toml", "a.cast"], "is not a run log"),
         (&["export", HEALTHY, "a.cast", "--at", "0:01"], "work only with .svg"),
         (&["export", HEALTHY, "a.svg", "--at", "9:00"], "the run ends at 0:08"),
+        (&["export", HEALTHY, "a.svg", "--at", "verfy"], "or name a chapter: preflight, ready"),
+        (&["export", HEALTHY, "a.svg", "--duration", "30"], "--animate"),
         (&["export", HEALTHY, "a.cast", "--size", "10x10"], "60x16"),
         (&["report", "--verify", "Cargo.toml"], "no row that begins with \"token\""),
     ] {
@@ -154,14 +156,14 @@ fn a_broken_pipe_is_not_an_error() {
 /// No member name, address, cluster name or ID may remain in any format.
 #[test]
 fn redacted_names_appear_nowhere() {
-    let mut names = ["icc-etcd", "198.18.30.", "198.18.28."].map(str::to_owned).to_vec();
+    let mut names = ["icc-etcd", "198.18."].map(str::to_owned).to_vec();
     for log in [HEALTHY, "assets/demo/run.ndjson"] {
         if let quorate::event::RunEvent::RunStarted(started) = &events(log)[0].event {
             names.push(started.cluster_id.to_string());
             names.extend(started.members.iter().map(|m| m.id.to_string()));
         }
     }
-    assert_eq!(names.len(), 15);
+    assert_eq!(names.len(), 14);
     for (log, name, more) in [
         (HEALTHY, "a.md", &[][..]),
         (HEALTHY, "a.html", &[]),
@@ -213,10 +215,20 @@ fn a_hundred_thousand_events_are_filmed_in_seconds() {
 /// CONTRIBUTING.md has the command that regenerates the picture.
 #[test]
 fn the_readmes_picture_is_that_of_the_recorded_run() {
-    let (_dir, made) = exported("demo", "quorate.svg", &["--animate"]);
+    let (_dir, made) = exported(
+        "demo",
+        "quorate.svg",
+        &["--animate", "--idle", "4", "--duration", "30", "--at", "verify"],
+    );
     let kept = read(&root().join("assets/demo/quorate.svg"));
     assert!(kept == read(&made), "make it anew: CONTRIBUTING.md says how");
     assert!(read(&root().join("README.md")).contains("](assets/demo/quorate.svg)"));
+    assert!(kept.contains("animation:q0 30.000s"));
+    // Without the animation, the first variant of each row is visible.
+    let still: String = kept.lines().filter(|line| line.contains("translate(0 0)")).collect();
+    for words in ["certs", "install", "quorum", "5 of 5 up"] {
+        assert!(still.contains(words), "{words} in {still}");
+    }
 }
 
 /// The SVG must also render outside a browser, and must not be blank.
@@ -275,7 +287,7 @@ fn a_report_says_what_was_done_by_whom_and_what_went_wrong() {
         assert!(report.contains(words), "{words} in\n{report}");
     }
     // A step done by hand surveys the node again. The report still shows the initial state.
-    let (_, report) = quorate(&["report", "demo", "--commands"]);
+    let (_, report) = quorate(&["report", "tests/screens/by-hand.ndjson", "--commands"]);
     assert!(report.contains("| icc-etcd-1 | Debian 12 | not installed |"), "{report}");
     let (_, report) = quorate(&["report", HEALTHY]);
     assert!(report.contains("## Problems\n\nNone."), "{report}");

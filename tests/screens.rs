@@ -12,6 +12,8 @@ mod certificates;
 mod changes;
 #[path = "screens/damage.rs"]
 mod damage;
+#[path = "screens/demo.rs"]
+mod demo;
 #[path = "screens/drill.rs"]
 mod drill;
 #[path = "screens/exercises.rs"]

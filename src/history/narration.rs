@@ -1,5 +1,7 @@
 //! Presenter notes for a run's chapters, from a TOML file next to the log. Pure.
 
+use std::collections::HashMap;
+
 use serde::Deserialize;
 
 use super::chapters::Chapter;
@@ -9,7 +11,8 @@ use crate::sanitize;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Narration {
-    /// In any order; each names the chapter it belongs to.
+    /// Each names the chapter it belongs to. Entries for the same key apply in order, and the last
+    /// one repeats.
     #[serde(default)]
     pub chapter: Vec<ChapterCaption>,
 }
@@ -45,8 +48,11 @@ impl Narration {
     /// Pairs each chapter with its narration, and applies title overrides.
     #[must_use]
     pub fn annotate(&self, chapters: &[Chapter]) -> Vec<(Chapter, Option<String>)> {
+        let mut occurrences: HashMap<&str, usize> = HashMap::new();
         let narrated = chapters.iter().map(|chapter| {
-            let entry = self.chapter.iter().find(|entry| entry.at == chapter.key);
+            let nth = occurrences.entry(&chapter.key).and_modify(|nth| *nth += 1).or_insert(1);
+            let entry =
+                self.chapter.iter().filter(|entry| entry.at == chapter.key).take(*nth).last();
             let title = entry.and_then(|entry| entry.title.clone());
             let title = title.unwrap_or_else(|| chapter.title.clone());
             (Chapter { title, ..chapter.clone() }, entry.map(|entry| entry.says.clone()))
@@ -58,6 +64,15 @@ impl Narration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn captions_for_the_same_key_apply_in_order() {
+        let text = "chapter = [{ at = 'end', says = 'up' }, { at = 'end', says = 'repaired' }]";
+        let end = Chapter { ms: 7, title: String::new(), key: "end".to_owned() };
+        let narrated = Narration::parse(text).unwrap().annotate(&[end.clone(), end.clone(), end]);
+        let captions: Vec<_> = narrated.into_iter().filter_map(|(_, says)| says).collect();
+        assert_eq!(captions, ["up", "repaired", "repaired"]);
+    }
 
     #[test]
     fn a_chapter_gets_its_title_and_text_from_the_file() {

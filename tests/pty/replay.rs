@@ -19,14 +19,14 @@ fn the_demo_needs_nothing_and_goes_where_the_presenter_wants() {
     session.wait_for("paused");
     session.press("\x1b[F");
     session.wait_for("Your cluster is up.");
-    session.wait_for("No write is lost.");
+    session.wait_for("All five are up again.");
     session.press("\x1b[H");
     session.wait_for("Five bare Debian machines");
     // To the next chapters, and back.
     session.press("\x1b[6~\x1b[6~");
-    session.wait_for("icc-etcd-1 by hand");
+    session.wait_for("Each machine gets certificates");
     session.press("\x1b[5~");
-    session.wait_for("calculated before anything starts");
+    session.wait_for("The plan comes first.");
     session.press("q");
     assert_eq!(session.wait_for_exit().0, 0);
     session.assert_terminal_restored();
@@ -63,7 +63,7 @@ fn it_plays_to_its_end_and_stops_at_chapters_if_asked() {
 fn a_live_run_is_followed_past_its_verdict() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("run.ndjson");
-    let log = include_str!("../../assets/demo/run.ndjson");
+    let log = include_str!("../logs/v1-drill.ndjson");
     let lines: Vec<_> = log.split_inclusive('\n').collect();
     let judged = lines.iter().position(|line| line.contains(r#""is":"judged""#));
     let (before, after) = lines.split_at(judged.expect("a verdict"));

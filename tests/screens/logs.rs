@@ -8,7 +8,6 @@ use quorate::{
     history::{narration::Narration, run_log_reader::RunLogReader, timeline::Timeline},
     screen::{
         Model,
-        pages::cluster,
         replay::{self, State},
     },
 };
@@ -29,28 +28,6 @@ fn render_end(path: &Path) -> String {
     let notes = reader.notes().join("\n");
     let page = draw(&model, 80, 24).backend().to_string();
     format!("{notes}\n\n{page}\n{table}\n")
-}
-
-/// The demo has one node done by hand through every step, a drill without lost writes, and for each
-/// chapter a caption that fits the smallest window.
-#[test]
-fn the_shipped_run_is_what_is_said_of_it() {
-    let reader = RunLogReader::from_bytes(include_bytes!("../../assets/demo/run.ndjson"))
-        .expect("a run log");
-    assert_eq!(reader.notes(), Vec::<String>::new());
-    let run = reader.state_at(u64::MAX);
-    let done = cluster::manual_work_summary(&run).expect("somebody typed");
-    assert!(done.starts_with("5 of 5 steps on icc-etcd-1, with one hint"), "{done}");
-    assert!(
-        run.drill.and_then(|drill| drill.checked).is_some_and(|(of, lost)| of > 0 && lost == 0)
-    );
-    let narration = include_str!("../../assets/demo/narration.toml");
-    let told = Narration::parse(narration).expect("a narration").annotate(reader.chapters());
-    assert_eq!(told.len(), Narration::parse(narration).expect("a narration").chapter.len());
-    for (chapter, says) in told {
-        let says = says.unwrap_or_default();
-        assert!((1..=76).contains(&says.chars().count()), "{}: {says}", chapter.key);
-    }
 }
 
 #[test]

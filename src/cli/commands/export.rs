@@ -50,12 +50,16 @@ pub(crate) struct ExportArgs {
     /// The longest pause, in seconds
     #[arg(long, default_value_t = 2.0, value_name = "SECONDS")]
     pub idle: f64,
-    /// For .svg: the time to show, such as 2:31 [default: the end]
-    #[arg(long, value_name = "TIME", conflicts_with = "animate")]
-    pub at: Option<TimeOffset>,
+    /// For .svg: the time or chapter to show, such as 2:31 or verify; with --animate, the still
+    /// frame [default: the end]
+    #[arg(long, value_name = "MOMENT")]
+    pub at: Option<String>,
     /// For .svg: play the whole run, in a loop
     #[arg(long)]
     pub animate: bool,
+    /// With --animate: play faster or slower, so that one loop takes this long
+    #[arg(long, value_name = "SECONDS", requires = "animate", value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    pub duration: Option<u64>,
     /// Replace the names and addresses of machines, people and the cluster
     #[arg(long)]
     pub anonymous: bool,
@@ -107,7 +111,7 @@ impl FromStr for Size {
 
 /// Milliseconds since the start of a run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct TimeOffset(u64);
+struct TimeOffset(u64);
 
 impl FromStr for TimeOffset {
     type Err = String;
@@ -194,23 +198,18 @@ fn write_and_announce(global: &GlobalArgs, out: &Path, bytes: &[u8], force: bool
 }
 
 fn render_svg(run: &Run, args: &ExportArgs, options: &RenderOptions) -> Result<String> {
-    if args.animate {
-        let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
-        let mut animation = svg::Animation::default();
-        render_frames(&run.events, &[], &options, |frame| {
-            animation.push_frame(frame.at_ms, frame.buffer);
-            Ok::<(), io::Error>(())
-        })?;
-        return Ok(animation.finish(&run.title));
+    let ms = args.at.as_deref().map_or(Ok(u64::MAX), |moment| run.time_of(moment))?;
+    let still = render_still(&run.events, ms, options);
+    if !args.animate {
+        return Ok(svg::still(&still, &run.title));
     }
-    if let Some(TimeOffset(ms)) = args.at
-        && ms > run.end_ms
-    {
-        let end = elapsed(run.end_ms);
-        return Err(usage_error(format!("the run ends at {end}; choose an earlier time for --at")));
-    }
-    let ms = args.at.map_or(u64::MAX, |TimeOffset(ms)| ms);
-    Ok(svg::still(&render_still(&run.events, ms, options), &run.title))
+    let options = RenderOptions { frame_interval_ms: MIN_FRAME_INTERVAL_MS, ..options.clone() };
+    let mut animation = svg::Animation::new(still);
+    render_frames(&run.events, &[], &options, |frame| {
+        animation.push_frame(frame.at_ms, frame.buffer);
+        Ok::<(), io::Error>(())
+    })?;
+    Ok(animation.finish(&run.title, args.duration.map(|seconds| seconds * 1000)))
 }
 
 pub(crate) fn report(global: &GlobalArgs, args: &ReportArgs) -> Result<Exit> {
@@ -306,6 +305,24 @@ impl Run {
             return Ok(Self { events, chapters, end_ms: log.end_ms(), title });
         }
         Ok(Self::from_events(anonymize_events(&events)?, log.end_ms()))
+    }
+
+    /// Resolves a time, or the key of a chapter, to milliseconds since the start.
+    fn time_of(&self, moment: &str) -> Result<u64> {
+        if let Some(chapter) = self.chapters.iter().find(|chapter| chapter.key == moment) {
+            return Ok(chapter.ms);
+        }
+        let TimeOffset(ms) = moment.parse().map_err(|error| {
+            let keys: Vec<_> = self.chapters.iter().map(|chapter| chapter.key.as_str()).collect();
+            usage_error(format!("{error}, or name a chapter: {}", keys.join(", ")))
+        })?;
+        if ms > self.end_ms {
+            let end = elapsed(self.end_ms);
+            return Err(usage_error(format!(
+                "the run ends at {end}; choose an earlier time for --at"
+            )));
+        }
+        Ok(ms)
     }
 
     /// Rebuilds the chapters and title from anonymized events, since both contain names.

@@ -34,6 +34,8 @@ const DEMO: &[u8] = include_bytes!("../../../assets/demo/run.ndjson");
 const NARRATION: &str = include_str!("../../../assets/demo/narration.toml");
 /// Longer pauses are shortened to this by default.
 pub(crate) const MAX_IDLE_MS: u64 = 2000;
+/// The demo's pauses are there for reading its captions.
+const DEMO_IDLE_SECONDS: f64 = 4.0;
 /// How often `--follow` checks the log for new events.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How many events are indexed before the first frame. The rest are indexed during playback.
@@ -56,9 +58,9 @@ pub(crate) struct PlaybackArgs {
     /// The speed; 2 is twice as fast
     #[arg(long, default_value_t = 1.0, value_parser = parse_speed)]
     pub speed: f64,
-    /// The longest pause, in seconds; 0 keeps the original pauses
-    #[arg(long, default_value_t = 2.0, value_parser = parse_seconds, value_name = "SECONDS")]
-    pub idle: f64,
+    /// The longest pause, in seconds; 0 keeps the original pauses [default: 2; 4 for the demo]
+    #[arg(long, value_parser = parse_seconds, value_name = "SECONDS")]
+    pub idle: Option<f64>,
     /// Pause at each chapter
     #[arg(long)]
     pub stops: bool,
@@ -119,13 +121,14 @@ pub(crate) fn open_with_narration(log: &Path) -> Result<(RunLogReader, Narration
 
 pub(crate) fn demo(global: &GlobalArgs, pace: &PlaybackArgs) -> Result<Exit> {
     let (log, narration) = open_demo()?;
-    play(global, log, narration, pace, false)
+    let pace = PlaybackArgs { idle: pace.idle.or(Some(DEMO_IDLE_SECONDS)), ..*pace };
+    play(global, log, narration, &pace, false)
 }
 
 /// Plays the demo in the wizard's terminal session.
 pub(crate) fn play_demo(terminal: &mut tui::Session) -> Result<Exit> {
     let (log, narration) = open_demo()?;
-    let pace = PlaybackArgs { speed: 1.0, idle: 2.0, stops: false };
+    let pace = PlaybackArgs { speed: 1.0, idle: Some(DEMO_IDLE_SECONDS), stops: false };
     play_in_tui(terminal, log, narration, &pace, false)
 }
 
@@ -166,7 +169,8 @@ fn play_in_tui(
     pace: &PlaybackArgs,
     follow: bool,
 ) -> Result<Exit> {
-    let idle = (pace.idle > 0.0).then_some((pace.idle * 1000.0) as u64);
+    let idle = pace.idle.map_or(MAX_IDLE_MS, |seconds| (seconds * 1000.0) as u64);
+    let idle = (idle > 0).then_some(idle);
     let speed = (pace.speed * 100.0) as u32;
     let showing = ReplayOptions {
         narration,

@@ -1,8 +1,8 @@
 //! Renders a run as a looping SVG animation without scripts.
 //!
 //! Each row is a sprite strip of its distinct variants, which CSS steps through behind a one-row
-//! viewport. Content that never changes is stored once. The final variant comes first on the strip,
-//! so the image shows the end of the run when printed or with reduced motion.
+//! viewport. Content that never changes is stored once. The still frame comes first on the strip, so
+//! the image shows it when printed or with reduced motion.
 
 use std::{collections::HashMap, fmt::Write};
 
@@ -15,7 +15,7 @@ use super::{
 };
 
 /// How long the final frame shows before the animation loops.
-const END_PAUSE_MS: u64 = 6000;
+const END_PAUSE_MS: u64 = 4000;
 
 /// The distinct contents of one row over time.
 #[derive(Default)]
@@ -27,35 +27,29 @@ struct Strip {
 }
 
 impl Strip {
-    fn push(&mut self, at_ms: u64, row: Row) {
+    /// Returns the index of the row's variant, which is added if it is new.
+    fn variant(&mut self, row: Row) -> usize {
         let next = self.variants.len();
         let variant = *self.indices.entry(row.clone()).or_insert(next);
         if variant == next {
             self.variants.push(row);
         }
-        if self.changes.last().is_none_or(|(_, last)| *last != variant) {
-            self.changes.push((at_ms, variant));
-        }
+        variant
     }
 
-    /// Swaps the final variant with the first, which shows when animation is off.
-    fn move_final_to_front(&mut self) {
-        let Some((_, last)) = self.changes.last().copied() else { return };
-        self.variants.swap(0, last);
-        for (_, variant) in &mut self.changes {
-            *variant = match *variant {
-                0 => last,
-                variant if variant == last => 0,
-                variant => variant,
-            };
+    fn push(&mut self, at_ms: u64, row: Row) {
+        let variant = self.variant(row);
+        if self.changes.last().is_none_or(|(_, last)| *last != variant) {
+            self.changes.push((at_ms, variant));
         }
     }
 
     /// Renders the CSS keyframes, timed to a hundredth of a percent of `total_ms`.
     fn keyframes(&self, name: &str, total_ms: u64) -> String {
         let mut css = format!("@keyframes {name}{{");
-        for (at_ms, variant) in &self.changes {
-            let position = at_ms * 10_000 / total_ms.max(1);
+        for (nth, (at_ms, variant)) in self.changes.iter().enumerate() {
+            // Without a keyframe at 0%, each loop would begin with the still frame.
+            let position = if nth == 0 { 0 } else { at_ms * 10_000 / total_ms.max(1) };
             let offset_px = u32::try_from(*variant).unwrap_or(0) * CELL_HEIGHT / 10;
             let _ = write!(
                 css,
@@ -69,40 +63,46 @@ impl Strip {
 }
 
 /// A builder for an animated SVG.
-#[derive(Default)]
 pub struct Animation {
     strips: Vec<Strip>,
-    last: Option<Buffer>,
+    still: Buffer,
     end_ms: u64,
 }
 
 impl Animation {
+    /// `still` is shown wherever the animation does not play.
+    #[must_use]
+    pub fn new(still: Buffer) -> Self {
+        let strip = |(_, cells)| {
+            let mut strip = Strip::default();
+            strip.variant(Row::from_cells(cells));
+            strip
+        };
+        Self { strips: rows(&still).map(strip).collect(), still, end_ms: 0 }
+    }
+
     pub fn push_frame(&mut self, at_ms: u64, buffer: &Buffer) {
-        self.strips.resize_with(usize::from(buffer.area.height), Strip::default);
         for (strip, (_, cells)) in self.strips.iter_mut().zip(rows(buffer)) {
             strip.push(at_ms, Row::from_cells(cells));
         }
-        self.last = Some(buffer.clone());
         self.end_ms = at_ms;
     }
 
-    /// Renders the animation. Returns an empty string if there are no frames.
+    /// Renders the animation. `loop_ms` stretches or compresses it to that length.
     #[must_use]
-    pub fn finish(mut self, title: &str) -> String {
-        let Some(last) = self.last else { return String::new() };
+    pub fn finish(self, title: &str, loop_ms: Option<u64>) -> String {
         let total_ms = self.end_ms + END_PAUSE_MS;
-        self.strips.iter_mut().for_each(Strip::move_final_to_front);
         let mut css = String::new();
-        for (y, strip) in self.strips.iter().enumerate().filter(|(_, s)| s.changes.len() > 1) {
-            let seconds = crate::export::cast::Seconds(total_ms);
+        for (y, strip) in self.strips.iter().enumerate().filter(|(_, s)| s.variants.len() > 1) {
+            let seconds = crate::export::cast::Seconds(loop_ms.unwrap_or(total_ms));
             let _ = writeln!(css, "#q{y}{{animation:q{y} {seconds}s step-end infinite}}");
             css.push_str(&strip.keyframes(&format!("q{y}"), total_ms));
         }
         css.push_str(
             "@media(prefers-reduced-motion:reduce){.quorate g{animation:none!important}}\n",
         );
-        let mut svg = header(&last, title, &css);
-        let width = format_tenths(u32::from(last.area.width) * CELL_WIDTH);
+        let mut svg = header(&self.still, title, &css);
+        let width = format_tenths(u32::from(self.still.area.width) * CELL_WIDTH);
         let height = format_tenths(CELL_HEIGHT);
         for (y, strip) in (0..).zip(&self.strips) {
             if strip.variants.iter().all(Row::is_empty) {
