@@ -32,6 +32,7 @@ pub fn page(
         ("TITLE", title),
         ("COLOURS", color_variables()),
         ("FONT", (9000 / (6 * u32::from(options.columns).max(1))).min(19).to_string()),
+        ("COLUMNS", options.columns.to_string()),
         ("PLAYER_CSS", beecast_player::PLAYER_CSS.to_owned()),
         ("PLAYER_JS", beecast_player::PLAYER_JS.to_owned()),
         ("POSTER", poster),

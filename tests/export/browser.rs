@@ -171,6 +171,11 @@ fn the_page_plays_offline_in_a_real_browser() {
     browser.wait_until("film.getState().status === 'ended'");
     assert_eq!(browser.screen(), last_screen(HEALTHY));
 
+    // In a narrow window, no column is cut off.
+    let narrow = json!({ "width": 600, "height": 900, "deviceScaleFactor": 1, "mobile": false });
+    browser.send("Emulation.setDeviceMetricsOverride", &narrow);
+    browser.wait_until("document.querySelector('#player pre').getBoundingClientRect().width < 570");
+
     // The page fetched nothing, and includes the run as text.
     assert_eq!(browser.evaluate("performance.getEntriesByType('resource').length"), 0);
     let text = browser.evaluate("document.getElementById('transcript').innerText");
