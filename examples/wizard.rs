@@ -86,6 +86,7 @@ fn main() -> io::Result<()> {
             emit(Msg::HostChecked(practice::check(&practice::Options::default())));
         }),
         files: Arc::clone(&files) as Arc<_>,
+        import: None,
     };
     let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, services)?;
     let text = files.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -16,7 +16,7 @@ pub use self::error::exit_code_for;
 use self::{
     args::{GlobalArgs, Target},
     commands::{
-        backup, certs, check, completions, explain, export, kubernetes, man, members, plan,
+        backup, certs, check, completions, explain, export, import, kubernetes, man, members, plan,
         practice, replay, reset, restore, shell, status, up,
     },
 };
@@ -63,6 +63,8 @@ enum Command {
     Up(up::UpArgs),
     /// Show what `up` would do, and the cluster you will get
     Plan(plan::PlanArgs),
+    /// Write the cluster file of a cluster that is already running; changes no machine
+    Import(import::ImportArgs),
     /// Check every step on every machine; changes nothing
     Check(check::CheckArgs),
     /// Show whether clients can write, and how many members can still fail; needs no login
@@ -118,6 +120,7 @@ pub fn run(cli: Cli) -> Result<Exit> {
     let Some(command) = command else { return run_without_command(&global) };
     match command {
         Command::Up(args) => up::up(&global, &args, Request::default()),
+        Command::Import(args) => import::import(&global, &args),
         Command::Check(args) => check::check(&global, &args),
         Command::Status(target) => ignore_broken_pipe(status::status(&global, &target)),
         Command::Members(target) => members::members(&global, &target),

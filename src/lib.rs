@@ -24,6 +24,8 @@ pub mod export;
 pub mod findings;
 #[expect(clippy::disallowed_methods, reason = "reads and writes state files")]
 pub mod history;
+#[expect(clippy::disallowed_methods, reason = "surveys nodes in threads, and writes files")]
+pub mod import;
 pub mod pki;
 pub mod plain;
 pub mod plan;

@@ -34,7 +34,7 @@ pub use self::{
     prompter::{GatedPrompter, PrompterSlot, Question, ScreenPrompter, prompter},
     replay::{ReplayOptions, replay},
     session::Session,
-    wizard::{Files, LocalScan, WizardServices, wizard},
+    wizard::{Files, ImportRunner, LocalScan, WizardServices, wizard},
 };
 use crate::{
     cluster::MemberName,
@@ -42,8 +42,11 @@ use crate::{
     event::{Ended, Stamped},
     history::run_log_reader::RunLogReader,
     screen::{
-        Appearance, Artifact, Effect, Exit, Model, Msg, ReplaySource, RunCommand, live::Exercise,
-        view, widgets::exit_summary,
+        Appearance, Artifact, Capabilities, Effect, Exit, Model, Msg, ReplaySource, RunCommand,
+        edits::{EditJob, EditReport},
+        live::Exercise,
+        view,
+        widgets::exit_summary,
     },
     steps::{Request, training::faults::InjectedFault},
 };
@@ -63,6 +66,8 @@ pub trait FaultService: Send + Sync {
     fn probe(&self, fault: InjectedFault, node: &MemberName) -> Vec<bool>;
 }
 
+pub type EditRunner = dyn Fn(EditJob) -> EditReport + Send + Sync;
+
 /// The screen's connection to a run.
 pub struct RunLink {
     pub events: Receiver<Stamped>,
@@ -79,11 +84,23 @@ pub struct RunLink {
     pub faults: Option<Arc<dyn FaultService>>,
     /// `None` hides the backups.
     pub backups: Option<Arc<BackupRunner>>,
+    /// `None` hides the changes that edit local files.
+    pub edits: Option<Arc<EditRunner>>,
     /// Recorded runs; `None` hides the replay and the report.
     pub archive: Option<Arc<dyn Archive>>,
 }
 
 impl RunLink {
+    fn enable_services(&self, capabilities: &mut Capabilities) {
+        capabilities.edit = self.edits.is_some();
+        capabilities.inject_faults = self.faults.is_some();
+        capabilities.backups = self.backups.is_some();
+        capabilities.refresh = self.poll_status.is_some();
+        capabilities.save = self.save_artifact.is_some();
+        capabilities.shell = self.shell_opener.is_some();
+        capabilities.archive = self.archive.is_some();
+    }
+
     /// Creates a link with all optional services turned off.
     #[must_use]
     pub fn new(
@@ -102,6 +119,7 @@ impl RunLink {
             poll_status,
             faults,
             backups: None,
+            edits: None,
             archive,
         }
     }
@@ -128,7 +146,9 @@ pub struct Outcome {
     pub exit: Exit,
     /// `None` if the run had not ended yet.
     pub ended: Option<Ended>,
-    /// The request for the next run, after [`Exit::Restore`].
+    /// The user has started the plan.
+    pub went: bool,
+    /// The request for the next run, after [`Exit::Requested`].
     pub request: Arc<Request>,
 }
 
@@ -152,16 +172,13 @@ pub fn run_screen_with(
     link: RunLink,
     view: impl FnMut(&Model, &mut Frame<'_>),
 ) -> io::Result<Outcome> {
+    link.enable_services(&mut model.capabilities);
     let RunLink { events, commands, questions, save_artifact, shell_opener, .. } = link;
-    let RunLink { poll_status, faults, backups, archive, .. } = link;
-    model.capabilities.inject_faults = faults.is_some();
-    model.capabilities.backups = backups.is_some();
-    model.capabilities.refresh = poll_status.is_some();
-    model.capabilities.save = save_artifact.is_some();
-    model.capabilities.shell = shell_opener.is_some();
-    model.capabilities.archive = archive.is_some();
+    let RunLink { poll_status, faults, backups, edits, archive, .. } = link;
     let mut replay_seek_tx: Option<Sender<u64>> = None;
     let mut shell: Option<by_hand::OpenShell> = None;
+    // The screen can close before the engine confirms the start.
+    let mut went = false;
     let pending = PendingPrompts::default();
     let forwarded = pending.clone();
     let start_threads = move |messages: &SyncSender<Msg>| {
@@ -170,7 +187,14 @@ pub fn run_screen_with(
     };
     let exit = session.show(&mut model, view, start_threads, |effect, messages| match effect {
         // The send fails once the run has ended, which is harmless.
-        Effect::Send(command) => drop(commands.send(command)),
+        Effect::Send(command) => {
+            went |= matches!(command, RunCommand::Go | RunCommand::RunUntil { .. });
+            drop(commands.send(command));
+        }
+        Effect::Edit(job) => {
+            let edits = edits.clone();
+            spawn_job("edit", messages, move || Some(Msg::Edit(edits?(job))));
+        }
         Effect::Reply { id, reply } => pending.answer(id, reply),
         Effect::OpenShell { node, rows, columns } => {
             // Only one shell can be open at a time.
@@ -245,7 +269,20 @@ pub fn run_screen_with(
     if matches!(exit, Exit::Quit | Exit::Saved) {
         session.print_on_exit(exit_summary::lines(&model));
     }
-    Ok(Outcome { exit, ended: model.run.ended, request: model.cx.request })
+    Ok(Outcome {
+        exit,
+        ended: model.run.ended,
+        went: went || model.run.went,
+        request: model.cx.request,
+    })
+}
+
+/// Shows a page that needs no run and no service, until the user leaves it.
+///
+/// # Errors
+/// If the terminal cannot be set up or written to.
+pub fn show_page(session: &mut Session, mut model: Model) -> io::Result<Exit> {
+    session.show(&mut model, view, |_| Ok(()), |_, _| {})
 }
 
 /// Does slow work on its own thread, so that keys still respond, and sends the result.

@@ -26,6 +26,17 @@ fn quorate(dir: &TempDir, args: &str) -> Command {
 
 /// `plan` starts by hashing a key, as `up` does. glibc's `atexit` calls `__cxa_atexit`.
 #[test]
+fn an_import_without_a_valid_login_writes_nothing() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let mut command = assert_cmd::Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let output =
+        command.args(["import", "jo@", "--into"]).arg(dir.path().join("prod")).assert().code(2);
+    let message = String::from_utf8_lossy(&output.get_output().stderr).into_owned();
+    assert!(message.contains("the host is missing; use HOST or USER@HOST"), "{message}");
+    assert!(!dir.path().join("prod").exists());
+}
+
+#[test]
 fn openssl_registers_no_exit_handler_that_could_crash_a_running_thread() {
     let dir = cluster_folder();
     let source = r#"

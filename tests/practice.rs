@@ -79,6 +79,7 @@ mod practice {
         pub(crate) mod firewall;
         pub(crate) mod fixture;
         pub(crate) mod image;
+        pub(crate) mod import;
         pub(crate) mod lab;
         pub(crate) mod members;
         pub(crate) mod pool;
@@ -97,6 +98,7 @@ mod practice {
         pub(crate) mod drill;
         pub(crate) mod failure;
         pub(crate) mod faults;
+        pub(crate) mod operator;
         pub(crate) mod replay;
         pub(crate) mod review;
         pub(crate) mod wizard;

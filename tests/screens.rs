@@ -16,10 +16,14 @@ mod changes;
 mod damage;
 #[path = "screens/drill.rs"]
 mod drill;
+#[path = "screens/edits.rs"]
+mod edits;
 #[path = "screens/exercises.rs"]
 mod exercises;
 #[path = "screens/failure.rs"]
 mod failure;
+#[path = "screens/import.rs"]
+mod import;
 #[path = "screens/life.rs"]
 mod life;
 #[path = "screens/live.rs"]

@@ -6,6 +6,7 @@ pub(super) mod check;
 pub(super) mod completions;
 pub(super) mod explain;
 pub(super) mod export;
+pub(super) mod import;
 pub(super) mod kubernetes;
 pub(super) mod man;
 pub(super) mod members;

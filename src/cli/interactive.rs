@@ -2,7 +2,9 @@
 
 mod backups;
 pub(super) mod building;
+mod edits;
 mod faults;
+mod reload;
 mod services;
 pub(super) mod wizard;
 
@@ -18,10 +20,10 @@ use std::{
 use color_eyre::eyre::{Report, Result, WrapErr};
 use openssl::x509::X509;
 
-use self::services::Archive;
+use self::{edits::PendingEdits, reload::reload, services::Archive};
 use super::support::{
     find::LoadedCluster,
-    launch::{claim_cluster, create_log, open_vault, set_start_time},
+    launch::{claim_cluster, create_log, set_start_time},
     machines::{network, ssh_connector},
 };
 use crate::{
@@ -58,7 +60,17 @@ pub(super) enum NextAction {
 /// The wizard page that started a run, and its SSH login. `None` for `quorate up`.
 pub(super) type Origin<'a> = Option<(OpenedFrom, Option<&'a SharedLogin>)>;
 
-/// Shows one run after another until the user leaves. All of them share one log.
+/// What a run shares with the runs before and after it.
+#[derive(Clone, Copy)]
+struct Session<'a> {
+    accept_new: bool,
+    login: Option<&'a SharedLogin>,
+    back: Option<OpenedFrom>,
+    edits: &'a PendingEdits,
+}
+
+/// Shows one run after another until the user leaves. All of them share one log, and each reads
+/// the files again.
 pub(super) fn run_loop(
     terminal: &mut tui::Session,
     loaded: &LoadedCluster,
@@ -67,10 +79,29 @@ pub(super) fn run_loop(
     origin: Origin<'_>,
 ) -> Result<NextAction> {
     let mut next = RunConfig { keep_open: true, ..config.clone() };
-    let mut log = None;
+    let (mut loaded, mut log, edits) = (loaded.clone(), None, PendingEdits::default());
+    // The cluster has been up in this session, and the current plan came from its page.
+    let (mut is_up, mut is_change) = (false, false);
     loop {
-        let tui::Outcome { exit, ended, request } =
-            run_once(terminal, loaded, next.clone(), accept_new, origin, &mut log)?;
+        let in_wizard = origin.is_some();
+        let back = origin.map(|(page, _)| page);
+        let back = if is_change { Some(OpenedFrom::Cluster { in_wizard }) } else { back };
+        let session =
+            Session { accept_new, login: origin.and_then(|(_, login)| login), back, edits: &edits };
+        let planned_edits = edits.count();
+        let tui::Outcome { exit, ended, went, request } =
+            run_once(terminal, &loaded, next.clone(), session, &mut log)?;
+        if went || exit == screen::Exit::Saved {
+            edits.keep(planned_edits);
+        }
+        let succeeded = matches!(ended, Some(Ended::Well | Ended::WithFindings));
+        is_up = (is_up || succeeded) && next.intent != Intent::Reset;
+        is_change &= next.intent != Intent::Reset;
+        let exit = if exit == screen::Exit::Back && is_change && !succeeded {
+            screen::Exit::Check
+        } else {
+            exit
+        };
         match (exit, ended) {
             // After a reset, review the setup.
             (screen::Exit::Rerun, Some(Ended::Well)) if next.intent == Intent::Reset => {
@@ -89,28 +120,28 @@ pub(super) fn run_loop(
             }
             // A check compares the cluster with its file, whatever the last run was asked to do.
             (screen::Exit::Check, _) => {
-                (next.intent, next.request) = (Intent::Check, Arc::default());
+                (next.intent, next.request, is_change) = (Intent::Check, Arc::default(), false);
+                edits.undo();
             }
-            (screen::Exit::Repair | screen::Exit::Operate { .. } | screen::Exit::Restore, _) => {
+            (screen::Exit::Repair | screen::Exit::Operate { .. } | screen::Exit::Requested, _) => {
                 next.request = match exit {
                     screen::Exit::Operate { operation, node } => {
                         let node = loaded.cluster.members.get(node).map(|member| &member.name);
                         Arc::new((operation.request)(node, jiff::Timestamp::now().as_second()))
                     }
-                    screen::Exit::Restore => request,
+                    screen::Exit::Requested => request,
                     _ => Arc::clone(&config.request),
                 };
                 (next.intent, next.approved, next.reviewed) = (Intent::Up, false, None);
-                // The certificates may have changed.
-                next.vault = open_vault(loaded)?;
+                is_change = true;
             }
-            (screen::Exit::Back, ended) => {
-                let is_up = matches!(ended, Some(Ended::Well | Ended::WithFindings));
-                return Ok(NextAction::Back { is_up });
-            }
+            (screen::Exit::Back, _) => return Ok(NextAction::Back { is_up }),
             (screen::Exit::Saved, _) => return Ok(NextAction::Exit(Exit::Success)),
             (_, Some(ended)) => return Ok(NextAction::Exit(ended.into())),
             (_, None) => return Ok(NextAction::Exit(Exit::Stopped)),
+        }
+        if !reload(terminal, &mut loaded, &mut next, &config.request.gone)? {
+            return Ok(NextAction::Exit(Exit::Usage));
         }
     }
 }
@@ -119,8 +150,7 @@ fn run_once(
     terminal: &mut tui::Session,
     loaded: &LoadedCluster,
     mut config: RunConfig,
-    accept_new: bool,
-    origin: Origin<'_>,
+    Session { accept_new, login, back, edits }: Session<'_>,
     shared_log: &mut Option<RunLog>,
 ) -> Result<tui::Outcome> {
     let now = jiff::Timestamp::now();
@@ -134,7 +164,7 @@ fn run_once(
         exercises::in_progress(earlier.filter(|run| run.has_same_cluster(&started)))
     });
     let (prompter, questions) = tui::prompter();
-    let connector = if let Some(login) = origin.and_then(|(_, login)| login) {
+    let connector = if let Some(login) = login {
         login.relay.set(Some(Arc::new(prompter)));
         login.connector.with_login(loaded.cluster.login.clone())
     } else {
@@ -170,11 +200,7 @@ fn run_once(
         is_rootless: network(loaded) != Network::Host,
         appearance: tui::detect_appearance(|name| std::env::var(name).ok()),
         offset: Some(zone.to_offset(now)),
-        capabilities: Capabilities {
-            back: origin.map(|(page, _)| page),
-            renew,
-            ..Capabilities::for_intent(intent)
-        },
+        capabilities: Capabilities { renew, back, ..Capabilities::for_intent(intent) },
         ..Context::default()
     });
     let link = tui::RunLink {
@@ -186,12 +212,15 @@ fn run_once(
         poll_status: Some(health),
         faults,
         backups: Some(backups),
+        edits: Some(edits.runner(&loaded.file)),
         archive: Some(Arc::new(archive)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
     if outcome.ended.is_none() {
-        // The run may take a while to stop.
-        terminal.release()?;
+        // The run may take a while to stop, unless it only waits at its plan.
+        if outcome.exit != screen::Exit::Back {
+            terminal.release()?;
+        }
         // The user left, so begin no new change. The send fails if the run has ended.
         let _ =
             commands.send(RunCommand::Stop { at_once: outcome.exit == screen::Exit::Terminated });

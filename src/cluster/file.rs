@@ -4,6 +4,7 @@
 //! error is one sentence with the line, the problem and the fix. The caller adds the file name.
 
 mod backup;
+pub(crate) mod edit;
 mod error;
 mod etcd;
 mod syntax;
@@ -17,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-pub(crate) use self::etcd::DATA_DIR;
+pub(crate) use self::etcd::{DATA_DIR, flag_name};
 use self::{
     error::error_at,
     table::{Located, Table, parse},

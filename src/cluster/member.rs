@@ -75,7 +75,7 @@ pub(super) fn check_user(user: &str) -> Result<(), String> {
 }
 
 /// Allows colons, which IPv6 addresses and ssh's aliases can contain.
-pub(super) fn check_host(host: &str) -> Result<(), String> {
+pub(crate) fn check_host(host: &str) -> Result<(), String> {
     if let Ok(socket) = host.parse::<SocketAddr>() {
         let (ip, port) = (socket.ip(), socket.port());
         return Err(format!("has a port; write only {ip}, and use ssh_port = {port}"));

@@ -2,7 +2,7 @@
 
 pub(super) mod client;
 pub(super) mod connection;
-pub(super) mod discover;
+pub(crate) mod discover;
 mod error;
 pub mod identity;
 pub mod quorum_monitor;

@@ -11,7 +11,7 @@ use super::{
     connector::{Connection, Connector},
     diagnose::failures::survey_failed,
     etcd::discover,
-    exec::{output_lines, root_call, unix_ms},
+    exec::{output_lines, root_call, run_one, unix_ms},
     vault::Vault,
 };
 use crate::{
@@ -41,6 +41,13 @@ pub fn survey(
         facts.running = discover::running_etcd(host, member, facts, None)?;
     }
     Ok(facts)
+}
+
+/// Surveys a node that is in no cluster file. The error is a clause.
+pub(crate) fn survey_alone(host: &mut dyn Host) -> Result<Facts, String> {
+    let output =
+        run_one(host, &steps::survey::survey_alone()).map_err(|error| error.to_string())?;
+    Facts::parse(&output, unix_ms()).map_err(|error| format!("the survey {error}"))
 }
 
 /// Runs `first` and then the survey, in one round trip.

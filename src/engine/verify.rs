@@ -46,6 +46,13 @@ pub(super) const JOURNAL_SCRIPT: &str = "id=$(systemctl show etcd -p InvocationI
      [ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" + INVOCATION_ID=\"$id\" \
      -n 60 --no-pager -o cat 2>/dev/null\n";
 
+/// Like [`uptime_script`], for an etcd that another unit has started.
+pub(super) fn uptime_script_for(pid: u32) -> Script {
+    let read_unit =
+        format!("ActiveState=active MainPID={pid}\n[ -e /proc/{pid}/exe ] || {READ_UNIT}");
+    Script::new(uptime_script().text.replace(READ_UNIT, &read_unit))
+}
+
 /// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
 /// etcd and of a new process, both in clock ticks.
 pub(super) fn uptime_script() -> Script {

@@ -57,6 +57,8 @@ pub struct Worker {
     host: Option<Box<dyn Host>>,
     verifier: Option<Verifier>,
     version: Option<EtcdVersion>,
+    /// The etcd process, if another unit than quorate's has started it.
+    foreign_pid: Option<u32>,
     ever_connected: bool,
     /// Connections lost since the last job that ended.
     disconnects: u32,
@@ -93,6 +95,7 @@ impl Worker {
             host: None,
             verifier: None,
             version: None,
+            foreign_pid: None,
             ever_connected: false,
             disconnects: 0,
             job_started_at: Instant::now(),
@@ -278,6 +281,8 @@ impl Worker {
             self.tried_release = true;
         }
         self.version = surveyed.facts.installed;
+        let process = surveyed.facts.process.as_ref().filter(|process| process.is_foreign());
+        self.foreign_pid = process.map(|process| process.pid);
         // The tasks will be new, and have not been checked.
         self.last_probe = manual_step::LastProbe::default();
         if let Some(files) = self.config.vault.files_for(&self.member.name) {
@@ -498,7 +503,9 @@ impl Worker {
                 }
             }
         }
-        let uptime = self.shorten(&verify::uptime_script());
+        let uptime = self
+            .foreign_pid
+            .map_or_else(|| self.shorten(&verify::uptime_script()), verify::uptime_script_for);
         let (Some(verifier), Some(host)) = (&self.verifier, &mut self.host) else {
             return Err(not_connected());
         };

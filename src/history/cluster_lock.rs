@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     atomic_file,
     cluster::{ClusterId, MemberId},
+    event::observation::KnownMember,
     sanitize,
 };
 
@@ -52,6 +53,12 @@ pub struct LockedMember {
     pub peer_urls: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learner: bool,
+}
+
+impl From<KnownMember> for LockedMember {
+    fn from(KnownMember { name, id, peer_urls, learner, .. }: KnownMember) -> Self {
+        Self { name, id, peer_urls, learner }
+    }
 }
 
 /// Returns the lock file's path: `prod.lock` for `prod.toml`.

@@ -106,6 +106,12 @@ impl Set {
         self
     }
 
+    /// Adds a file that only its owner can read.
+    pub(crate) fn with_key(mut self, name: &str, key: Secret) -> Self {
+        self.private.push((name.to_owned(), key));
+        self
+    }
+
     /// Drops the files that already exist in `dir` with identical contents.
     #[must_use]
     pub fn missing_in(mut self, dir: &Path) -> Self {

@@ -73,6 +73,10 @@ pub struct Capabilities {
     pub renew: bool,
     /// List, save and restore backups.
     pub backups: bool,
+    /// Edit the cluster file and the certificates.
+    pub edit: bool,
+    /// Import a running cluster.
+    pub import: bool,
     /// Break practice machines.
     pub inject_faults: bool,
     /// Return to this part of the wizard.
@@ -88,13 +92,22 @@ impl Capabilities {
     }
 }
 
-/// The part of the wizard that started a run.
+/// The page that started a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenedFrom {
     /// The Welcome menu.
     Welcome,
     /// The pages that set up a new cluster.
     Pages,
+    /// The Cluster page, to change or repair the cluster.
+    Cluster { in_wizard: bool },
+}
+
+impl OpenedFrom {
+    /// Whether there is a Welcome page behind the Cluster page.
+    pub(crate) fn has_wizard(self) -> bool {
+        self != Self::Cluster { in_wizard: false }
+    }
 }
 
 /// A view that covers the page.
@@ -196,6 +209,11 @@ impl Context {
         self.capabilities.save
             && *self.request == Request::default()
             && !self.run.plan_text.is_empty()
+    }
+
+    /// Whether this run's plan was opened from the Cluster page.
+    pub(crate) fn is_from_cluster_page(&self) -> bool {
+        matches!(self.capabilities.back, Some(OpenedFrom::Cluster { .. }))
     }
 
     /// Whether these are practice machines, even in a replay.

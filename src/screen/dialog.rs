@@ -61,6 +61,8 @@ pub enum DialogKind {
     UndoAll,
     /// Confirms replacing all data with a snapshot.
     Restore,
+    /// Confirms a new CA, which locks out the clients that do not have it.
+    ChangeCa,
     /// Confirms resetting the practice machines.
     StartOver,
     /// Asks for a bookmark's name.
@@ -200,6 +202,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
     }
 
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn change_ca(name: String) -> Self {
+        Self::Input { kind: DialogKind::ChangeCa, name, input: TextInput::default() }
+    }
+
     #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
@@ -248,6 +256,7 @@ impl Dialog {
                     DialogKind::LoseQuorum { .. }
                     | DialogKind::UndoAll
                     | DialogKind::Restore
+                    | DialogKind::ChangeCa
                     | DialogKind::StartOver
                     | DialogKind::Bookmark,
                 ..
@@ -279,6 +288,7 @@ impl Dialog {
             _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
             Self::Input { kind: DialogKind::Restore, .. } => "restore",
+            Self::Input { kind: DialogKind::ChangeCa, .. } => "change the CA",
             Self::Input { kind: DialogKind::StartOver, .. } => "start over",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
             Self::Input { kind: DialogKind::Bookmark, .. } => "save",
@@ -405,7 +415,7 @@ fn confirm_name(
             vec![Effect::Send(RunCommand::Drill(DrillStep::Stop { node, typed: Some(name) }))]
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
-        DialogKind::Restore => forward_answer(model, kind, Choice::StartRun),
+        DialogKind::Restore | DialogKind::ChangeCa => forward_answer(model, kind, Choice::StartRun),
         DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }

@@ -75,7 +75,8 @@ pub fn faults(cx: &Context) -> Vec<Fault> {
             });
         }
     }
-    for fault in &mut faults {
+    // A certificate on this computer has nothing to do with its node.
+    for fault in faults.iter_mut().filter(|fault| !fault.id.starts_with("certificate-")) {
         if let Some(node) = fault.node.as_ref().and_then(|node| run.node(node)) {
             fault.differences.clone_from(&node.unlike);
             fault.ruled_out.clone_from(&node.ruled_out);

@@ -3,3 +3,4 @@
 pub mod form;
 pub mod key_hints;
 pub mod keymap;
+pub mod questions;

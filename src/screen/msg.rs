@@ -12,6 +12,8 @@ use super::{
         nodes::{LoginResult, SshRoute},
     },
     backups::{BackupJob, BackupReport},
+    edits::{EditJob, EditReport},
+    importing::{ImportJob, ImportReport},
     input::form::Completion,
     live::Exercise,
     pages::welcome::ClusterSummary,
@@ -53,6 +55,10 @@ pub enum Msg {
     Refreshed(Box<Status>),
     /// The progress or result of [`Effect::Backup`].
     Backup(Box<BackupReport>),
+    /// The result of [`Effect::Edit`].
+    Edit(EditReport),
+    /// The result of [`Effect::Import`].
+    Import(ImportReport),
     /// The path of the saved report.
     ReportWritten(Result<PathBuf, String>),
     /// More of a replay's log was read.
@@ -211,6 +217,10 @@ pub enum Effect {
     Refresh,
     /// Work with backups; responds with [`Msg::Backup`].
     Backup(BackupJob),
+    /// Read or change local files; responds with [`Msg::Edit`].
+    Edit(EditJob),
+    /// Find or save a running cluster; responds with [`Msg::Import`].
+    Import(ImportJob),
     /// Write a report of this run; responds with [`Msg::ReportWritten`].
     Report,
     /// Read a replay's log up to `to_ms` milliseconds into the run.
@@ -261,7 +271,7 @@ pub enum Exit {
     UndoAll,
     /// Like [`Self::UndoAll`], but removes the packages too, so that every step can be done again.
     StartOver,
-    /// Return to the wizard, which keeps all answers.
+    /// Return to the page that started the run. The wizard keeps all answers.
     Back,
     /// Start the same run again, and reopen the screen.
     Rerun,
@@ -275,8 +285,8 @@ pub enum Exit {
         /// Index of the selected node.
         node: usize,
     },
-    /// Restore the snapshot in [`super::Context::request`]; the plan is shown first.
-    Restore,
+    /// Carry out [`super::Context::request`]; the plan is shown first.
+    Requested,
     /// The user chose what to do next: [`super::Context::menu_choice`].
     MenuChoice,
     /// The terminal is gone, or the system asked quorate to exit.

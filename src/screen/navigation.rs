@@ -3,7 +3,11 @@
 pub(super) mod breadcrumbs;
 pub(super) mod wizard;
 
-use super::{Effect, Model, PageId, pages::cluster::needs_repair_shell};
+use super::{
+    Effect, Model, PageId,
+    edits::EditKind,
+    pages::{cluster::needs_repair_shell, edit::Edit},
+};
 use crate::{cluster::MemberName, event::Step};
 
 /// A page to open, with its parameters.
@@ -27,6 +31,8 @@ pub enum Destination {
     },
     /// A shell on the selected node.
     Shell,
+    /// The questions of a change.
+    Edit(EditKind),
     Drill {
         /// Stop members until there is no quorum.
         breaks_quorum: bool,
@@ -55,6 +61,10 @@ pub(crate) fn open(model: &mut Model, destination: Destination) -> Vec<Effect> {
             return node
                 .map(|(node, step)| model.pages.by_hand.open(cx, node, step))
                 .unwrap_or_default();
+        }
+        Destination::Edit(kind) => {
+            model.pages.edit = Edit::new(kind);
+            PageId::Edit
         }
         Destination::Drill { breaks_quorum } => {
             model.pages.drill.breaks_quorum = breaks_quorum;

@@ -8,11 +8,14 @@ pub mod certificates;
 pub mod changes;
 pub mod cluster;
 pub mod drill;
+pub mod edit;
 pub mod etcd;
 pub mod guided;
+pub mod import;
 pub mod nodes;
 pub mod review;
 pub mod run;
+pub mod unreadable;
 pub mod welcome;
 
 use super::page::Page;
@@ -67,6 +70,12 @@ pages! {
     Changes in changes,
     /// The backups, to save, rehearse or restore one.
     Backups in backups,
+    /// The questions of a change, and its edit to the cluster file.
+    Edit in edit,
+    /// Finds a running cluster, and saves its files.
+    Import in import,
+    /// A file that became unusable between two runs.
+    Unreadable in unreadable,
 }
 
 #[expect(

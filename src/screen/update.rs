@@ -89,6 +89,8 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::FaultInjected(result) => live::exercise::on_injected(cx, result),
         Msg::FaultProbed { node, passed } => live::repair_shell::on_probed(cx, &node, passed),
         Msg::Backup(report) => return pages.backups.on_report(cx, *report),
+        Msg::Edit(report) => return pages.edit.on_report(cx, report),
+        Msg::Import(report) => return pages.import.on_report(cx, report),
         Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return on_paste(model, &text),
@@ -217,7 +219,11 @@ fn on_key_while_editing(
 ) -> Vec<Effect> {
     // Up and down also leave the field, if it is the only one on its page.
     let single_field = model.page == PageId::Access && model.dialogs.is_empty();
-    let leaves_field = matches!(command, Some(Command::Up | Command::Down)) && single_field;
+    // Questions are always being edited, so the arrows are the way to move between them.
+    let has_questions =
+        matches!(model.page, PageId::Edit | PageId::Import) && model.dialogs.is_empty();
+    let leaves_field =
+        matches!(command, Some(Command::Up | Command::Down)) && (single_field || has_questions);
     let is_edit = !leaves_field
         && !matches!(
             command,

@@ -15,6 +15,7 @@ pub(crate) mod layout;
 pub(crate) mod log;
 pub mod member_table;
 pub(crate) mod prose;
+pub(crate) mod questions;
 pub(crate) mod quorum;
 pub(crate) mod replay;
 pub(crate) mod row_writer;

@@ -19,7 +19,7 @@ mod tasks;
 use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::{
-    describe::{COST_FINDING_IDS, costs, describe, summary},
+    describe::{COST_FINDING_IDS, NEW_CA_FINDING_ID, costs, describe, summary},
     existing::{ExistingCluster, Role},
     file_version::FileVersion,
     findings::{LocalNames, findings, reason},
@@ -27,6 +27,7 @@ pub use self::{
     preflight::{findings as preflight, ignored_settings},
     restart_member::{explain_failure, reset},
     round::{Stage, stages},
+    takeover::obstacle_in as takeover_obstacle,
     tasks::{probes, tasks},
 };
 use super::{Request, SurveyedNode, backup::record::RestoreRecord};

@@ -15,7 +15,7 @@ use super::{
     reconcile::STATE_DIR,
     task::script::{fill, quote},
 };
-use crate::cluster::{Cluster, Member};
+use crate::cluster::{Cluster, Member, file::DATA_DIR};
 
 const TEMPLATE: &str = include_str!("survey.sh");
 
@@ -28,7 +28,28 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         .filter(|other| other.name != member.name)
         .map(|other| other.address.to_string())
         .collect();
-    let dir = quote(&cluster.data_dir.to_string_lossy()).into_owned();
+    script(&peers, &cluster.data_dir.to_string_lossy())
+}
+
+/// Builds the survey script for a node without a cluster file.
+#[must_use]
+pub fn survey_alone() -> Script {
+    script(&[], DATA_DIR)
+}
+
+/// Prints the PEM blocks whose label ends in `label`. The path is resolved as the process `pid` sees
+/// it, which differs in a container.
+#[must_use]
+pub fn read_pem(pid: u32, path: &str, label: &str) -> Script {
+    let base = if path.starts_with('/') { "root" } else { "cwd/" };
+    Script::new(format!(
+        "head -c 200000 {} | sed -n '/^-----BEGIN .*{label}-/,/^-----END /p'\n",
+        quote(&format!("/proc/{pid}/{base}{path}"))
+    ))
+}
+
+fn script(peers: &[String], data_dir: &str) -> Script {
+    let dir = quote(data_dir).into_owned();
     let text = fill(
         TEMPLATE,
         &[

@@ -29,6 +29,7 @@ use crate::{
             etcd::{Answers, SaveError},
             nodes::{LoginResult, LoginStage, SshRoute},
         },
+        importing::{ImportJob, ImportReport},
         input::form::Completion,
         view,
     },
@@ -68,6 +69,8 @@ pub trait Files: Send + Sync {
 /// The scan can be slow, so it runs on its own thread.
 pub type LocalScan = dyn FnOnce(&mut dyn FnMut(Msg)) + Send;
 
+pub type ImportRunner = dyn Fn(ImportJob) -> ImportReport + Send + Sync;
+
 /// The wizard's access to the network and the file system.
 pub struct WizardServices {
     pub connector: Arc<dyn Connector>,
@@ -77,6 +80,8 @@ pub struct WizardServices {
     pub prompts_enabled: Arc<AtomicBool>,
     pub scan: Box<LocalScan>,
     pub files: Arc<dyn Files>,
+    /// Needed for [`crate::screen::Capabilities::import`].
+    pub import: Option<Arc<ImportRunner>>,
 }
 
 /// Shows the wizard, beginning with the model's page; returns the model with the answers and the
@@ -89,7 +94,7 @@ pub fn wizard(
     mut model: Model,
     services: WizardServices,
 ) -> io::Result<(Exit, Model)> {
-    let WizardServices { connector, questions, prompts_enabled, scan, files } = services;
+    let WizardServices { connector, questions, prompts_enabled, scan, files, import } = services;
     model.etcd.propose_token(Some(jiff::Zoned::now().year()));
     let pending = PendingPrompts::default();
     let forwarded = pending.clone();
@@ -122,6 +127,10 @@ pub fn wizard(
             spawn_job(&format!("try-{}", request.name), messages, move || {
                 try_login(connector.as_ref(), &request, &cancel, &|msg| drop(sender.send(msg)))
             });
+        }
+        Effect::Import(job) => {
+            let import = import.clone();
+            spawn_job("import", messages, move || Some(Msg::Import(import?(job))));
         }
         other => run_file_effect(&files, other, messages),
     });

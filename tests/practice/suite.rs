@@ -140,6 +140,8 @@ fn tui() -> Vec<Test> {
         failure::packages_are_copied_from_another_node_and_the_cluster_is_up => bare(5),
         failure::everything_is_taken_back_and_whoever_helps_gets_no_key => bare(5),
         faults::every_mishap_shows_and_can_be_repaired => cluster(5),
+        operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),
+        operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
         replay::replay_equals_life_in_every_cell => cluster(5),
         review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie),

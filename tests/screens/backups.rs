@@ -110,7 +110,7 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     key(&mut model, KeyCode::Right);
     assert!(matches!(enter(&mut model).as_slice(), [Effect::Backup(BackupJob::Open(_))]));
     let effects = report(&mut model, BackupReport::Opened(verified()));
-    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Restore)]));
+    assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.request.restore, Some(verified()));
 
     let mut model = model_at(HEALTHY, 500);

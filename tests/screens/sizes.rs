@@ -16,8 +16,9 @@ use super::{
     changes::changes,
     draw,
     drill::{DRILL, drill},
+    edits,
     failure::failure,
-    key, model_at, play,
+    import, key, model_at, play,
     replay::{BY_HAND, replayed},
     review::review_diffs,
     wizard::{building, etcd, nodes, welcome},
@@ -39,7 +40,10 @@ fn next(page: PageId) -> Option<PageId> {
         PageId::Cluster => Some(PageId::Drill),
         PageId::Drill => Some(PageId::Changes),
         PageId::Changes => Some(PageId::Backups),
-        PageId::Backups => None,
+        PageId::Backups => Some(PageId::Edit),
+        PageId::Edit => Some(PageId::Import),
+        PageId::Import => Some(PageId::Unreadable),
+        PageId::Unreadable => None,
     }
 }
 
@@ -90,6 +94,9 @@ fn page_states(page: PageId) -> Vec<Model> {
             model_at(AGREES, end),
         ],
         PageId::Changes => vec![changes()],
+        PageId::Edit => vec![edits::adding()],
+        PageId::Import => vec![import::found(), import::asking()],
+        PageId::Unreadable => vec![edits::unreadable()],
         PageId::Drill => [10_900, 8_000, 12_000, 40_000, 157_000].map(drill).into(),
     }
 }

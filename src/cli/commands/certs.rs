@@ -4,29 +4,25 @@ pub(crate) mod import;
 mod table;
 
 use std::{
-    fmt::Display,
     fs,
     io::{self, Write},
     path::{Path, PathBuf},
 };
 
 use clap::Subcommand;
-use color_eyre::eyre::{Report, Result, WrapErr};
+use color_eyre::eyre::{Result, WrapErr};
 
 use self::table::print_checks;
 use crate::{
     cli::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
-        support::{
-            artifacts::move_aside,
-            find::{LoadedCluster, find},
-        },
+        support::{find::find, renewal},
     },
     exit::Exit,
     pki::{
         Authority, BadAuthority, Verdict, gitignore, inspect_files,
-        missing::{Issued, OldCertificates, Wanted},
+        missing::{Issued, Wanted},
     },
     plain::lines::Paint,
 };
@@ -44,7 +40,7 @@ pub(crate) enum CertsCommand {
         #[arg(long, default_value = ".")]
         into: PathBuf,
         /// How many days they are valid
-        #[arg(long, default_value_t = 365)]
+        #[arg(long, default_value_t = renewal::DEFAULT_DAYS)]
         days: u32,
         /// Create a new CA, even if the cluster has one
         #[arg(long)]
@@ -55,7 +51,7 @@ pub(crate) enum CertsCommand {
         #[command(flatten)]
         target: Target,
         /// How many days they are valid
-        #[arg(long, default_value_t = 365)]
+        #[arg(long, default_value_t = renewal::DEFAULT_DAYS)]
         days: u32,
     },
     /// Check a cluster's certificates
@@ -93,7 +89,7 @@ pub(crate) fn certs(global: &GlobalArgs, command: &CertsCommand) -> Result<Exit>
         }
         CertsCommand::Renew { target, days } => {
             let loaded = find(target)?;
-            for path in renew(&loaded, *days)? {
+            for path in renewal::renew(&loaded, *days)?.written {
                 writeln!(io::stdout(), "{}", path.display())?;
             }
             if !global.quiet {
@@ -183,43 +179,4 @@ fn issue(
         writeln!(io::stderr(), "{}", gitignore::ADVICE.replace("ca-key.pem", key))?;
     }
     Ok(Exit::Success)
-}
-
-/// Reissues the certificates under the same file names, and moves the old files aside.
-pub(crate) fn renew(loaded: &LoadedCluster, days: u32) -> Result<Vec<PathBuf>> {
-    let (ca, client_ca) = (&loaded.cluster.tls.ca, loaded.etcd.client_ca.as_deref());
-    let folder = ca.parent().unwrap_or(Path::new("."));
-    let wanted = Wanted { cluster: &loaded.cluster, client_ca, folder, new_ca: false };
-    let now = jiff::Timestamp::now().as_second();
-    let failed = |error: &dyn Display| {
-        refusal_error(format!("failed to renew the certificates: {error}; nothing was changed"))
-    };
-    // Check that the CAs are usable before renaming anything.
-    for ca in [Some(ca.as_path()), client_ca].into_iter().flatten() {
-        Authority::read(ca, now).map_err(|error| failed(&error))?;
-    }
-    let [certificates, keys] =
-        wanted.there().ok_or_else(|| failed(&"they are not in the folder of their CA"))?;
-    // Keep the old keys out of git too.
-    let names = keys.iter().filter_map(|key| key.strip_prefix(folder).ok());
-    let names: Vec<_> = names.map(|name| format!("{}.*", name.display())).collect();
-    gitignore::name_keys(folder, names.iter().map(String::as_str))
-        .map_err(|error| failed(&error))?;
-    let old = OldCertificates::read(&certificates);
-    let mut renamed = Vec::new();
-    let renewed = certificates
-        .into_iter()
-        .chain(keys)
-        .try_for_each(|path| {
-            renamed.push((move_aside(&path)?, path));
-            Ok::<_, Report>(())
-        })
-        .and_then(|()| Ok(wanted.reissue(&old, now, days)?.set.write_set(folder)?));
-    renewed.map_err(|error| {
-        for (backup, path) in &renamed {
-            // Ignore rollback errors, and report the original one.
-            let _ = fs::rename(backup, path);
-        }
-        failed(&error)
-    })
 }

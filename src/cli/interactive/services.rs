@@ -7,8 +7,8 @@ use std::{
 
 use crate::{
     cli::{
-        commands::{certs, export, kubernetes, replay},
-        support::{artifacts, find::LoadedCluster},
+        commands::{export, kubernetes, replay},
+        support::{artifacts, find::LoadedCluster, renewal},
     },
     cluster::Cluster,
     engine::{
@@ -28,9 +28,9 @@ pub(super) fn artifact_saver(loaded: &LoadedCluster, log: &Path) -> Arc<tui::Art
     Arc::new(move |artifact: &Artifact| match artifact {
         Artifact::Plan { number, text } => artifacts::save_plan(&loaded, number, text).map(path),
         Artifact::Bundle => artifacts::save_bundle(&loaded, &log).map(path),
-        Artifact::Certificates => {
-            certs::renew(&loaded, 365).map(|_| String::new()).map_err(|error| format!("{error:#}"))
-        }
+        Artifact::Certificates => renewal::renew(&loaded, renewal::DEFAULT_DAYS)
+            .map(|_| String::new())
+            .map_err(|error| format!("{error:#}")),
         Artifact::Kubernetes => {
             kubernetes::save_for_tui(&loaded).map_err(|error| format!("{error:#}"))
         }

@@ -3,6 +3,7 @@
 
 mod complete;
 mod files;
+mod importer;
 
 use std::{
     env,
@@ -67,6 +68,7 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
             questions,
             prompts_enabled: accepts_prompts,
             scan: Box::new(move |emit| load_welcome_data(&scan_options, check_host, emit)),
+            import: Some(importer::runner(&login.connector)),
             files: Arc::new(LocalFiles::new(prompter, Arc::clone(&own_file))),
         };
         let (exit, updated) =
@@ -82,11 +84,14 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
                 run_known_cluster(&mut terminal, &name, intent, &mut model)?
             }
             Some(MenuItem::NewCluster(path)) => run_new_cluster(&mut terminal, &path, &login)?,
+            Some(MenuItem::Imported(path)) => open_imported(&mut terminal, &path, &login)?,
             Some(MenuItem::Watch) => {
                 replay::play_demo(&mut terminal)?;
                 NextAction::Back { is_up: false }
             }
-            Some(MenuItem::OwnServers | MenuItem::ResumeDraft) => NextAction::Back { is_up: false },
+            Some(MenuItem::OwnServers | MenuItem::Import | MenuItem::ResumeDraft) => {
+                NextAction::Back { is_up: false }
+            }
         };
         match next {
             NextAction::Exit(exit) => return Ok(exit),
@@ -98,7 +103,11 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
 fn initial_model(options: &Options, select_practice: bool) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
-        capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
+        capabilities: screen::Capabilities {
+            watch: true,
+            import: true,
+            ..screen::Capabilities::default()
+        },
         appearance: tui::detect_appearance(|name| env::var(name).ok()),
         home: Some(ssh_config::home()),
         ..Context::default()
@@ -207,6 +216,17 @@ fn run_known_cluster(
             Ok(NextAction::Back { is_up: false })
         }
     }
+}
+
+fn open_imported(
+    terminal: &mut tui::Session,
+    path: &Path,
+    login: &SharedLogin,
+) -> Result<NextAction> {
+    let loaded = find(&Target { cluster: Some(path.to_string_lossy().into_owned()) })?;
+    let (config, origin) =
+        (run_config(&loaded, Intent::Check)?, (OpenedFrom::Welcome, Some(login)));
+    interactive::run_loop(terminal, &loaded, &config, false, Some(origin))
 }
 
 fn run_new_cluster(

@@ -19,7 +19,7 @@ use crate::{
     cluster::ClusterName,
     engine::status::{Health, StatusReader},
     event::{Ended, Intent, RunState, Step},
-    history::{known, last::last_run},
+    history::{cluster_lock, known, last::last_run},
     pki::{Check, Verdict, inspect_files},
     practice::{Options, is_practice_dir},
     screen::pages::welcome::{ClusterSummary, SWITCHED_OFF},
@@ -30,7 +30,9 @@ pub(crate) fn emit_statuses(options: &Options, emit: &mut dyn FnMut(ClusterSumma
     let mut to_query = Vec::new();
     for (name, file) in list_clusters(options) {
         let run = last_run(&name);
-        let was_up = run.as_ref().is_some_and(|run| !is_unfinished(run) && !was_reset(run));
+        let was_up = run
+            .as_ref()
+            .map_or_else(|| is_imported(&file), |run| !is_unfinished(run) && !was_reset(run));
         // A run that was refused says nothing about the cluster.
         let may_be_up = run.as_ref().is_some_and(|run| is_unfinished(run) && !run.went);
         let loaded = find(&Target { cluster: Some(file.to_string_lossy().into_owned()) });
@@ -128,10 +130,11 @@ fn recorded_status(
         .map(|timestamp| format_relative(timestamp, now))
         .unwrap_or_default();
     let unfinished = run.is_some_and(is_unfinished);
+    let without_run = if is_imported(file) { "imported" } else { "not set up yet" };
     let mut known = ClusterSummary {
         practice: started.is_some_and(|started| started.practice),
         verdict: Verdict::Ok,
-        summary: run.map_or_else(|| "not set up yet".to_owned(), describe_outcome),
+        summary: run.map_or_else(|| without_run.to_owned(), describe_outcome),
         time_label: when,
         timestamp,
         file: file.display().to_string(),
@@ -166,6 +169,11 @@ fn recorded_status(
         }
     }
     known
+}
+
+/// Without a run, only an import can have written the lock.
+fn is_imported(file: &Path) -> bool {
+    cluster_lock::lock_path(file).exists()
 }
 
 /// Whether the run was an `up` that did not finish.

@@ -40,6 +40,7 @@ use crate::{
     pki::inspect::SOON,
     plain::{Reporter, ask},
     ssh::prompt::{NoPrompter, Prompter},
+    steps::reconcile::NEW_CA_FINDING_ID,
 };
 
 /// Loads the cluster, and prints its warnings to stderr.
@@ -129,7 +130,7 @@ pub(crate) fn run_engine<W: Write>(
     let _lock = claim_cluster(loaded, &config)?;
     let mut log = create_log(&config)?;
     let must_ask = config.is_mutating() && !config.approved;
-    let restores = config.request.restore.is_some();
+    let mut danger = config.request.restore.as_ref().map(|_| Danger::Restore);
     let run = engine::start(config, connector).wrap_err("failed to start")?;
     forward_signals(run.commands.clone())?;
     let mut ended = Ended::Incomplete;
@@ -141,8 +142,11 @@ pub(crate) fn run_engine<W: Write>(
             .wrap_err_with(|| format!("failed to write {}", log.path().display()))
             .and(reporter.report(&event).wrap_err("failed to write to standard output"));
         match &event.event {
+            RunEvent::Found { finding } if finding.id == NEW_CA_FINDING_ID => {
+                danger.get_or_insert(Danger::NewCa);
+            }
             RunEvent::Ready if must_ask => {
-                result = result.and(confirm_start(global, loaded, restores, &run.commands));
+                result = result.and(confirm_start(global, loaded, danger, &run.commands));
             }
             RunEvent::RunEnded { ended: outcome } => {
                 ended = *outcome;
@@ -180,17 +184,32 @@ pub(crate) fn create_log(config: &RunConfig) -> Result<RunLog> {
     RunLog::create(&config.cluster.name, &config.started_at).wrap_err("failed to create the log")
 }
 
+/// A plan that starts only once the user has typed the cluster's name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Danger {
+    Restore,
+    NewCa,
+}
+
 /// Asks for confirmation on a separate thread, so that Ctrl-C still stops the run.
 fn confirm_start(
     global: &GlobalArgs,
     loaded: &LoadedCluster,
-    restores: bool,
+    danger: Option<Danger>,
     commands: &Sender<RunCommand>,
 ) -> Result<()> {
     let name = &loaded.cluster.name;
-    let (word, text, advice) = if restores {
+    let (word, text, advice) = if danger == Some(Danger::Restore) {
         let text = "Nothing has been changed yet. To replace all data, type the cluster's name: ";
         (name.to_string(), text.to_owned(), format!("use --confirm {name}"))
+    } else if danger == Some(Danger::NewCa) {
+        let text = "Nothing has been changed yet. Clients without the new CA will be locked out. To \
+                    change the CA, type the cluster's name: ";
+        (
+            name.to_string(),
+            text.to_owned(),
+            "give the clients the new CA, then use --yes".to_owned(),
+        )
     } else {
         let text = format!(
             "Nothing has been changed yet. To see every command: quorate plan {name}\nType go to start: "

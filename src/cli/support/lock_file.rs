@@ -64,14 +64,8 @@ impl LockFile for StoredLock {
         let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
         let index = known.as_ref().and_then(|known| known.index);
         let mut new = known.map(|known| {
-            let member = |KnownMember { name, id, peer_urls, learner, .. }| LockedMember {
-                name,
-                id,
-                peer_urls,
-                learner,
-            };
-            let mut lock =
-                ClusterLock::new(known.cluster, known.members.into_iter().map(member).collect());
+            let members = known.members.into_iter().map(LockedMember::from).collect();
+            let mut lock = ClusterLock::new(known.cluster, members);
             (lock.serial, lock.digest) =
                 known.file.map(|file| (file.serial, file.digest.to_string())).unzip();
             lock.index = content.as_ref().and_then(|old| old.index);

@@ -20,12 +20,13 @@ use crate::{
         args::GlobalArgs,
         error::{refusal_error, usage_error},
     },
-    cluster::{MemberName, etcd::Source},
+    cluster::{Etcd, MemberName, etcd::Source},
     engine::connector::ssh::SshConnector,
     pki::Verdict,
     plain::{ask, lines::Paint},
     practice::{self, Check, Mode, Options},
     ssh::{network::Network, prompt::Prompter},
+    steps::install::tarball::{ARCHITECTURES, archive_name},
 };
 
 /// Progress of the process that builds the machines, as JSON lines.
@@ -299,6 +300,14 @@ pub(crate) fn resolve_source(source: Source) -> Result<Source> {
             path.display()
         ))),
     }
+}
+
+/// The usual name of the release's archive, if the release comes from a folder that has none.
+pub(crate) fn missing_archive(etcd: &Etcd) -> Option<String> {
+    let (Source::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else { return None };
+    let names = ARCHITECTURES.map(|(arch, _)| archive_name(version, arch));
+    let is_missing = !names.iter().any(|name| folder.join(name).is_file());
+    names.into_iter().next().filter(|_| is_missing)
 }
 
 pub(crate) fn print_note(global: &GlobalArgs, text: &str) -> Result<()> {

@@ -97,6 +97,12 @@ pub(super) fn source(etcd: &Table<'_>, places: &BaseDirs<'_>) -> Result<Source, 
     }
 }
 
+/// Users also paste flags from a command line, or variables from an environment file.
+pub(crate) fn flag_name(key: &str) -> String {
+    let flag = key.trim_start_matches('-').to_ascii_lowercase().replace('_', "-");
+    flag.strip_prefix("etcd-").unwrap_or(&flag).to_owned()
+}
+
 /// Parses `[etcd.settings]`. The values must be safe in an environment file.
 pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, FileError> {
     let Some(table) = etcd.table("settings", "in [etcd.settings]")? else {
@@ -104,9 +110,7 @@ pub(super) fn settings(etcd: &Table<'_>) -> Result<BTreeMap<String, String>, Fil
     };
     let mut settings = BTreeMap::new();
     for Located { value: (key, value), line } in table.scalars()? {
-        // Users also paste flags from a command line, or variables from an environment file.
-        let flag = key.trim_start_matches('-').to_ascii_lowercase().replace('_', "-");
-        let flag = flag.strip_prefix("etcd-").unwrap_or(&flag).to_owned();
+        let flag = flag_name(&key);
         if let Some((_, instead)) = MANAGED_FLAGS.iter().find(|(own, _)| *own == flag) {
             return Err(error_at(line, Problem::OwnSetting { key, instead }));
         }

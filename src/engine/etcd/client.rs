@@ -17,6 +17,7 @@ use crate::{
     cluster::{CLIENT_PORT, EtcdVersion, Member, MemberName, PEER_PORT},
     engine::{
         exec::{elapsed_micros, run_all},
+        observe,
         vault::Vault,
     },
     event::observation::{KnownMember, MemberSeen},
@@ -302,8 +303,21 @@ impl EtcdClient<'_> {
         let pair = self.identity.node_paths();
         let scripts: Vec<_> =
             questions.iter().map(|q| q.etcdctl(self.member.address, pair)).collect();
-        let scripts: Vec<_> = scripts.iter().map(String::as_str).collect();
-        Ok(run_all(self.host, &scripts)?.iter().map(parse_etcdctl_output).collect())
+        let run = |host: &mut dyn Host, scripts: Vec<String>| {
+            run_all(host, &scripts.iter().map(String::as_str).collect::<Vec<_>>())
+        };
+        let mut outputs = run(self.host, scripts)?;
+        // A member that was not taken over has its files elsewhere.
+        let lacks_files =
+            |output: &ScriptOutput| output.stderr.to_lowercase().contains("no such file");
+        if outputs.iter().all(lacks_files)
+            && let Ok(facts) = observe::survey_alone(self.host)
+            && let Some(process) = &facts.process
+        {
+            let scripts = questions.iter().map(|q| q.foreign_etcdctl(&facts, process));
+            outputs = run(self.host, scripts.collect())?;
+        }
+        Ok(outputs.iter().map(parse_etcdctl_output).collect())
     }
 }
 

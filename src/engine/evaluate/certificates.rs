@@ -63,7 +63,15 @@ fn member_problems(
     };
     let soon_days = config.expiry_warning_days;
     let need = Need { soon_days, ..Need::member(member.name.clone(), member.address.ip()) };
-    bundle.inspect(&need, now_unix).into_iter().filter_map(Problem::unmet).collect()
+    let mut requirements = bundle.inspect(&need, now_unix);
+    let addresses =
+        requirements.iter_mut().filter(|requirement| requirement.check == Check::Address);
+    for names in addresses.filter_map(|requirement| requirement.remedy.as_mut()) {
+        let cluster = &config.cluster.name;
+        *names =
+            format!("It needs the names {names}. With the CA's key: quorate certs renew {cluster}");
+    }
+    requirements.into_iter().filter_map(Problem::unmet).collect()
 }
 
 /// Checks the nodes' client certificate, if clients have a separate CA.
@@ -169,6 +177,19 @@ mod tests {
                 assert!(explain(&finding.id).is_some());
             }
         }
+    }
+
+    #[test]
+    fn a_member_that_its_certificate_does_not_name_is_told_how_to_get_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut config = config(dir.path());
+        std::sync::Arc::make_mut(&mut config.cluster).members[3].address =
+            "192.0.2.4".parse().unwrap();
+        let [finding] = &check(&config, &bundles(&config), &BTreeMap::new())[..] else {
+            panic!("one")
+        };
+        let remedy = "IP:192.0.2.4. With the CA's key: quorate certs renew icc-etcd";
+        assert!(finding.remedy.ends_with(remedy), "{}", finding.remedy);
     }
 
     #[test]

@@ -63,7 +63,7 @@ impl Backups {
             }
             BackupReport::Opened(snapshot) => {
                 cx.request = Arc::new(Request { restore: Some(snapshot), ..Request::default() });
-                return vec![Effect::Exit(Exit::Restore)];
+                return vec![Effect::Exit(Exit::Requested)];
             }
         }
         Vec::new()

@@ -1,14 +1,17 @@
 //! The menu of changes to a running cluster.
 
-use ratatui::{buffer::Buffer, text::Span};
+use ratatui::buffer::Buffer;
 
 use crate::{
     screen::{
         Context, Destination, Effect, Exit, Page, PageId,
+        edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
-        widgets::{buttons::choice, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            buttons::choice, layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme,
+        },
     },
-    steps::reconcile::operation::{APPLY, OPERATIONS, Operation},
+    steps::reconcile::operation::{OPERATIONS, Operation},
 };
 
 const DESCRIPTION_COLUMN: usize = 28;
@@ -18,20 +21,54 @@ pub struct Changes {
     choice: usize,
 }
 
-fn title(cx: &Context, operation: &Operation) -> String {
-    let node = cx.selected().filter(|_| operation.per_node);
-    node.map_or_else(
-        || operation.title.to_owned(),
-        |node| format!("{} {}", operation.title, node.plan.name),
-    )
+#[derive(Clone, Copy)]
+enum Entry {
+    Edit(EditKind),
+    Backups,
+    Operation(&'static Operation),
+}
+
+fn entries(cx: &Context) -> Vec<Entry> {
+    let edits = EditKind::ALL.into_iter().filter(|_| cx.capabilities.edit).map(Entry::Edit);
+    let backups = cx.capabilities.backups.then_some(Entry::Backups);
+    edits.chain(backups).chain(OPERATIONS.map(Entry::Operation)).collect()
+}
+
+impl Entry {
+    fn title_and_description(self, cx: &Context) -> (String, String) {
+        let (title, description) = match self {
+            Self::Edit(kind) => (kind.title().to_owned(), kind.description()),
+            Self::Backups => ("Back up".to_owned(), "or restore a backup"),
+            Self::Operation(operation) => match cx.selected().filter(|_| operation.per_node) {
+                Some(node) => {
+                    (format!("{} {}", operation.title, node.plan.name), operation.description)
+                }
+                None => (operation.title.to_owned(), operation.description),
+            },
+        };
+        (title, description.to_owned())
+    }
+
+    fn effect(self, cx: &Context) -> Effect {
+        match self {
+            Self::Edit(kind) => Effect::Open(Destination::Edit(kind)),
+            Self::Backups => Effect::Open(Destination::Page(PageId::Backups)),
+            Self::Operation(operation) => Effect::Exit(Exit::Operate { operation, node: cx.node }),
+        }
+    }
 }
 
 impl Page for Changes {
-    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+    fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
+        let (enter, arrows) = match entries(cx).get(self.choice) {
+            Some(Entry::Operation(operation)) if operation.per_node => ("see the plan", "node"),
+            Some(Entry::Operation(_)) => ("see the plan", ""),
+            _ => ("continue", ""),
+        };
         vec![
-            KeyHint::new(&[Command::Enter], "see the plan"),
+            KeyHint::new(&[Command::Enter], enter),
             KeyHint::arrows_up_down("choose"),
-            KeyHint::new(&[Command::Left, Command::Right], "node"),
+            KeyHint::new(&[Command::Left, Command::Right], arrows),
             KeyHint::new(&[Command::Why], "why"),
             KeyHint::new(&[Command::Back], "back"),
             KeyHint::new(&[Command::Quit], "quit"),
@@ -39,18 +76,22 @@ impl Page for Changes {
     }
 
     fn status_line(&self, _: &Context) -> String {
-        "Each of these shows its plan first. Nothing changes until you say go.".to_owned()
+        "Each change shows its plan first. Nothing changes until you say go.".to_owned()
     }
 
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        let entries = entries(cx);
         match command {
             Command::Up => self.choice = self.choice.saturating_sub(1),
-            Command::Down => self.choice = (self.choice + 1).min(OPERATIONS.len() - 1),
+            Command::Down => self.choice = (self.choice + 1).min(entries.len() - 1),
             Command::Left => cx.select_previous_node(),
             Command::Right => cx.select_next_node(),
             Command::Enter => {
-                let operation = OPERATIONS.get(self.choice).copied().unwrap_or(&APPLY);
-                return vec![Effect::Exit(Exit::Operate { operation, node: cx.node })];
+                return entries
+                    .get(self.choice)
+                    .map(|entry| entry.effect(cx))
+                    .into_iter()
+                    .collect();
             }
             Command::Back => return vec![Effect::Open(Destination::Page(PageId::Cluster))],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
@@ -61,12 +102,12 @@ impl Page for Changes {
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
         let mut writer = RowWriter::new(parts.body, buf);
-        writer.blank();
-        writer.line(Span::styled("   Make changes", theme.strong));
-        writer.blank();
-        for (index, operation) in OPERATIONS.iter().enumerate() {
-            let entry = (title(cx, operation), operation.description.into());
-            choice(&mut writer, theme, index == self.choice, entry, DESCRIPTION_COLUMN);
+        questions::title("Make changes", theme, &mut writer);
+        let entries = entries(cx);
+        let visible = writer.visible(entries.len(), self.choice, 0);
+        for (index, entry) in entries.iter().enumerate().take(visible.end).skip(visible.start) {
+            let texts = entry.title_and_description(cx);
+            choice(&mut writer, theme, index == self.choice, texts, DESCRIPTION_COLUMN);
         }
     }
 
@@ -77,8 +118,10 @@ impl Page for Changes {
     fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
         let lines = [
             "The file says what the cluster should be: its members, their addresses, etcd's version and \
-             settings. Edit it, then apply it here, or run"
+             settings. These changes edit it, and keep your comments."
                 .to_owned(),
+            String::new(),
+            "You can also edit it yourself. Then apply it here, or run".to_owned(),
             format!("  quorate up {}", cx.cluster_arg()),
             String::new(),
             "quorate changes one member at a time, and only while the others have a quorum.".to_owned(),

@@ -2,6 +2,7 @@
 
 mod choices;
 pub mod failure;
+mod selection;
 pub(crate) mod view;
 
 use std::path::PathBuf;
@@ -13,7 +14,8 @@ use crate::{
     event::{Intent, RunState, Step, words::number},
     screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit,
-        Overlay, Page, PageId, ReplaySource,
+        OpenedFrom, Overlay, Page, PageId, ReplaySource,
+        edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
         live::{self, Exercise, Health, Status, exercise},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
@@ -28,6 +30,8 @@ use self::choices::{can_drill, choices_per_row, should_offer_renewal};
 pub struct Cluster {
     /// Index into [`choices`].
     pub choice: usize,
+    /// The pointer is in the member table.
+    pub in_table: bool,
     /// The instructions for connecting Kubernetes, or an error message.
     pub kubernetes: String,
     /// Used instead of `choice` while the page shows a failed run.
@@ -131,6 +135,9 @@ impl Page for Cluster {
         if shows_failure(cx) {
             return FailurePanel::status_line(cx);
         }
+        if let Some(line) = Self::member_status_line(cx).filter(|_| self.is_on_member(cx)) {
+            return line;
+        }
         if let Some(line) = exercise::status_line(cx) {
             return line.to_owned();
         }
@@ -163,6 +170,9 @@ impl Page for Cluster {
         if shows_failure(cx) {
             return self.failure.key_hints(cx);
         }
+        if self.is_on_member(cx) {
+            return Self::member_hints(cx);
+        }
         let label = choices(cx).get(self.choice).map_or("leave", |action| action.enter_label());
         let mut key_hints = vec![
             KeyHint::new(&[Command::Enter], label),
@@ -180,7 +190,7 @@ impl Page for Cluster {
             key_hints.push(KeyHint::new(&[Command::Shell], "shell"));
         }
         key_hints.push(KeyHint::new(&[Command::Why], "why"));
-        if cx.capabilities.back.is_some() {
+        if cx.capabilities.back.is_some_and(OpenedFrom::has_wizard) {
             key_hints.push(KeyHint::new(&[Command::Back], "back"));
         }
         key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
@@ -190,6 +200,9 @@ impl Page for Cluster {
     fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
         if shows_failure(cx) {
             return self.failure.handle_command(cx, command);
+        }
+        if let Some(effects) = self.handle_member_command(cx, command) {
+            return effects;
         }
         let choices = choices(cx);
         let index = self.choice;
@@ -245,6 +258,9 @@ impl Page for Cluster {
                 Some(ClusterAction::Table) => cx.overlay = Some(Overlay::Table),
                 Some(ClusterAction::Kubernetes) => {
                     return vec![Effect::SaveArtifact(Artifact::Kubernetes)];
+                }
+                Some(ClusterAction::Remove) => {
+                    return vec![Effect::Open(Destination::Edit(EditKind::RemoveMember))];
                 }
                 Some(ClusterAction::Change) => {
                     return vec![Effect::Open(Destination::Page(PageId::Changes))];

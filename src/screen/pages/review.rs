@@ -74,6 +74,8 @@ impl Review {
         let actions =
             [ReviewAction::Cancel, ReviewAction::Save, ReviewAction::RunAll, ReviewAction::Guided]
                 .into_iter();
+        // Guided mode would skip the confirmation.
+        let actions = actions.filter(|action| *action != ReviewAction::Guided || !changes_ca(cx));
         actions.filter(|action| *action != ReviewAction::Save || can_save).collect()
     }
 
@@ -162,6 +164,10 @@ impl Page for Review {
                     let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
                     cx.dialogs.extend(name.map(Dialog::restore));
                 }
+                ReviewAction::RunAll if changes_ca(cx) => {
+                    let name = cx.run.started.as_ref().map(|started| started.cluster.to_string());
+                    cx.dialogs.extend(name.map(Dialog::change_ca));
+                }
                 // Only live runs need confirmation: guided mode waits anyway, and practice machines
                 // are disposable.
                 ReviewAction::RunAll if cx.mode == RunMode::Live => {
@@ -181,6 +187,9 @@ impl Page for Review {
 
     fn status_line(&self, cx: &Context) -> String {
         match self.selected(cx) {
+            ReviewAction::Cancel if cx.is_from_cluster_page() => {
+                "Enter returns to the cluster, and leaves the files as they were.".to_owned()
+            }
             ReviewAction::Cancel if cx.capabilities.back.is_some() => {
                 "Nothing has been changed. Enter takes you back to your answers.".to_owned()
             }
@@ -228,6 +237,10 @@ impl Page for Review {
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
         Some(if cx.run.files.is_empty() { member_table::draw } else { diffs::draw_settings })
     }
+}
+
+fn changes_ca(cx: &Context) -> bool {
+    cx.run.findings.iter().any(|finding| finding.id == crate::steps::reconcile::NEW_CA_FINDING_ID)
 }
 
 /// Returns to the wizard with its answers intact, or quits if there is no wizard.

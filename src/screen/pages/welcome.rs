@@ -11,7 +11,7 @@ use crate::{
     pki::Verdict,
     practice::{self, Check},
     screen::{
-        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, StepStatus,
+        Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page, PageId, StepStatus,
         answers::draft::Draft,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -63,6 +63,10 @@ pub enum MenuItem {
     Practice,
     /// Set up a cluster on the user's own machines, with the wizard.
     OwnServers,
+    /// Import a cluster that is already running.
+    Import,
+    /// The imported cluster, by the path of its file.
+    Imported(std::path::PathBuf),
     /// Watch the recorded run.
     Watch,
     /// Continue an unfinished wizard.
@@ -81,6 +85,7 @@ impl Welcome {
         let known = known.iter().map(|k| MenuItem::KnownCluster(k.name.clone(), k.unfinished));
         [MenuItem::Practice, MenuItem::OwnServers]
             .into_iter()
+            .chain(cx.capabilities.import.then_some(MenuItem::Import))
             .chain(cx.capabilities.watch.then_some(MenuItem::Watch))
             .chain(unfinished.as_ref().map(|_| MenuItem::ResumeDraft))
             .chain(known)
@@ -181,7 +186,9 @@ impl Page for Welcome {
             Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => "start",
             Some(MenuItem::Watch) => "watch",
             Some(MenuItem::ResumeDraft | MenuItem::KnownCluster(_, true)) => "continue",
-            Some(MenuItem::KnownCluster(_, false)) => "open",
+            Some(MenuItem::Import | MenuItem::Imported(_) | MenuItem::KnownCluster(_, false)) => {
+                "open"
+            }
             None => "choose",
         };
         vec![
@@ -203,6 +210,9 @@ impl Page for Welcome {
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match self.selected(cx) {
                 Some(MenuItem::OwnServers) => return vec![Effect::Open(Destination::Next)],
+                Some(MenuItem::Import) => {
+                    return vec![Effect::Open(Destination::Page(PageId::Import))];
+                }
                 Some(MenuItem::Practice) => return self.request_practice(cx),
                 Some(MenuItem::ResumeDraft) => {
                     let draft = self.unfinished.take();

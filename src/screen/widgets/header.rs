@@ -13,6 +13,7 @@ use crate::{
     screen::{
         Model, Overlay, PageId, RunMode, StepStatus,
         answers::{etcd, nodes},
+        edits::member_count,
         navigation::wizard,
         pages::cluster::{self, Proof, proof},
     },
@@ -75,7 +76,7 @@ fn cluster_label(model: &Model) -> String {
     };
     // While members join or leave, the cluster differs from its file.
     let total = match model.changes.voters().len() {
-        0 => model.run.nodes.len(),
+        0 => member_count(model),
         voters => voters,
     };
     let quorum = quorum(total);
@@ -84,8 +85,11 @@ fn cluster_label(model: &Model) -> String {
 
 /// The right side of the title row: run mode, state and elapsed time.
 fn run_summary(model: &Model, theme: &Theme) -> Line<'static> {
+    if model.page == PageId::Unreadable {
+        return Line::default();
+    }
     let started = model.run.started.is_some() || model.page == PageId::Run;
-    if !started && matches!(model.page, PageId::Welcome | PageId::Building) {
+    if !started && matches!(model.page, PageId::Welcome | PageId::Building | PageId::Import) {
         return Line::raw("no changes yet");
     }
     let mut mode = match &model.mode {

@@ -124,10 +124,13 @@ fn reasons(facts: &Facts, inputs: &NodeInputs, change: &Change, needs_reason: bo
     }
 }
 
+/// The cost that needs a confirmation of its own.
+pub const NEW_CA_FINDING_ID: &str = "clients-need-new-ca";
+
 /// The IDs of the findings from [`costs`].
 pub const COST_FINDING_IDS: [&str; 9] = [
     "writes-pause",
-    "clients-need-new-ca",
+    NEW_CA_FINDING_ID,
     "no-way-back",
     "restart-clients",
     "restore-loses-writes",
@@ -148,7 +151,7 @@ pub fn costs(cluster: &Cluster, assessment: &Assessment, plan: &Plan) -> Vec<Fin
     let is_member = |trust, has_data| has_data && trust != Trust::New;
     if plan.has(ChangeKind::Restart) && nodes.any(|node| is_member(node.trust, node.data.is_some()))
     {
-        costs.push(found("clients-need-new-ca", None, &[]));
+        costs.push(found(NEW_CA_FINDING_ID, None, &[]));
     }
     let last = plan.changes.iter().rfind(|change| change.kind == ChangeKind::Upgrade);
     if let Some((last, old)) = last.zip(assessment.situation().version())

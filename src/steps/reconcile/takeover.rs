@@ -40,13 +40,19 @@ pub(super) fn settings(node: &NodeContext<'_>, new: &str) -> String {
 
 /// Refuses a member that quorate cannot manage at all.
 pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Finding> {
-    let facts = node.facts;
+    let why = obstacle_in(node.facts)?;
+    Some(found("cannot-take-over", Some(&node.member.name), &[("why", &why)]))
+}
+
+/// Why quorate cannot manage a member, as a clause.
+#[must_use]
+pub fn obstacle_in(facts: &Facts) -> Option<String> {
     let running = |key| facts.process.as_ref()?.setting(key);
     let is_set = |key: &&'static str| {
         running(*key).or(env_file::value(facts, key)).is_some_and(|v| !v.is_empty())
     };
     let unsupported = UNSUPPORTED.into_iter().find(is_set).map(|key| format!("it uses {key}"));
-    let why = unsupported.or_else(|| {
+    unsupported.or_else(|| {
         let process = facts.process.as_ref().filter(|_| facts.is_foreign())?;
         let is_usual =
             |url: &str| url.starts_with("https:") && url.ends_with(&format!(":{PEER_PORT}"));
@@ -64,8 +70,7 @@ pub(super) fn obstacle(node: &NodeContext<'_>) -> Option<Finding> {
             return None;
         };
         Some(why.to_owned())
-    })?;
-    Some(found("cannot-take-over", Some(&node.member.name), &[("why", &why)]))
+    })
 }
 
 /// Asks once for all members that would be taken over, and lists what each would lose.

@@ -25,14 +25,21 @@ use crate::{
 /// The output label for the node's own etcd. Other members are labeled with their address.
 pub const LOCAL_LABEL: &str = "own";
 
-fn script(facts: &Facts, calls: &str) -> Script {
+/// Sets `$etcdctl`, and prefers the one beside the running etcd.
+pub(crate) fn select_etcdctl(facts: &Facts) -> String {
     let etcdctl = facts.process.as_ref().map(|process| format!("{}ctl", process.executable));
     let etcdctl = etcdctl.unwrap_or_else(|| tarball::path(facts.upstream, "etcdctl"));
-    let text = format!(
-        "{}etcdctl={}\n[ -x \"$etcdctl\" ] || etcdctl=etcdctl\n{calls}",
-        include_str!("local_etcd.sh"),
-        quote(&etcdctl),
-    );
+    format!("etcdctl={}\n[ -x \"$etcdctl\" ] || etcdctl=etcdctl\n", quote(&etcdctl))
+}
+
+/// Prints the path of etcdctl, if the node has it.
+#[must_use]
+pub fn find_etcdctl(facts: &Facts) -> Script {
+    Script::new(format!("{}command -v \"$etcdctl\"\n", select_etcdctl(facts)))
+}
+
+fn script(facts: &Facts, calls: &str) -> Script {
+    let text = format!("{}{}{calls}", include_str!("local_etcd.sh"), select_etcdctl(facts));
     Script::new(text).with_timeout(Duration::from_secs(30))
 }
 

@@ -3,7 +3,14 @@
 use std::net::SocketAddr;
 
 use super::{ApiRequest, KEY, member_list, read, status, write};
-use crate::cluster::{Address, CLIENT_PORT, EtcdVersion};
+use crate::{
+    cluster::{Address, CLIENT_PORT, EtcdVersion},
+    steps::{
+        Facts,
+        survey::{local_etcd, process::Process},
+        task::script::quote,
+    },
+};
 
 /// A verification query, independent of the transport.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,18 +45,33 @@ impl Query<'_> {
     #[must_use]
     pub fn etcdctl(self, address: Address, [cert, key]: [&str; 2]) -> String {
         let endpoint = SocketAddr::new(address.ip(), CLIENT_PORT);
-        let args = match self {
-            Self::Status => "endpoint status".to_owned(),
-            Self::Members => "member list".to_owned(),
-            Self::Read => format!("get {KEY}"),
-            Self::Write(value) => format!("put {KEY} {}", crate::steps::task::script::quote(value)),
-            Self::Alarms => "alarm list".to_owned(),
-        };
         format!(
             "env -i PATH=\"$PATH\" ETCDCTL_API=3 etcdctl -w json --endpoints=https://{endpoint} \
              --cacert=/etc/etcd/ca.pem --cert={cert} \
-             --key={key} {args}\n"
+             --key={key} {}\n",
+            self.etcdctl_args()
         )
+    }
+
+    /// Like [`Self::etcdctl`], with the paths and URLs of an etcd that quorate did not set up.
+    #[must_use]
+    pub fn foreign_etcdctl(self, facts: &Facts, process: &Process) -> String {
+        format!(
+            "{}env -i PATH=\"$PATH\" ETCDCTL_API=3 \"$etcdctl\" -w json {} {}\n",
+            local_etcd::select_etcdctl(facts),
+            local_etcd::connection_flags(facts, process),
+            self.etcdctl_args()
+        )
+    }
+
+    fn etcdctl_args(self) -> String {
+        match self {
+            Self::Status => "endpoint status".to_owned(),
+            Self::Members => "member list".to_owned(),
+            Self::Read => format!("get {KEY}"),
+            Self::Write(value) => format!("put {KEY} {}", quote(value)),
+            Self::Alarms => "alarm list".to_owned(),
+        }
     }
 }
 

@@ -8,10 +8,11 @@ use quorate::{
 };
 
 use crate::practice::support::{
+    import::{assert_imports, import},
     lab::Lab,
     releases::{PREVIOUS, releases},
     run::RunOutput,
-    scenario::{N1, Scenario, VARIABLE},
+    scenario::{N1, N3, Scenario, VARIABLE},
 };
 
 const CERTIFICATES: [&str; 3] = ["ca.pem", "kubernetes.pem", "kubernetes-key.pem"];
@@ -20,6 +21,8 @@ pub(crate) fn a_cluster_with_flags_in_its_unit_is_taken_over(lab: &Lab) {
     let mut cluster = Scenario::file_only(lab, 3);
     start_with_flags(lab, &cluster, |node| lab.address(node));
     let client = cluster.client();
+    assert_imports(&cluster, &["kubernetes-key.pem"]);
+    client.await_writes();
     let before = cluster.fingerprints(&cluster.nodes);
     let refusal = up_as_advised(&cluster);
     assert_eq!(cluster.fingerprints(&cluster.nodes), before, "{}", refusal.output());
@@ -33,11 +36,20 @@ pub(crate) fn a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over(lab:
     let peers = initial_cluster(&cluster, |node| lab.address(node));
     let tls = "\n  client-cert-auth: true\n  trusted-ca-file: /srv/kv/root.crt\n  \
                cert-file: /srv/kv/node.crt\n  key-file: /srv/kv/node.key";
+    let now = jiff::Timestamp::now().as_second();
+    let ca = Authority::read(&lab.dir().join("ca.pem"), now).expect("the CA");
     for node in &cluster.nodes {
         install(lab, node, "/srv/kv", ["root.crt", "node.crt", "node.key"]);
         let ip = lab.address(node);
+        let ips = vec![ip.parse().expect("an address")];
+        let subject = Subject { common_name: (*node).to_owned(), dns: Vec::new(), ips };
+        let pair = ca.issue(&subject, now, 365).expect("a certificate");
+        let [cert, key] = [&pair.cert_pem, pair.key_pem.reveal()].map(String::from_utf8_lossy);
+        // With a configuration file, this version's JSON gateway is off by default.
+        let gateway = if *node == N3 { "" } else { "enable-grpc-gateway: true" };
         let script = format!(
             "set -e
+printf %s '{cert}' >/srv/kv/node.crt; printf %s '{key}' >/srv/kv/node.key
 cat >/srv/kv/config.yml <<'END'
 name: {node}
 data-dir: /var/lib/etcd
@@ -47,7 +59,7 @@ listen-peer-urls: https://{ip}:2380
 initial-advertise-peer-urls: https://{ip}:2380
 listen-client-urls: https://{ip}:2379
 advertise-client-urls: https://{ip}:2379
-enable-grpc-gateway: true
+{gateway}
 client-transport-security:{tls}
 peer-transport-security:{tls}
 END
@@ -65,8 +77,10 @@ systemctl enable --now kv
         );
         lab.run_on(node, &script);
     }
-    cluster.await_serving(&cluster.nodes);
+    cluster.await_serving(&cluster.others(N3));
     let client = cluster.client();
+    assert_imports(&cluster, &["icc-etcd-1.key", "icc-etcd-2.key", "icc-etcd-3.key"]);
+    client.await_writes();
     take_over(lab, &mut cluster);
     cluster.on(&cluster.nodes, "! systemctl is-active kv && ! systemctl is-enabled kv\n");
     cluster.assert_healthy(client);
@@ -108,6 +122,12 @@ pub(crate) fn dns_names_in_urls_and_certificates_keep_working(lab: &Lab) {
         ),
     );
 
+    let dir = tempfile::tempdir().expect("a directory");
+    let imported = import(lab, dir.path(), &["--copy-keys"]);
+    imported.assert_prints(&format!("{N3} ({})", lab.address(N3)));
+    let status = lab.quorate(&["status", &dir.path().to_string_lossy()]);
+    assert_eq!(imported.code == 0, status.code == 0, "{}{}", imported.output(), status.output());
+
     cluster.version = Some(PREVIOUS);
     let check = cluster.run(&["check"]).output();
     without_names.path().clone_into(&mut cluster.certificates);
@@ -137,6 +157,11 @@ pub(crate) fn the_data_of_a_single_etcd_is_never_left_behind_silently(lab: &Lab)
          systemctl start etcd; etcdctl put key precious\n",
     );
     cluster.refuses(&["up"]).assert_prints("/var/lib/etcd/default");
+    let dir = tempfile::tempdir().expect("a directory");
+    import(lab, dir.path(), &[])
+        .assert_exit(4)
+        .assert_prints("do not connect with TLS and a CA. `backup` works");
+    lab.quorate(&["backup", &dir.path().to_string_lossy()]).assert_prints("SHA-256 verified");
     lab.run_on(N1, "systemctl stop etcd\n");
     let runs = cluster.run_as_advised(&["up"]);
     runs[0].assert_prints("/var/lib/etcd/default").assert_prints("empty");

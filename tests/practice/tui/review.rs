@@ -13,7 +13,7 @@ const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
 
 /// Creates a home directory whose ssh configuration has an alias for each machine.
-fn home(lab: &Lab) -> TempDir {
+pub(super) fn home(lab: &Lab) -> TempDir {
     let home = TempDir::new().expect("a home");
     let path = |name: &str| home.path().join(name);
     fs::create_dir(path(".ssh")).expect("a folder");
@@ -35,7 +35,7 @@ fn home(lab: &Lab) -> TempDir {
     home
 }
 
-fn wizard(home: &Path) -> Session {
+pub(super) fn wizard(home: &Path) -> Session {
     let path = std::env::var("PATH").unwrap_or_default();
     let path = format!("{}:{path}", home.join("bin").display());
     let (state, home) = (home.join("state").display().to_string(), home.display().to_string());

@@ -18,13 +18,11 @@ use crate::{
         support::{
             artifacts::move_aside,
             find::CLUSTER_FILE,
-            machines::resolve_source,
+            machines::{missing_archive, resolve_source},
             user_files::{parse_path, read_text},
         },
     },
-    cluster::{
-        Cluster, Etcd, Member, MemberName, Secret, TlsPaths, etcd::Source as ReleaseSource, file,
-    },
+    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
     history::cluster_lock,
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
     screen::{
@@ -35,7 +33,6 @@ use crate::{
         input::form::Completion,
         widgets::text::capitalize,
     },
-    steps::install::tarball::{ARCHITECTURES, archive_name},
     tui::{Files, ScreenPrompter},
 };
 
@@ -173,7 +170,9 @@ fn save(
     let source =
         source.map_err(|error| SaveError::Other(format!("{}.", capitalize(&error.to_string()))))?;
     let etcd = Etcd { source, ..answers.etcd.clone() };
-    check_archive(&etcd)?;
+    if let Some(name) = missing_archive(&etcd) {
+        return Err(SaveError::Other(format!("The folder under \"Release from\" has no {name}.")));
+    }
     let describe = |target: &Path, error: &dyn std::fmt::Display| {
         SaveError::Other(format!("Cannot save {}: {error}.", target.display()))
     };
@@ -205,19 +204,6 @@ fn save(
     atomic_file::write(&path, text.as_bytes()).map_err(|error| describe(&path, &error))?;
     *own_file = Some((path.clone(), text));
     Ok(path)
-}
-
-/// Refuses a release folder without an archive of the chosen version.
-fn check_archive(etcd: &Etcd) -> Result<(), SaveError> {
-    let (ReleaseSource::Folder(folder), Some(version)) = (&etcd.source, etcd.version) else {
-        return Ok(());
-    };
-    let names = ARCHITECTURES.map(|(arch, _)| archive_name(version, arch));
-    if names.iter().any(|name| folder.join(name).is_file()) {
-        return Ok(());
-    }
-    let [usual, ..] = names;
-    Err(SaveError::Other(format!("The folder under \"Release from\" has no {usual}.")))
 }
 
 /// Writes the certificates next to the cluster file, unless they are used in place or already
@@ -271,7 +257,7 @@ fn is_usable_for(tls: &TlsPaths, member: &Member) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::{EtcdVersion, file::tests::lab, kubeadm};
+    use crate::cluster::{EtcdVersion, etcd::Source as ReleaseSource, file::tests::lab, kubeadm};
 
     fn answers(folder: &Path, token: &str) -> Answers {
         let cluster = Cluster { token: token.parse().unwrap(), ..lab() };

@@ -8,6 +8,7 @@ use crate::{
     pki::inspect::SOON,
     screen::{
         Context,
+        edits::{selector, unlisted_members},
         live::{self, Exercise},
     },
     steps::reconcile::operation::COMPACT,
@@ -44,7 +45,9 @@ pub enum ClusterAction {
     Replay,
     /// Create what Kubernetes needs to use the cluster.
     Kubernetes,
-    /// Restart the cluster, replace a machine, or apply the cluster file.
+    /// Remove a member that is not in the cluster file.
+    Remove,
+    /// Open the menu of changes.
     Change,
     /// Check every member again.
     CheckAgain,
@@ -75,6 +78,10 @@ impl ClusterAction {
             Self::InjectFault => "Break something".to_owned(),
             Self::Replay => "Replay".to_owned(),
             Self::Kubernetes => "Connect Kubernetes".to_owned(),
+            Self::Remove => {
+                let name = unlisted_members(cx).first().map(selector).unwrap_or_default();
+                format!("Remove {name}")
+            }
             Self::Change => "Make changes".to_owned(),
             Self::CheckAgain => "Check again".to_owned(),
             Self::Leave => "Leave".to_owned(),
@@ -92,7 +99,7 @@ impl ClusterAction {
             Self::Shell => "with a checklist above the shell",
             Self::Help => "the report notes it",
             Self::CheckAgain => "checks everything on every machine",
-            Self::Change => "restart, replace, or apply the file",
+            Self::Change => "members, version, settings",
             _ => "",
         }
     }
@@ -113,6 +120,7 @@ impl ClusterAction {
             Self::InjectFault => "break it",
             Self::Replay => "replay",
             Self::Kubernetes => "connect",
+            Self::Remove => "remove",
             Self::Change => "changes",
             Self::CheckAgain => "check again",
             Self::Leave => "leave",
@@ -151,6 +159,8 @@ pub fn choices(cx: &Context) -> Vec<ClusterAction> {
         (cx.capabilities.rerun && needs_repair(&cx.run) && cx.succeeded())
             .then_some(ClusterAction::Repair),
     );
+    let has_unlisted = cx.capabilities.edit && !unlisted_members(cx).is_empty();
+    choices.extend(has_unlisted.then_some(ClusterAction::Remove));
     choices.extend(should_offer_renewal(cx).then_some(ClusterAction::Renew));
     choices.extend((can_connect && is_for_kubernetes(cx)).then_some(ClusterAction::Kubernetes));
     choices.push(first);

@@ -2,9 +2,13 @@
 
 pub(super) mod view;
 
+use std::sync::Arc;
+
 use crate::{
     cluster::MemberName,
-    event::{Ended, Finding, Intent, Remedy, Step, observation::NodeSeen, state::NodeState},
+    event::{
+        Ended, Finding, Intent, Remedy, Severity, Step, observation::NodeSeen, state::NodeState,
+    },
     screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, PageId, ReplaySource,
         RunCommand,
@@ -43,6 +47,8 @@ pub enum FailureAction {
     Recover,
     /// Review a plan that frees space in a full database.
     Compact,
+    /// Review a plan that moves the members to quorate's unit and files.
+    TakeOver,
     /// Choose a backup to restore.
     Restore,
     /// Retry the failed nodes.
@@ -84,7 +90,14 @@ impl FailurePanel {
         if can_compact(cx) {
             actions.push(FailureAction::Compact);
         }
-        if cx.capabilities.rerun && cx.capabilities.renew && cx.certificates_expired() {
+        let is_stopped_by = |id: &str| {
+            refused && cx.run.findings.iter().any(|f| f.id == id && f.severity == Severity::Stop)
+        };
+        if cx.capabilities.rerun && is_stopped_by("takeover") {
+            actions.push(FailureAction::TakeOver);
+        }
+        let needs_renewal = cx.certificates_expired() || is_stopped_by("certificate-names");
+        if cx.capabilities.rerun && cx.capabilities.renew && needs_renewal {
             actions.push(FailureAction::Renew);
         } else if cx.capabilities.rerun
             && (needs_repair(&cx.run)
@@ -138,6 +151,7 @@ impl FailurePanel {
             Some(FailureAction::Compact) => {
                 vec![Effect::Exit(Exit::Operate { operation: &COMPACT, node: cx.node })]
             }
+            Some(FailureAction::TakeOver) => take_over(cx),
             Some(FailureAction::Restore) => vec![Effect::Open(Destination::Page(PageId::Backups))],
             Some(FailureAction::Retry) => retry(cx),
             Some(FailureAction::Remedy(index)) => self.remedy(cx, *index),
@@ -207,7 +221,9 @@ impl FailurePanel {
     pub(super) fn key_hints(&self, cx: &Context) -> Vec<KeyHint> {
         let label = match self.actions(cx).get(self.choice) {
             Some(FailureAction::Renew) => "renew",
-            Some(FailureAction::Repair | FailureAction::Recover) => "see the plan",
+            Some(FailureAction::Repair | FailureAction::Recover | FailureAction::TakeOver) => {
+                "see the plan"
+            }
             Some(FailureAction::Retry) => "try again",
             Some(FailureAction::Remedy(index)) => match self.remedies(cx).get(*index) {
                 Some(Remedy::File { .. }) => "show it",
@@ -270,9 +286,18 @@ impl FailurePanel {
     }
 }
 
-/// The user can return to the wizard only if the run has changed nothing.
+/// Agrees to the takeover of the running members, and keeps the rest of the request.
+fn take_over(cx: &mut Context) -> Vec<Effect> {
+    let members = cx.run.nodes.iter().filter(|node| !node.is_outside());
+    let names = members.map(|node| node.plan.name.clone());
+    Arc::make_mut(&mut cx.request).move_aside.extend(names);
+    vec![Effect::Exit(Exit::Requested)]
+}
+
+/// The user can return to the wizard's answers only if the run has changed nothing.
 fn can_go_back(cx: &Context) -> bool {
-    cx.capabilities.back.is_some() && !cx.run.went && (cx.run.ended.is_some() || cx.engine_exited)
+    let is_safe = cx.is_from_cluster_page() || !cx.run.went;
+    cx.capabilities.back.is_some() && is_safe && (cx.run.ended.is_some() || cx.engine_exited)
 }
 
 /// Retries the failed nodes. If the run has ended or never began, starts it again.

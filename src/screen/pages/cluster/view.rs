@@ -13,7 +13,9 @@ use crate::{
     event::{Intent, observation::KnownMember, words::number},
     pki::inspect::SOON,
     screen::{
-        Context, backups, kubernetes,
+        Context, backups,
+        edits::member_count,
+        kubernetes,
         live::{self, Health, Status},
         pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
         widgets::{
@@ -36,7 +38,7 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
         }
         return draw_choice_list(page, cx, theme, &mut writer);
     }
-    draw_members(cx, theme, &mut writer);
+    draw_members(page, cx, theme, &mut writer);
     writer.blank();
     draw_facts(cx, theme, &mut writer);
     writer.skip_to_last(cells(choice_rows(cx)));
@@ -53,7 +55,7 @@ fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut Ro
     for (nth, chunk) in titles.chunks(row).enumerate() {
         let mut line = Line::default();
         for (index, title) in (nth * row..).zip(chunk) {
-            let (pointer, style) = theme.pointer(index == page.choice);
+            let (pointer, style) = theme.pointer(index == page.choice && !page.is_on_member(cx));
             let column = titles.iter().skip(index % row).step_by(row);
             let column_width = column.map(|title| text::width(title)).max().unwrap_or_default();
             line.push_span(pointer);
@@ -125,7 +127,7 @@ fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         return draw_health(status, theme, writer);
     }
     let is_new = run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
-    let total = run.nodes.len();
+    let total = member_count(cx);
     let (symbol, text) = match proof(run) {
         Proof::Unverified => (
             theme.warning(),
@@ -149,7 +151,7 @@ fn describe_tolerance(total: usize) -> String {
 }
 
 /// Draws the members in the order of the cluster file.
-fn draw_members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+fn draw_members(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let (mut members, _) = member_table::members(&cx.run);
     let position =
         |name: &str| cx.run.nodes.iter().position(|node| node.plan.name.as_str() == name);
@@ -161,7 +163,18 @@ fn draw_members(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let lines = member_table::compact_lines(&members, Some((&title, &role)), writer.width());
     let mut lines = lines.into_iter();
     writer.line(Span::styled(lines.next().unwrap_or_default(), theme.strong));
-    lines.for_each(|line| writer.line(line));
+    let selected = cx.selected().filter(|_| page.is_on_member(cx));
+    let selected = members.iter().find(|m| selected.is_some_and(|node| node.plan.id == m.id));
+    let selected = selected.map(|member| member.id.to_string());
+    for line in lines {
+        match selected.as_ref().and_then(|id| line.trim_start().strip_prefix(id).zip(Some(id))) {
+            Some((rest, id)) => {
+                let (pointer, style) = theme.pointer(true);
+                writer.line(vec![pointer, Span::styled(format!("{id}{rest}"), style)]);
+            }
+            None => writer.line(line),
+        }
+    }
 }
 
 fn role(cx: &Context, member: &KnownMember) -> &'static str {

@@ -256,6 +256,18 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
         let id = if node.is_outside() { "new".to_owned() } else { plan.id.to_string() };
         writer.line(format!("   {id:<16}   {shown}   {:<27}   … :2379", plan.address.peer_url()));
     }
+    let is_removed = |name: &MemberName| {
+        cx.changes.changes().iter().any(|c| c.title() == format!("Remove {name}"))
+    };
+    for voter in cx.changes.voters().iter().map(|voter| &voter.name) {
+        if cx.run.node(voter).is_none() && !is_removed(voter) {
+            let shown = text::fill(voter.as_str(), name);
+            writer.line(format!(
+                "   {:<16}   {shown}   stays until you remove it",
+                "not in the file"
+            ));
+        }
+    }
     let Some(started) = &cx.run.started else { return };
     let cluster = format!("   cluster {}", started.cluster_id);
     let mut line = Line::from(text::fill(&cluster, 35));

@@ -50,6 +50,9 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
         Some(MenuItem::OwnServers | MenuItem::NewCluster(_)) => {
             draw_section(theme, &mut writer, "What you need", &OWN_SERVERS_HELP);
         }
+        Some(MenuItem::Import | MenuItem::Imported(_)) => {
+            draw_section(theme, &mut writer, "What you need", &IMPORT_HELP);
+        }
         Some(MenuItem::Watch) => draw_section(theme, &mut writer, "What you need", &WATCH_HELP),
         Some(MenuItem::ResumeDraft) => {
             draw_section(theme, &mut writer, "Where you left off", &RESUME_HELP);
@@ -63,7 +66,7 @@ pub(crate) fn draw(page: &Welcome, cx: &Context, theme: &Theme, mut writer: RowW
 }
 
 fn is_fixed_item(choice: &MenuItem) -> bool {
-    matches!(choice, MenuItem::Practice | MenuItem::OwnServers | MenuItem::Watch)
+    matches!(choice, MenuItem::Practice | MenuItem::OwnServers | MenuItem::Import | MenuItem::Watch)
 }
 
 /// Draws the known clusters, scrolled to keep the selected one visible.
@@ -104,6 +107,9 @@ fn menu_line(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -
         MenuItem::OwnServers => {
             ("Set up your own servers", "3, 5 or 7 machines over SSH", "~5 min")
         }
+        MenuItem::Import => {
+            ("Open an existing cluster", "from one SSH login; changes nothing", "~1 min")
+        }
         MenuItem::Watch => ("Watch a recorded run", "no machines, no network, no root", "~2 min"),
         MenuItem::ResumeDraft => {
             line.extend(draft_spans(page, style, theme));
@@ -114,7 +120,7 @@ fn menu_line(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -
             line.extend(known.map(|known| cluster_spans(known, style, theme)).unwrap_or_default());
             return line;
         }
-        MenuItem::NewCluster(_) => return line,
+        MenuItem::NewCluster(_) | MenuItem::Imported(_) => return line,
     };
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
@@ -227,6 +233,10 @@ const OWN_SERVERS_HELP: [&str; 4] = [
     "Root access, directly or with sudo. Debian or Ubuntu with systemd.",
     "Certificates: your own, or quorate creates them.",
     "To undo: `quorate reset` moves data and files aside, and keeps the packages.",
+];
+const IMPORT_HELP: [&str; 2] = [
+    "The address of one member that is up, whatever built the cluster.",
+    "SSH and root access to all members. quorate asks before it copies a key.",
 ];
 const WATCH_HELP: [&str; 1] = ["Nothing. It is a recording: pause it at any time and look around."];
 const RESUME_HELP: [&str; 2] = [

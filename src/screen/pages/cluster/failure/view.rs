@@ -130,6 +130,7 @@ fn describe_action(page: &FailurePanel, action: FailureAction, cx: &Context) -> 
         FailureAction::Renew => ("Renew certificates".to_owned(), "then shows the plan"),
         FailureAction::Recover => (RECOVER.title.to_owned(), RECOVER.description),
         FailureAction::Compact => (COMPACT.title.to_owned(), COMPACT.description),
+        FailureAction::TakeOver => ("Take the members over".to_owned(), "shows the plan first"),
         FailureAction::Restore => ("Restore a backup".to_owned(), "later writes are lost"),
         FailureAction::Repair => ("Repair".to_owned(), "shows the plan first"),
         FailureAction::Retry => {

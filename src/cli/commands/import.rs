@@ -1,0 +1,93 @@
+//! `quorate import`: writes the cluster file of a cluster that is already running.
+
+use std::{
+    io::{self, Write},
+    path::{self, PathBuf},
+    sync::Arc,
+};
+
+use clap::Args;
+use color_eyre::eyre::Result;
+use serde_json::json;
+
+use crate::{
+    cli::{
+        args::GlobalArgs,
+        support::{
+            importing::{PendingImport, import_error},
+            machines::print_note,
+        },
+    },
+    cluster::Login,
+    engine::connector::ssh::SshConnector,
+    exit::Exit,
+    import::Entry,
+    plain::{ask, lines::Paint},
+    ssh::prompt::{NoPrompter, Prompter},
+};
+
+#[derive(Debug, Args)]
+pub(crate) struct ImportArgs {
+    /// Any machine of the cluster whose member is up
+    #[arg(value_name = "[USER@]HOST")]
+    pub host: String,
+    /// The folder for the cluster file; its name becomes the cluster's
+    #[arg(long, value_name = "DIR")]
+    pub into: PathBuf,
+    /// Copy the members' private keys to this computer without asking; `status` needs them
+    #[arg(long)]
+    pub copy_keys: bool,
+    /// The SSH port of all machines
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    pub port: Option<u16>,
+    /// The private SSH key for all machines
+    #[arg(long, value_name = "FILE")]
+    pub identity: Option<PathBuf>,
+    /// The file with the machines' host keys
+    #[arg(long, value_name = "FILE")]
+    pub known_hosts: Option<PathBuf>,
+    /// Accept the host keys of new machines, but never a changed key
+    #[arg(long)]
+    pub accept_new_host_keys: bool,
+}
+
+pub(crate) fn import(global: &GlobalArgs, args: &ImportArgs) -> Result<Exit> {
+    let mut entry = Entry::parse(&args.host).map_err(|error| import_error(&error))?;
+    entry.login.port = args.port;
+    entry.login.identity = args.identity.as_ref().map(path::absolute).transpose()?;
+    entry.login.known_hosts = args.known_hosts.as_ref().map(path::absolute).transpose()?;
+    let prompter: Arc<dyn Prompter> =
+        if global.json { Arc::new(NoPrompter) } else { Arc::new(ask::TerminalPrompter) };
+    let ssh = SshConnector::new(Login::default(), prompter, args.accept_new_host_keys);
+    let import = PendingImport::discover(&ssh, &entry, &args.into)?;
+    let (found, paint) = (import.summary(), Paint(global.output_options().color));
+    print_note(global, &found.headline)?;
+    for note in &found.notes {
+        print_note(global, &format!("{} {note}", paint.yellow("!")))?;
+    }
+    let question = found.key_question.as_ref().filter(|_| !args.copy_keys);
+    let answer = question.filter(|_| !global.json).and_then(|question| {
+        ask::line(&format!("{question}\nCopy to {}? (yes or no) ", args.into.display()))
+    });
+    if question.is_some() && answer.is_none() {
+        print_note(global, "There is no terminal to ask whether to copy keys; use --copy-keys.")?;
+    }
+    let copy_keys = args.copy_keys || answer.is_some_and(|answer| answer.trim() == "yes");
+    let saved = import.save(&ssh, copy_keys)?;
+    let (mut out, file) = (io::stdout(), saved.file.display().to_string());
+    if global.json {
+        let result = json!({
+            "file": file,
+            "status_works": saved.can_open,
+            "says": saved.verdict,
+            "notes": found.notes,
+        });
+        writeln!(out, "{result:#}")?;
+    } else if global.quiet {
+        writeln!(out, "{file}")?;
+    } else {
+        writeln!(out, "{} Saved {file}. No machine was changed.", paint.green("✓"))?;
+        writeln!(out, "{}", saved.verdict)?;
+    }
+    Ok(if saved.can_open { Exit::Success } else { Exit::NeedsAttention })
+}

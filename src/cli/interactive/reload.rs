@@ -1,0 +1,47 @@
+//! Reads a cluster's files again between two runs.
+
+use std::sync::Arc;
+
+use color_eyre::eyre::{Result, WrapErr};
+
+use crate::{
+    cli::support::{
+        find::{self, LoadedCluster},
+        launch::open_vault,
+        lock_file,
+    },
+    engine::RunConfig,
+    sanitize, screen,
+    screen::{Context, Model, PageId},
+    tui,
+};
+
+/// Updates `loaded` and `config` from the files. If one is unusable, waits for the user to correct
+/// it, and returns `false` if they quit instead. The members in `gone` are left out.
+pub(super) fn reload(
+    terminal: &mut tui::Session,
+    loaded: &mut LoadedCluster,
+    config: &mut RunConfig,
+    gone: &[String],
+) -> Result<bool> {
+    while let Err(error) = read_files(loaded, config, gone) {
+        let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
+        let mut model =
+            Model::from(Context { page: PageId::Unreadable, appearance, ..Context::default() });
+        model.pages.unreadable.error = sanitize::text(&format!("{error:#}"));
+        let exit = tui::show_page(terminal, model).wrap_err("failed to use the terminal")?;
+        if exit != screen::Exit::Rerun {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+fn read_files(loaded: &mut LoadedCluster, config: &mut RunConfig, gone: &[String]) -> Result<()> {
+    *loaded = LoadedCluster { practice: loaded.practice, ..find::read(&loaded.file)? };
+    loaded.leave_out(gone)?;
+    config.cluster = Arc::clone(&loaded.cluster);
+    config.vault = open_vault(loaded)?;
+    config.lock = lock_file::open(loaded)?;
+    Ok(())
+}

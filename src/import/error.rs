@@ -1,0 +1,36 @@
+//! Why a cluster cannot be imported.
+
+use std::{io, path::PathBuf};
+
+use crate::{cluster::MemberName, pki::WriteError};
+
+/// Messages follow "failed to import the cluster: ".
+#[derive(Debug, thiserror::Error)]
+pub enum ImportError {
+    #[error("{0}; use HOST or USER@HOST")]
+    Login(String),
+    #[error("{host}: {reason}")]
+    Host { host: String, reason: String },
+    #[error("no etcd is running on {0}; name a machine whose member is up")]
+    NotRunning(String),
+    #[error("{0} has no etcdctl to ask its etcd with; install etcdctl there")]
+    NoEtcdctl(String),
+    #[error("the etcd on {0} does not answer a consistent read; name a member that has a quorum")]
+    NoQuorum(String),
+    #[error("the cluster lists {0} members, which is more than etcd supports in practice")]
+    TooManyMembers(usize),
+    #[error("the member {0:?} has no peer URL that leads to an IP address")]
+    NoAddress(String),
+    #[error("the certificate of {member} cannot be read: {reason}")]
+    NoCertificate { member: MemberName, reason: String },
+    #[error("{path} on {member} is not the key of that member's certificate")]
+    WrongKey { member: MemberName, path: String },
+    #[error("a cluster file cannot describe it: {0}")]
+    Unsupported(String),
+    #[error("{} already exists; choose another folder", .0.display())]
+    Exists(PathBuf),
+    #[error(transparent)]
+    Certificates(#[from] WriteError),
+    #[error("{}: {error}", path.display())]
+    Io { path: PathBuf, error: io::Error },
+}

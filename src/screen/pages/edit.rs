@@ -1,0 +1,156 @@
+//! Asks the questions of a change, and shows its edit to the cluster file. The plan comes next.
+
+mod proposal;
+mod view;
+
+use std::sync::Arc;
+
+use ratatui::buffer::Buffer;
+use tui_input::InputRequest;
+
+use self::proposal::Proposal;
+use crate::{
+    screen::{
+        BottomPane, Context, Destination, Effect, Exit, Page, PageId,
+        edits::{ClusterFile, EditJob, EditKind, EditReport},
+        input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+    },
+    steps::Request,
+};
+
+#[derive(Debug, Default)]
+pub struct Edit {
+    kind: EditKind,
+    /// `None` until the file has been read.
+    file: Option<Box<ClusterFile>>,
+    questions: Questions,
+    /// The request for the plan, while the front end writes the files.
+    writing: Option<Arc<Request>>,
+    /// Why the last Enter was refused, until the next edit.
+    error: Option<String>,
+}
+
+impl Edit {
+    pub(crate) fn new(kind: EditKind) -> Self {
+        Self { kind, ..Self::default() }
+    }
+
+    pub(crate) fn on_report(&mut self, cx: &mut Context, report: EditReport) -> Vec<Effect> {
+        match report {
+            EditReport::Read(file) => {
+                if self.file.is_none() {
+                    self.questions = proposal::questions(self.kind, cx, &file);
+                }
+                self.file = Some(file);
+            }
+            EditReport::Failed(message) => {
+                self.error = Some(message);
+                // Someone may have edited the file meanwhile.
+                return self
+                    .writing
+                    .take()
+                    .map(|_| Effect::Edit(EditJob::Read))
+                    .into_iter()
+                    .collect();
+            }
+            EditReport::Done => {
+                let Some(request) = self.writing.clone() else { return Vec::new() };
+                cx.request = request;
+                return vec![Effect::Exit(Exit::Requested)];
+            }
+        }
+        Vec::new()
+    }
+
+    /// `None` until the file has been read. The error is a sentence.
+    fn proposal(&self, cx: &Context) -> Option<Result<Proposal, String>> {
+        Some(proposal::propose(self.kind, &self.questions, cx, self.file.as_ref()?))
+    }
+
+    fn submit(&mut self, cx: &Context) -> Vec<Effect> {
+        self.error = None;
+        match self.proposal(cx) {
+            None => return vec![Effect::Edit(EditJob::Read)],
+            Some(Err(message)) => self.error = Some(message),
+            Some(Ok(Proposal { job, request, .. })) => {
+                self.writing = Some(Arc::new(request));
+                return vec![Effect::Edit(job)];
+            }
+        }
+        Vec::new()
+    }
+}
+
+impl Page for Edit {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        match (&self.writing, &self.file) {
+            (Some(_), _) => Vec::new(),
+            (None, None) => self.questions.key_hints("read it again"),
+            (None, Some(_)) => self.questions.key_hints("see the plan"),
+        }
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        match (&self.writing, &self.file) {
+            (Some(_), _) => "Writing the files on this computer.",
+            (None, None) if self.error.is_some() => "Correct the file, then press Enter.",
+            (None, None) => "Reading the cluster file.",
+            (None, Some(_)) => {
+                "The plan comes first. If you go back from it, the files stay as they were."
+            }
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match command {
+            Command::Enter if self.questions.is_at_last() => return self.submit(cx),
+            Command::Back => return vec![Effect::Open(Destination::Page(PageId::Changes))],
+            Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
+            _ => self.questions.move_focus(command),
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        vec![Effect::Edit(EditJob::Read)]
+    }
+
+    fn letter_keys(&self, _: &Context) -> LetterKeys {
+        LetterKeys::Type
+    }
+
+    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
+        if self.file.is_some() && self.writing.is_none() {
+            self.error = None;
+            self.questions.type_in(request);
+        }
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        view::draw(self, cx, theme, RowWriter::new(parts.body, buf));
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "Without the wizard".to_owned()
+    }
+
+    fn draw_sidebar(&self, cx: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        let cluster = cx.cluster_arg();
+        let (renew, up) =
+            (format!("  quorate certs renew {cluster}"), format!("  quorate up {cluster}"));
+        let edit = "Make the same edit to the cluster file, then run".to_owned();
+        let lines = match self.kind {
+            EditKind::AddMember => vec![edit, renew, up],
+            EditKind::RemoveMember => vec![edit, up + " --remove NAME"],
+            EditKind::Upgrade | EditKind::Setting => vec![edit, up],
+            EditKind::Renew => vec!["Run".to_owned(), renew, up],
+        };
+        sidebar::paragraphs(writer, &lines, skip);
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        None
+    }
+}

@@ -1,0 +1,197 @@
+//! The questions of each change, and the edit that their answers lead to.
+
+use std::path::Path;
+
+use crate::{
+    cluster::{
+        EtcdVersion, MemberName, etcd,
+        file::{
+            self,
+            edit::{Edit, written_source},
+        },
+        kubeadm,
+    },
+    event::words::capitalize,
+    screen::{
+        Context,
+        edits::{ClusterFile, EditJob, EditKind, selector, unlisted_members},
+        input::questions::Questions,
+    },
+    steps::Request,
+};
+
+/// As long as a CA from quorate is valid.
+const MAX_DAYS: u32 = 3650;
+
+pub(super) struct Proposal {
+    pub(super) job: EditJob,
+    pub(super) request: Request,
+    /// The warnings that only the edited file has.
+    pub(super) warnings: Vec<String>,
+}
+
+pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Questions {
+    match kind {
+        EditKind::AddMember => {
+            let name = next_name(file).unwrap_or_default();
+            let has_hosts = file.cluster.members.iter().any(|member| member.ssh_host.is_some());
+            let ssh_host = has_hosts.then_some(("SSH host", ""));
+            Questions::new([("Name", name.as_str()), ("Address", "")].into_iter().chain(ssh_host))
+        }
+        EditKind::RemoveMember => Questions::new([("Type its name", "")]),
+        EditKind::Upgrade => {
+            let version = cx.version().and_then(next_release).map(|next| next.to_string());
+            let (version, source) =
+                (version.unwrap_or_default(), written_source(&file.text).unwrap_or_default());
+            Questions::new([("Version", version.as_str()), ("Release from", source.as_str())])
+        }
+        EditKind::Setting => Questions::new([("Setting", ""), ("Value", "")]),
+        EditKind::Renew => Questions::new([("Days valid", "365")]),
+    }
+}
+
+/// What the user needs to know to answer.
+pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
+    match kind {
+        EditKind::AddMember => {
+            "The machine needs the same SSH login as the others. If it has no certificate, quorate \
+             issues one with the CA's key."
+                .to_owned()
+        }
+        EditKind::RemoveMember => {
+            let listed = file.cluster.members.iter().map(|member| member.name.to_string());
+            let unlisted = unlisted_names(cx, file).map(|name| name + " (not in the file)");
+            format!("The members are {}.", unlisted.chain(listed).collect::<Vec<_>>().join(", "))
+        }
+        EditKind::Upgrade => format!(
+            "{}The release comes from a folder on this computer or a mirror's URL; without either, \
+             from etcd's release page.",
+            cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
+        ),
+        EditKind::Setting => {
+            let set = file.etcd.settings.iter().map(|(flag, value)| format!("{flag} = {value}"));
+            let set = Some(set.collect::<Vec<_>>().join(", ")).filter(|set| !set.is_empty());
+            format!(
+                "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.{}",
+                set.map(|set| format!(" The file has {set}.")).unwrap_or_default()
+            )
+        }
+        EditKind::Renew => format!(
+            "{}The new ones keep all names. The old files are renamed, with the date added.",
+            cx.certificate_expiry()
+                .map(|(day, _)| format!("The certificates expire {day}. "))
+                .unwrap_or_default()
+        ),
+    }
+}
+
+/// The error is a sentence.
+pub(super) fn propose(
+    kind: EditKind,
+    questions: &Questions,
+    cx: &Context,
+    file: &ClusterFile,
+) -> Result<Proposal, String> {
+    let [first, second, third] = [0, 1, 2].map(|index| questions.answer(index));
+    let mut request = Request::default();
+    let edit = match kind {
+        EditKind::AddMember => Edit::AddMember { name: first, address: second, ssh_host: third },
+        EditKind::RemoveMember => {
+            check_removal(first, cx, file)?;
+            request.remove.push(first.to_owned());
+            Edit::RemoveMember(first)
+        }
+        EditKind::Upgrade => {
+            etcd::release(first).map_err(|error| sentence(&error))?;
+            Edit::Release { version: first, source: second }
+        }
+        EditKind::Setting if first.is_empty() => return Err("Type the setting's name.".to_owned()),
+        EditKind::Setting => Edit::Setting { flag: first, value: second },
+        EditKind::Renew => {
+            let days = first.parse().ok().filter(|days| (1..=MAX_DAYS).contains(days));
+            let days = days.ok_or(format!("Type a number of days from 1 to {MAX_DAYS}."))?;
+            return Ok(Proposal { job: EditJob::Renew { days }, request, warnings: Vec::new() });
+        }
+    };
+    let after = edit.apply(&file.text).map_err(|error| sentence(&error.problem))?;
+    if kind == EditKind::Setting && second.is_empty() && after == file.text {
+        return Err(format!("Type a value: the file does not set {first}, so it has its default."));
+    }
+    let (old, new) = (warnings(&file.text)?, warnings(&after)?);
+    let warnings =
+        new.iter().filter(|warning| !old.contains(warning)).map(|w| sentence(w)).collect();
+    let new_member = first.parse().ok().filter(|_| kind == EditKind::AddMember);
+    let job = EditJob::Write { before: file.text.clone(), after, new_member };
+    Ok(Proposal { job, request, warnings })
+}
+
+/// Validates the text. No path is opened, so any base directory will do.
+fn warnings(text: &str) -> Result<Vec<String>, String> {
+    let dir = Path::new("/");
+    let read = file::read(text, dir, Some(dir));
+    read.map(|read| read.warnings).map_err(|error| sentence(&error.problem))
+}
+
+fn sentence(clause: &dyn ToString) -> String {
+    let text = capitalize(&clause.to_string());
+    if text.ends_with('?') { text } else { text + "." }
+}
+
+fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
+    let members = &file.cluster.members;
+    let is_listed = members.iter().any(|member| member.name.as_str() == name);
+    match name {
+        "" => Err("Type the name of the member to remove.".to_owned()),
+        _ if is_listed && members.len() == 1 => {
+            Err("The last member cannot be removed. `quorate reset` ends the cluster.".to_owned())
+        }
+        _ if is_listed || unlisted_names(cx, file).any(|unlisted| unlisted == name) => Ok(()),
+        _ => Err(format!("The cluster has no member {name}.")),
+    }
+}
+
+/// The members that are missing from the file, which may have been edited since the run.
+fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = String> {
+    let nodes = cx.run.nodes.iter().filter(|node| !node.is_outside());
+    let nodes = nodes.map(|node| node.plan.name.to_string());
+    let mut names: Vec<_> = unlisted_members(cx).iter().map(selector).chain(nodes).collect();
+    names.retain(|name| file.cluster.members.iter().all(|member| member.name.as_str() != name));
+    names.into_iter()
+}
+
+/// Continues the numbering of the last member, with its leading zeros.
+fn next_name(file: &ClusterFile) -> Option<String> {
+    let last = file.cluster.members.last()?.name.as_str();
+    let prefix = last.trim_end_matches(|c: char| c.is_ascii_digit());
+    let digits = last.get(prefix.len()..)?;
+    let (number, width) = (digits.parse::<u32>().ok()?, digits.len());
+    let mut names = (number..=u32::MAX).map(|number| format!("{prefix}{number:0width$}"));
+    names.find(|name| {
+        name.parse::<MemberName>().ok().and_then(|n| file.cluster.member(&n)).is_none()
+    })
+}
+
+/// The newest patch release comes before the next minor version, which may require it.
+fn next_release(running: EtcdVersion) -> Option<EtcdVersion> {
+    let is_next = |release: &EtcdVersion| *release > running && release.minor <= running.minor + 1;
+    kubeadm::RELEASES.into_iter().find(is_next)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_suggested_release_skips_no_minor_version() {
+        for (running, next) in [
+            ("3.3.25", None),
+            ("3.4.23", Some("3.5.36")),
+            ("3.5.16", Some("3.5.36")),
+            ("3.5.36", Some("3.6.17")),
+            ("3.7.4", None),
+        ] {
+            let suggested = next_release(running.parse().unwrap()).map(|next| next.to_string());
+            assert_eq!(suggested.as_deref(), next, "{running}");
+        }
+    }
+}

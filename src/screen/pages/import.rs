@@ -1,0 +1,210 @@
+//! Opens a cluster that is already running: asks for one login, and before any key is copied.
+
+use ratatui::{buffer::Buffer, style::Style};
+use tui_input::InputRequest;
+
+use crate::screen::{
+    BottomPane, Context, Destination, Effect, Exit, Page, PageId, StepStatus,
+    importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
+    input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
+    widgets::{
+        buttons::choice, layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme,
+    },
+};
+
+const HELP: &str = "Any machine whose member is up, as HOST or USER@HOST. quorate reads the other \
+                    members from its etcd, and logs in to them too.";
+/// Indexed by whether the keys are copied.
+const KEY_CHOICES: [(&str, &str); 2] = [
+    ("Save without keys", "only `quorate backup` works"),
+    ("Copy the keys and save", "readable only by you"),
+];
+
+#[derive(Debug, Default)]
+pub struct Import {
+    questions: Questions,
+    stage: Stage,
+    is_busy: bool,
+    error: Option<String>,
+}
+
+#[derive(Debug, Default)]
+enum Stage {
+    #[default]
+    Asking,
+    Found {
+        cluster: FoundCluster,
+        copy_keys: bool,
+    },
+    Saved(SavedCluster),
+}
+
+impl Import {
+    pub(crate) fn on_report(&mut self, cx: &mut Context, report: ImportReport) -> Vec<Effect> {
+        (self.is_busy, cx.notice) = (false, None);
+        match report {
+            ImportReport::Found(cluster) => self.stage = Stage::Found { cluster, copy_keys: false },
+            ImportReport::Saved(saved) => self.stage = Stage::Saved(saved),
+            ImportReport::Failed(message) => self.error = Some(message),
+        }
+        vec![Effect::AcceptPrompts(false)]
+    }
+
+    fn start(&mut self, job: ImportJob) -> Vec<Effect> {
+        (self.is_busy, self.error) = (true, None);
+        vec![Effect::AcceptPrompts(true), Effect::Import(job)]
+    }
+
+    fn discover(&mut self) -> Vec<Effect> {
+        let [login, folder] = [0, 1].map(|index| self.questions.answer(index).to_owned());
+        if folder.is_empty() {
+            self.error = Some("Type a folder for the cluster file.".to_owned());
+            return Vec::new();
+        }
+        self.start(ImportJob::Discover { login, folder })
+    }
+
+    fn draw_stage(&self, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
+        match &self.stage {
+            Stage::Asking => {
+                questions::draw(&self.questions, theme, writer);
+                writer.blank();
+                writer.wrapped("   ", "   ", HELP, Style::new());
+            }
+            Stage::Found { cluster, copy_keys } => {
+                questions::message(theme.ok(), &cluster.headline, writer);
+                if let Some(question) = &cluster.key_question {
+                    writer.blank();
+                    writer.wrapped("   ", "   ", question, Style::new());
+                    writer.blank();
+                    for (copies, (title, text)) in [false, true].into_iter().zip(KEY_CHOICES) {
+                        choice(
+                            writer,
+                            theme,
+                            copies == *copy_keys,
+                            (title.into(), text.into()),
+                            26,
+                        );
+                    }
+                }
+            }
+            Stage::Saved(saved) => {
+                let headline = format!("Saved {}. No machine was changed.", cx.path(&saved.file));
+                questions::message(theme.ok(), &headline, writer);
+                writer.blank();
+                writer.wrapped("   ", "   ", &saved.verdict, Style::new());
+            }
+        }
+    }
+}
+
+impl Page for Import {
+    fn key_hints(&self, _: &Context) -> Vec<KeyHint> {
+        let quit = KeyHint::new(&[Command::Quit], "quit");
+        let enter = |label| KeyHint::new(&[Command::Enter], label);
+        let back = KeyHint::new(&[Command::Back], "back");
+        match &self.stage {
+            _ if self.is_busy => vec![quit],
+            Stage::Asking => self.questions.key_hints("find the cluster"),
+            Stage::Found { cluster, .. } if cluster.key_question.is_some() => {
+                vec![enter("save"), KeyHint::arrows_up_down("choose"), back, quit]
+            }
+            Stage::Found { .. } => vec![enter("save"), back, quit],
+            Stage::Saved(saved) if saved.can_open => vec![enter("open"), back, quit],
+            Stage::Saved(_) => vec![back, quit],
+        }
+    }
+
+    fn status_line(&self, _: &Context) -> String {
+        match &self.stage {
+            Stage::Asking if self.is_busy => "Checking the machines with read-only commands.",
+            Stage::Asking => "Nothing changes on the machines, and no process restarts.",
+            Stage::Found { .. } if self.is_busy => "Saving, and asking the members.",
+            Stage::Found { .. } => "No file has been written yet, and no key has been read.",
+            Stage::Saved(_) => "From now on, the cluster is listed on Welcome.",
+        }
+        .to_owned()
+    }
+
+    fn handle_command(&mut self, cx: &mut Context, command: Command) -> Vec<Effect> {
+        match (&mut self.stage, command) {
+            (_, Command::Quit | Command::Interrupt) => return vec![Effect::Exit(Exit::Quit)],
+            (Stage::Asking, Command::Back) => {
+                return vec![Effect::Open(Destination::Page(PageId::Welcome))];
+            }
+            (_, Command::Back) => (self.stage, self.error) = (Stage::Asking, None),
+            (Stage::Asking, Command::Enter) if self.questions.is_at_last() => {
+                return self.discover();
+            }
+            (Stage::Asking, _) => self.questions.move_focus(command),
+            (Stage::Found { copy_keys, .. }, Command::Enter) => {
+                let copy_keys = *copy_keys;
+                return self.start(ImportJob::Save { copy_keys });
+            }
+            (Stage::Found { copy_keys, .. }, _) => *copy_keys = command == Command::Down,
+            (Stage::Saved(saved), _) => return saved.open(cx),
+        }
+        Vec::new()
+    }
+
+    fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
+        let questions = Questions::new([("SSH login", ""), ("Save in", "./etcd")]);
+        *self = Self { questions, ..Self::default() };
+        Vec::new()
+    }
+
+    fn letter_keys(&self, _: &Context) -> LetterKeys {
+        let is_asking = matches!(self.stage, Stage::Asking) && !self.is_busy;
+        if is_asking { LetterKeys::Type } else { LetterKeys::Command }
+    }
+
+    fn type_in(&mut self, _: &mut Context, request: InputRequest) {
+        self.error = None;
+        self.questions.type_in(request);
+    }
+
+    fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {
+        let mut writer = RowWriter::new(parts.body, buf);
+        questions::title("Open an existing cluster", theme, &mut writer);
+        self.draw_stage(cx, theme, &mut writer);
+        writer.blank();
+        if let Some(error) = &self.error {
+            questions::message(theme.error(), error, &mut writer);
+        }
+        if let Stage::Found { cluster, .. } = &self.stage {
+            for note in &cluster.notes {
+                questions::message(theme.warning(), note, &mut writer);
+            }
+        }
+        writer.overflow_hint("   … a larger window shows the rest");
+    }
+
+    fn sidebar_title(&self, _: &Context) -> String {
+        "What quorate reads".to_owned()
+    }
+
+    fn draw_sidebar(&self, _: &Context, _: &Theme, writer: &mut RowWriter<'_>, skip: usize) {
+        let lines = [
+            "The running etcd's flags, variables or configuration file, its member list, and its \
+             certificates. The cluster keeps its CA.",
+            "",
+            "Without the wizard:",
+            "  quorate import HOST --into DIR",
+        ];
+        sidebar::paragraphs(writer, &lines.map(str::to_owned), skip);
+    }
+
+    fn breadcrumbs(&self, _: &Context) -> Vec<(StepStatus, &'static str)> {
+        let current = match self.stage {
+            Stage::Asking => 0,
+            Stage::Found { .. } => 1,
+            Stage::Saved(_) => 2,
+        };
+        let steps = ["Login", "Keys", "Open"].into_iter().enumerate();
+        steps.map(|(index, name)| (StepStatus::for_index(index, current), name)).collect()
+    }
+
+    fn bottom_pane(&self, _: &Context) -> Option<BottomPane> {
+        None
+    }
+}

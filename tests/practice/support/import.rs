@@ -1,0 +1,106 @@
+//! Imports a running cluster, and checks what has to work without a takeover.
+
+use std::{fs, os::unix::fs::PermissionsExt, path::Path};
+
+use serde_json::Value;
+
+use super::{
+    lab::{Lab, program},
+    releases::{PREVIOUS, releases},
+    run::RunOutput,
+    scenario::{N1, Scenario},
+};
+use crate::support::session::Session;
+
+/// Runs `quorate import` on the first machine, without a terminal.
+pub(crate) fn import(lab: &Lab, into: &Path, options: &[&str]) -> RunOutput {
+    let [into, identity, known_hosts] =
+        [into.to_owned(), lab.dir().join("id_ed25519"), lab.dir().join("known_hosts")]
+            .map(|path| path.display().to_string());
+    let host = format!("root@{}", lab.address(N1));
+    let args =
+        ["import", &host, "--into", &into, "--identity", &identity, "--known-hosts", &known_hosts];
+    lab.quorate(&[&args, options].concat())
+}
+
+/// Asserts that `status` describes the running members, and that a backup verifies.
+pub(crate) fn assert_status_and_backup(cluster: &Scenario<'_>, dir: &Path) {
+    let (lab, dir) = (cluster.lab(), dir.to_string_lossy());
+    let status = lab.quorate(&["status", &dir, "--json"]);
+    status.assert_exit(0);
+    let status: Value = serde_json::from_str(&status.stdout).expect("JSON");
+    assert_eq!(
+        (&status["health"], &status["can_lose"]),
+        (&"healthy".into(), &1.into()),
+        "{status}"
+    );
+    let members = status["members"].as_array().expect("members");
+    let own = cluster.status(N1);
+    let id: u64 =
+        own["header"]["member_id"].as_str().and_then(|id| id.parse().ok()).expect("an ID");
+    assert_eq!(u64::from_str_radix(members[0]["id"].as_str().expect("an ID"), 16), Ok(id));
+    assert_eq!(members.iter().filter(|member| member["leader"] == true).count(), 1, "{status}");
+    for (member, node) in members.iter().zip(&cluster.nodes) {
+        assert_eq!((&member["name"], &member["version"]), (&(*node).into(), &own["version"]));
+    }
+    lab.quorate(&["backup", &dir]).assert_exit(0).assert_prints("SHA-256 verified");
+}
+
+/// The processes and files of all machines. Under another unit's name, a fingerprint includes the
+/// data, which the client keeps changing.
+fn state_without_data(cluster: &Scenario<'_>) -> Vec<String> {
+    let fingerprints = cluster.lab().fingerprints();
+    let lines = fingerprints.values().flat_map(|text| text.lines());
+    let lines = lines.filter(|line| !line.contains("/var/lib/etcd/member/"));
+    lines.map(str::to_owned).chain(cluster.pids()).collect()
+}
+
+/// Imports a cluster of [`PREVIOUS`] that needs a takeover. `keys` are the files that it may copy.
+pub(crate) fn assert_imports(cluster: &Scenario<'_>, keys: &[&str]) {
+    let (lab, parent) = (cluster.lab(), tempfile::tempdir().expect("a directory"));
+    let (dir, before) = (parent.path().join("prod"), state_without_data(cluster));
+    let private_keys = || {
+        let files = fs::read_dir(&dir).expect("the folder").flatten();
+        let is_key = |file: &fs::DirEntry| {
+            fs::read_to_string(file.path()).is_ok_and(|text| text.contains("PRIVATE KEY"))
+        };
+        let mut names: Vec<_> = files.filter(is_key).map(|file| file.file_name()).collect();
+        names.sort();
+        names
+    };
+    import(lab, &dir, &["--yes"]).assert_exit(4).assert_prints("--copy-keys");
+    assert!(private_keys().is_empty());
+    import(lab, &dir, &["--copy-keys"]).assert_exit(0).assert_prints("Changes need a takeover");
+    assert_eq!(private_keys(), keys);
+    let mode = fs::metadata(dir.join(keys[0])).expect("a key").permissions().mode();
+    assert_eq!(mode & 0o077, 0);
+    assert_status_and_backup(cluster, &dir);
+
+    let file = dir.join("cluster.toml");
+    let (text, version) =
+        (fs::read_to_string(&file).expect("the file"), format!("version = \"{PREVIOUS}\"\n"));
+    assert!(text.contains(&version) && text.contains("snapshot-count = 5000"), "{text}");
+    // The machines cannot reach etcd's release page.
+    let source = format!("{version}source = \"{}/v{PREVIOUS}\"\n", releases().display());
+    fs::write(&file, text.replace(&version, &source)).expect("a file");
+    let plan = lab.quorate(&["plan", "prod", "--live"]);
+    for node in &cluster.nodes {
+        plan.assert_prints(&format!("Take over {node}"));
+    }
+
+    let mut session =
+        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
+    session.wait_longer("3 of 3 up", 3);
+    session.wait_for("▸ prod");
+    session.press("\r");
+    session.wait_longer("All three members are up.", 6);
+    session.wait_for("▸ Repair");
+    session.press("\r");
+    session.wait_longer("▸ Take the members over", 6);
+    session.press("\r");
+    session.wait_longer("▸ Run all steps", 6);
+    assert!(session.text().contains("Take over icc-etcd-"), "{}", session.text());
+    session.press("q");
+    session.wait_for_exit();
+    assert_eq!(state_without_data(cluster), before);
+}

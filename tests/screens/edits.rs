@@ -1,0 +1,243 @@
+//! The changes that edit the cluster file, and the ways to them from the Cluster page.
+
+use std::path::Path;
+
+use crossterm::event::KeyCode;
+use quorate::{
+    cluster::file,
+    event::{Finding, Severity},
+    findings::found,
+    screen::{
+        Context, Effect, Exit, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
+        edits::{ClusterFile, EditJob, EditKind, EditReport},
+        update,
+    },
+    steps::reconcile::{NEW_CA_FINDING_ID, operation::REPLACE},
+};
+
+use super::{
+    FOREIGN_DATA, HEALTHY, NO_PACKAGES, changes::changes, key, model_at, snapshot, ui_text,
+};
+
+const SAMPLE: &str = include_str!("../../assets/cluster.toml");
+
+pub(super) fn enter(model: &mut Model) -> Vec<Effect> {
+    update(model, Msg::Key(KeyCode::Enter.into()))
+}
+
+pub(super) fn type_text(model: &mut Model, text: &str) {
+    for ch in text.chars() {
+        key(model, if ch == '\n' { KeyCode::Enter } else { KeyCode::Char(ch) });
+    }
+}
+
+fn read_file(model: &mut Model, text: &str) {
+    let (read, etcd) = file::read_all(text, Path::new("/lab"), None).expect("a cluster file");
+    let file = ClusterFile { text: text.to_owned(), cluster: read.cluster, etcd };
+    update(model, Msg::Edit(EditReport::Read(Box::new(file))));
+}
+
+fn menu() -> Model {
+    let mut model = changes();
+    (model.capabilities.edit, model.capabilities.backups) = (true, true);
+    model
+}
+
+fn answered(kind: EditKind, answers: &str) -> Model {
+    let mut model = menu();
+    EditKind::ALL
+        .iter()
+        .take_while(|other| **other != kind)
+        .for_each(|_| key(&mut model, KeyCode::Down));
+    assert!(matches!(enter(&mut model)[..], [Effect::Edit(EditJob::Read)]));
+    read_file(&mut model, SAMPLE);
+    type_text(&mut model, answers);
+    model
+}
+
+pub(super) fn adding() -> Model {
+    answered(EditKind::AddMember, "\n141.22.30.37")
+}
+
+pub(super) fn unreadable() -> Model {
+    let mut model = Model::from(Context { page: PageId::Unreadable, ..Context::default() });
+    "/lab/cluster.toml, line 7: not valid TOML".clone_into(&mut model.pages.unreadable.error);
+    model
+}
+
+#[test]
+fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
+    snapshot("changes-all", menu());
+    snapshot("edit-add", adding());
+    for (kind, answers, line) in [
+        (EditKind::AddMember, "\n141.22.30.37", "+ name = \"icc-etcd-6\""),
+        (EditKind::AddMember, "queen\n141.22.30.37", "+ name = \"queen\""),
+        (EditKind::RemoveMember, "icc-etcd-2", "- address = \"141.22.30.33\""),
+        (EditKind::Upgrade, "\n", "+ version = \"3.5.36\""),
+        (EditKind::Setting, "ETCD_SNAPSHOT_COUNT\n5000", "+ snapshot-count = 5000"),
+    ] {
+        let mut model = answered(kind, answers);
+        assert!(ui_text(&model).contains(line), "{line}\n{}", ui_text(&model));
+        let effects = enter(&mut model);
+        let [Effect::Edit(EditJob::Write { before, after, new_member })] = effects.as_slice()
+        else {
+            panic!("no job on\n{}", ui_text(&model));
+        };
+        assert_eq!((before.as_str(), after.contains(&line[2..])), (SAMPLE, line.starts_with('+')));
+        assert_eq!(new_member.is_some(), kind == EditKind::AddMember);
+        assert!(enter(&mut model).is_empty(), "one job at a time");
+        let effects = update(&mut model, Msg::Edit(EditReport::Done));
+        assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
+        assert_eq!(
+            model.request.remove,
+            Vec::from_iter((kind == EditKind::RemoveMember).then_some(answers))
+        );
+    }
+    let effects = enter(&mut answered(EditKind::Renew, "90"));
+    assert!(matches!(effects[..], [Effect::Edit(EditJob::Renew { days: 90 })]));
+}
+
+#[test]
+fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
+    for (kind, answers, message) in [
+        (EditKind::AddMember, "\n", "The address is empty"),
+        (EditKind::AddMember, "\n141.22.30.32", "141.22.30.32 is already used"),
+        (EditKind::AddMember, "a\"b\n141.22.30.37", "contains '\"'"),
+        (EditKind::RemoveMember, "", "Type the name of the member to remove."),
+        (EditKind::RemoveMember, "icc-etcd-9", "The cluster has no member icc-etcd-9."),
+        (EditKind::Upgrade, "3.6\n", "is not an etcd release"),
+        (EditKind::Setting, "\n1", "Type the setting's name."),
+        (EditKind::Setting, "max-wals\n", "the file does not set max-wals"),
+        (EditKind::Setting, "data-dir\n/srv", "use data_dir"),
+        (EditKind::Renew, "0", "Type a number of days from 1 to 3650."),
+    ] {
+        let mut model = answered(kind, answers);
+        assert!(enter(&mut model).is_empty(), "{answers}");
+        assert!(ui_text(&model).contains(message), "{message}\n{}", ui_text(&model));
+        assert!(update(&mut model, Msg::Key(KeyCode::Esc.into())).is_empty());
+        assert_eq!(model.page, PageId::Changes);
+    }
+}
+
+#[test]
+fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
+    let mut model = adding();
+    enter(&mut model);
+    let effects = update(&mut model, Msg::Edit(EditReport::Failed("It was changed.".to_owned())));
+    assert!(matches!(effects[..], [Effect::Edit(EditJob::Read)]));
+    read_file(&mut model, &format!("# newer\n{SAMPLE}"));
+    assert!(ui_text(&model).contains("✗ It was changed."));
+    key(&mut model, KeyCode::Up);
+    type_text(&mut model, "n6\n");
+    let effects = enter(&mut model);
+    let [Effect::Edit(EditJob::Write { after, .. })] = effects.as_slice() else { panic!("a job") };
+    assert!(
+        after.starts_with("# newer") && after.ends_with("\"n6\"\naddress = \"141.22.30.37\"\n")
+    );
+}
+
+#[test]
+fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
+    let mut model = model_at(HEALTHY, u64::MAX);
+    model.capabilities.edit = true;
+    model.run.nodes.pop();
+    let screen = ui_text(&model);
+    for text in ["5 members · quorum 3", "two of its five members", "▸ Remove icc-etcd-5"] {
+        assert!(screen.contains(text), "{text}\n{screen}");
+    }
+    enter(&mut model);
+    let (text, _) = SAMPLE.rsplit_once("[[members]]").expect("a member");
+    read_file(&mut model, text);
+    type_text(&mut model, "icc-etcd-5");
+    let effects = enter(&mut model);
+    assert!(matches!(&effects[..], [Effect::Edit(EditJob::Write { after, .. })] if after == text));
+    update(&mut model, Msg::Edit(EditReport::Done));
+    assert_eq!(model.request.remove, ["icc-etcd-5"]);
+}
+
+#[test]
+fn the_plan_lists_a_member_that_stays_although_it_is_not_in_the_file() {
+    let mut model = Model::default();
+    for line in include_str!("rolled-back.ndjson").lines() {
+        if model.page != PageId::Review {
+            update(&mut model, Msg::Run(Box::new(serde_json::from_str(line).expect("an event"))));
+        }
+    }
+    model.run.nodes.pop();
+    let screen = super::draw(&model, 80, 40).backend().to_string();
+    assert!(screen.contains("not in the file    icc-etcd-5   stays until"), "{screen}");
+}
+
+#[test]
+fn a_member_is_selected_for_its_log_shell_or_replacement() {
+    let on_member = || {
+        let mut model = model_at(HEALTHY, u64::MAX);
+        (model.capabilities.rerun, model.capabilities.shell) = (true, true);
+        (0..3).for_each(|_| key(&mut model, KeyCode::Up));
+        model
+    };
+    snapshot("member-selected", on_member());
+    let effects = enter(&mut on_member());
+    assert!(
+        matches!(effects[..], [Effect::Exit(Exit::Operate { operation, node: 2 })] if *operation == REPLACE)
+    );
+    let effects = update(&mut on_member(), Msg::Key(KeyCode::Char('s').into()));
+    assert!(
+        effects
+            .iter()
+            .any(|e| matches!(e, Effect::OpenShell { node, .. } if node.as_str() == "icc-etcd-3"))
+    );
+    let mut model = on_member();
+    key(&mut model, KeyCode::Char('l'));
+    assert_eq!((model.overlay, model.node), (Some(Overlay::Log), 2));
+    let mut model = on_member();
+    (0..3).for_each(|_| key(&mut model, KeyCode::Down));
+    assert!(ui_text(&model).contains("▸ Member table"), "{}", ui_text(&model));
+}
+
+#[test]
+fn a_new_ca_needs_the_name_of_the_cluster() {
+    let mut model = model_at(NO_PACKAGES, 500);
+    model.run.findings.push(found(NEW_CA_FINDING_ID, None, &[]));
+    assert!(!ui_text(&model).contains("Guided"));
+    let starts =
+        |effects: Vec<Effect>| effects.iter().any(|e| matches!(e, Effect::Send(RunCommand::Go)));
+    assert!(!starts(enter(&mut model)));
+    assert!(ui_text(&model).contains("Clients will be locked out"), "{}", ui_text(&model));
+    assert!(!starts(enter(&mut model)));
+    let name = model.run.started.as_ref().expect("a run").cluster.to_string();
+    type_text(&mut model, &name);
+    assert!(starts(enter(&mut model)));
+}
+
+fn refused_with(id: &str) -> Model {
+    let mut model = model_at(FOREIGN_DATA, u64::MAX);
+    (model.capabilities.rerun, model.capabilities.renew) = (true, true);
+    let node = Some(model.run.nodes[0].plan.name.clone());
+    model.run.nodes[0].ruled_out = vec!["clock".to_owned()];
+    let first = model.run.findings[0].clone();
+    model.run.findings =
+        vec![Finding { id: id.to_owned(), node, severity: Severity::Stop, ..first }];
+    model
+}
+
+#[test]
+fn a_refusal_offers_the_renewal_or_takeover_that_resolves_it() {
+    let screen = ui_text(&refused_with("certificate-names"));
+    assert!(screen.contains("▸ Renew certificates") && !screen.contains("Ruled out"), "{screen}");
+    let mut model = refused_with("takeover");
+    assert!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::Requested)]));
+    assert_eq!(model.request.move_aside.len(), model.run.nodes.len());
+}
+
+#[test]
+fn a_change_that_failed_leads_back_to_the_cluster_but_a_setup_does_not() {
+    for (back, goes_back) in
+        [(OpenedFrom::Cluster { in_wizard: false }, true), (OpenedFrom::Pages, false)]
+    {
+        let mut model = model_at(include_str!("rolled-back.ndjson"), u64::MAX);
+        model.capabilities.back = Some(back);
+        let effects = update(&mut model, Msg::Key(KeyCode::Esc.into()));
+        assert_eq!(matches!(effects[..], [Effect::Exit(Exit::Back)]), goes_back);
+    }
+}
