@@ -18,10 +18,14 @@ mod damage;
 mod demo;
 #[path = "screens/drill.rs"]
 mod drill;
+#[path = "screens/edits.rs"]
+mod edits;
 #[path = "screens/exercises.rs"]
 mod exercises;
 #[path = "screens/failure.rs"]
 mod failure;
+#[path = "screens/import.rs"]
+mod import;
 #[path = "screens/life.rs"]
 mod life;
 #[path = "screens/live.rs"]
