@@ -62,7 +62,7 @@ enum Command {
     /// Check every step on every machine; changes nothing
     Check(check::CheckArgs),
     /// Show whether clients can write, and how many members can still fail; needs no login
-    Status(Target),
+    Status(status::StatusArgs),
     /// Check every member, and print the member table
     Members(Target),
     /// Restart all members, one at a time; with three or more, writes continue
@@ -115,7 +115,7 @@ pub fn run(cli: Cli) -> Result<Exit> {
     match command {
         Command::Up(args) => up::up(&global, &args, Request::default()),
         Command::Check(args) => check::check(&global, &args),
-        Command::Status(target) => ignore_broken_pipe(status::status(&global, &target)),
+        Command::Status(args) => ignore_broken_pipe(status::status(&global, &args)),
         Command::Members(target) => members::members(&global, &target),
         Command::Restart(target) => up::restart(&global, target),
         Command::Replace(args) => up::replace(&global, args),

@@ -28,6 +28,8 @@ mod practice {
 
     pub(crate) mod health {
         pub(crate) mod check;
+        pub(crate) mod data;
+        pub(crate) mod diagnosis;
         pub(crate) mod latency;
         pub(crate) mod node_diff;
         pub(crate) mod status;

@@ -8,6 +8,9 @@ use super::{Etcd, EtcdVersion};
 /// `MinExternalEtcdVersion`).
 pub const OLDEST: EtcdVersion = EtcdVersion::new(3, 5, 24);
 
+/// The kubeadm that [`OLDEST`] is from. Some older ones, such as 1.33.4, accept 3.5.11.
+const CHECKED_WITH: &str = "1.37";
+
 /// The newest release of each minor version that kubeadm accepts, oldest first.
 pub const RELEASES: [EtcdVersion; 3] =
     [EtcdVersion::new(3, 5, 36), EtcdVersion::new(3, 6, 17), EtcdVersion::new(3, 7, 4)];
@@ -34,7 +37,7 @@ pub fn verdict(version: EtcdVersion) -> String {
     if accepts(version) {
         format!("accepts etcd {version}")
     } else {
-        format!("would refuse etcd {version}: \"{}\"", refusal())
+        format!("would refuse etcd {version}: \"{}\" (kubeadm {CHECKED_WITH})", refusal())
     }
 }
 

@@ -1,6 +1,7 @@
 //! The engine's main loop: handles worker reports and user commands, and dispatches jobs.
 
 mod commands;
+mod diagnosis;
 mod drill;
 mod output;
 mod reconcile;
@@ -270,7 +271,7 @@ impl Coordinator {
             }
         }
         let busy = self.run.nodes.values().any(|progress| progress.busy);
-        !busy && !self.waits_for_user()
+        !busy && !self.waits_for_user() && !self.collect_evidence()
     }
 
     /// Whether the run waits for the user to confirm the plan or allow more steps.
@@ -321,7 +322,7 @@ impl Coordinator {
             let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
             self.emit(RunEvent::Found { finding });
             if let Some(node) = node {
-                self.compare(node, None);
+                self.report_differences(node, Vec::new());
             }
         }
         if self.config.intent == Intent::Up {
@@ -376,6 +377,9 @@ impl Coordinator {
                 self.surveyed.insert(node.clone(), *facts);
                 self.compare(node, resolves);
             }
+            Message::Measured(node, measurement) => {
+                self.run.measurements.insert(node, measurement);
+            }
             Message::JobFinished(node, result, took_ms) => {
                 if let JobResult::Surveyed(surveyed) = &result {
                     self.surveyed.insert(node.clone(), surveyed.facts.clone());
@@ -390,7 +394,7 @@ impl Coordinator {
     fn evaluate(&mut self) -> Ended {
         let (findings, ended) = super::evaluate::after_run(&self.config, &self.run, &self.state);
         let summary = self.summary().filter(|_| ended == Ended::Incomplete);
-        for finding in findings.into_iter().chain(summary) {
+        for finding in self.explain(findings).into_iter().chain(summary) {
             self.emit(RunEvent::Found { finding });
         }
         ended

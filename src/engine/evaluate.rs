@@ -25,6 +25,10 @@ use crate::{
     },
 };
 
+/// Findings that do not change the exit code.
+const INFORMATIONAL: [&str; 4] =
+    ["data-not-compared", "etcd-users", "release-kept", "started-together"];
+
 /// The surveys of all nodes, with the assessment and plan derived from them.
 pub struct Overview {
     pub surveys: BTreeMap<MemberName, SurveyedNode>,
@@ -226,6 +230,7 @@ fn current_plan<T>(
 pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Vec<Finding>, Ended) {
     let verified = run.nodes.values().any(|progress| progress.verified);
     let mut found = if verified { verify::findings(state) } else { Vec::new() };
+    found.extend(verify::measurement::findings(state, &run.measurements, config.started_unix));
     if config.intent == Intent::Up && run.preflight_passed && !run.reconciles {
         found.extend(reconcile::ignored_settings(
             run.nodes.values().filter_map(|node| node.surveyed.as_ref()),
@@ -239,15 +244,14 @@ pub fn after_run(config: &RunConfig, run: &RunProgress, state: &RunState) -> (Ve
         last.and_then(|step| progress.ended.get(step))
             .is_some_and(|o| is_success(config.intent, *o))
     });
-    // Findings emitted while querying the members also fail verification.
-    let fails_verification = |f: &Finding| matches!(f.id.as_str(), "no-answer" | "restarted");
     let agree = state.nodes.iter().all(|n| n.is_outside() || n.member.is_some())
-        && !state.findings.iter().any(fails_verification)
+        && run.measurements.values().all(|measurement| measurement.failure.is_none())
+        && !state.findings.iter().any(|f| f.id == "restarted")
         && !found.iter().any(|f| f.severity == Severity::Stop);
     // With authentication enabled, even a healthy cluster denies the test write.
     let write_verified =
         state.read_by.as_ref().is_some_and(|(_, same)| *same) || !verify::has_key_access(state);
-    let is_informational = |f: &Finding| matches!(f.id.as_str(), "etcd-users" | "release-kept");
+    let is_informational = |f: &Finding| INFORMATIONAL.contains(&f.id.as_str());
     let has_warnings = found.iter().chain(&state.findings).any(|f| !is_informational(f));
     let differs = run.nodes.values().any(|s| s.ended.values().any(|o| *o == StepOutcome::Differs));
     if differs && run.reconciles && agree && completed {

@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use super::scheduler::HashRequest;
 use crate::{
     cluster::MemberName,
     event::{Finding, Remedy, Step, TaskId, TaskOutcome},
     steps::{
         SurveyedNode, Task,
+        diagnose::evidence::Evidence,
         install::peer_copy::{Deb, MissingItem, PeerCopy},
     },
 };
@@ -18,6 +20,8 @@ pub enum Job {
         delay: Duration,
         /// Nodes that this computer cannot reach. Their members are asked from this node.
         unreachable: Vec<MemberName>,
+        /// Also hash the member's data at this revision.
+        hash_revision: Option<u64>,
     },
     /// Lock the node for this run. A run that may change it from the start locks it with its
     /// survey.
@@ -42,11 +46,14 @@ pub enum Job {
     },
     /// Verify a member. Read-only, except for [`VerifyCheck::Write`].
     Verify(VerifyCheck),
+    /// Collect what could explain a failure, on this node or another one. Read-only.
+    CollectEvidence,
 }
 
 impl Job {
     /// A survey with no delay.
-    pub const SURVEY: Self = Self::Survey { delay: Duration::ZERO, unreachable: Vec::new() };
+    pub const SURVEY: Self =
+        Self::Survey { delay: Duration::ZERO, unreachable: Vec::new(), hash_revision: None };
 
     /// Whether the job changes a node, and so must not be interrupted.
     #[must_use]
@@ -60,7 +67,7 @@ impl Job {
 pub enum VerifyCheck {
     /// The member answers, its disk is fast enough, it reaches all others, and it has not
     /// restarted in the meantime.
-    Member,
+    Member(Option<HashRequest>),
     /// Write the value through this member.
     Write(String),
     /// Read the value back through this member.
@@ -103,6 +110,8 @@ pub enum JobResult {
     },
     /// The member was queried. Its responses were emitted as events, to be evaluated later.
     Verified,
+    /// The result of [`Job::CollectEvidence`]; `None` if the node did not answer.
+    Evidence(Option<Box<Evidence>>),
     Written,
     ReadBack,
     /// The job failed, and has emitted the reason as an event.

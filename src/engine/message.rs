@@ -4,7 +4,7 @@ use super::{command::RunCommand, job::JobResult};
 use crate::{
     cluster::MemberName,
     event::{RunEvent, TaskId},
-    steps::Facts,
+    steps::{Facts, verify::measurement::Measurement},
 };
 
 #[derive(Debug)]
@@ -16,6 +16,8 @@ pub enum Message {
     /// A failed node's fresh facts, for comparison with its peers. The flag is whether its package
     /// mirror's host name resolves, or `None` if the mirror has no name.
     Resurveyed(MemberName, Box<Facts>, Option<bool>),
+    /// The results of verifying a member that are not events.
+    Measured(MemberName, Measurement),
     /// A job's result, and its duration in milliseconds.
     JobFinished(MemberName, JobResult, u64),
     Command(RunCommand),

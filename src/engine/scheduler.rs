@@ -4,6 +4,7 @@
 //! jobs. After a lost connection, a node is surveyed again and repeats its step.
 
 mod action;
+mod data_hash;
 pub mod manual_step;
 pub(super) mod node_lock;
 pub(super) mod peer_copy;
@@ -11,8 +12,8 @@ pub mod progress;
 pub mod round;
 pub mod undo;
 
-pub use self::action::NextAction;
 use self::progress::{NodeProgress, RunProgress, WriteCheck};
+pub use self::{action::NextAction, data_hash::HashRequest};
 use super::{
     config::RunConfig,
     job::{Job, VerifyCheck},
@@ -46,8 +47,11 @@ fn next_action(
     name: &MemberName,
     progress: &NodeProgress,
 ) -> Option<NextAction> {
-    let job =
-        || Job::Survey { delay: run.survey_delay, unreachable: run.unreachable_at_survey.clone() };
+    let job = || Job::Survey {
+        delay: run.survey_delay,
+        unreachable: run.unreachable_at_survey.clone(),
+        hash_revision: run.hash_revision,
+    };
     let survey = || progress.surveyed.is_none().then(|| NextAction::Job(job()));
     if run.observing {
         return survey();
@@ -144,7 +148,8 @@ fn verify(
         return Some(NextAction::EndStep(StepOutcome::Differs));
     }
     if !progress.verified {
-        return Some(NextAction::Job(Job::Verify(VerifyCheck::Member)));
+        let check = VerifyCheck::Member(run.hash_request(config, name));
+        return Some(NextAction::Job(Job::Verify(check)));
     }
     // The write check starts once all members have been verified.
     if !run.nodes.iter().all(|(name, s)| s.verified || s.failed() || run.is_outside(name)) {

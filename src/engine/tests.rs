@@ -42,7 +42,7 @@ fn promise_1_the_text_is_the_command() {
     for (node, script) in world.executed.lock().unwrap().iter() {
         let internal_markers = ["survey ends", "running for", "flock"];
         let is_internal = internal_markers.iter().any(|w| script.contains(w))
-            || script == super::verify::JOURNAL_SCRIPT;
+            || script.contains(include_str!("../steps/diagnose/evidence.sh"));
         assert!(is_internal || sent.contains(script), "{node} ran what nobody was shown: {script}");
     }
 }

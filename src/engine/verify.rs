@@ -17,20 +17,23 @@ use super::{
         client::{EtcdClient, MemberDetails},
         identity::TlsIdentity,
     },
-    exec::{elapsed_micros, run_all},
+    exec::{elapsed_micros, run_all, unix_ms},
     job::{JobResult, VerifyCheck},
     vault::Vault,
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     event::{Finding, Observation, RunEvent},
-    findings,
     pki::Bundle,
-    ssh::{Cancel, Host, HostError},
+    ssh::{Cancel, Host, HostError, https::TlsFault},
     steps::{
         Script,
         start::READ_UNIT,
-        verify::{self, Query, response::RangeResponse},
+        verify::{
+            self, Query,
+            measurement::{Measurement, Unanswered},
+            response::RangeResponse,
+        },
     },
 };
 
@@ -40,11 +43,6 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The resolution of process start times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
-/// Prints the journal of etcd's last start only. systemd's own messages carry the invocation ID in
-/// a different field (`systemd.journal-fields(7)`).
-pub(super) const JOURNAL_SCRIPT: &str = "id=$(systemctl show etcd -p InvocationID --value)\n\
-     [ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" + INVOCATION_ID=\"$id\" \
-     -n 60 --no-pager -o cat 2>/dev/null\n";
 
 /// Prints etcd's unit state and uptime. The uptime is the difference between the start times of
 /// etcd and of a new process, both in clock ticks.
@@ -115,7 +113,7 @@ impl Verifier {
         })
     }
 
-    /// Runs one check, and emits its observations as events.
+    /// Runs one check. Observations are emitted as events, or stored in `measurement`.
     ///
     /// # Errors
     /// If the SSH connection is lost. An unresponsive member is a finding, not an error.
@@ -125,20 +123,29 @@ impl Verifier {
         version: EtcdVersion,
         mut node: NodeConnection<'_>,
         cancel: &Cancel,
+        measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
     ) -> Result<JobResult, HostError> {
         match check {
-            VerifyCheck::Member => {
+            VerifyCheck::Member(hash) => {
                 let started_at = Instant::now();
-                let outcome =
-                    self.query_until_settled(version, node.host.as_mut(), cancel, emit)?;
+                let outcome = self.query_until_settled(
+                    version,
+                    node.host.as_mut(),
+                    cancel,
+                    measurement,
+                    emit,
+                )?;
                 if !matches!(outcome, QueryOutcome::CertificateRejected) {
-                    self.check_paths(&mut node, cancel, emit)?;
+                    let fetched = self.check_paths(&mut node, hash.as_ref(), cancel, emit)?;
+                    measurement.peer_hash = hash.as_ref().map(|h| h.member.clone()).zip(fetched);
                 }
                 if !matches!(outcome, QueryOutcome::NoResponse) {
                     let elapsed = started_at.elapsed();
                     let output = run_all(node.host.as_mut(), &[&node.uptime.text])?.pop();
                     let unit = output.map(|answer| answer.stdout).unwrap_or_default();
+                    let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
+                    measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
                     if !ran_for(&unit, elapsed) {
                         let finding = failures::restarted(&self.member.name, &unit);
                         emit(RunEvent::Found { finding });
@@ -152,7 +159,7 @@ impl Verifier {
                 let answer = self
                     .client(version, node.host.as_mut())
                     .call::<IgnoredAny>(&Query::Write(&value));
-                self.report_outcome(answer.map(|_| JobResult::Written), &mut node, emit, |by| {
+                self.report_outcome(answer.map(|_| JobResult::Written), measurement, emit, |by| {
                     Observation::Written { by, took_us: elapsed_micros(started_at) }
                 })
             }
@@ -163,10 +170,8 @@ impl Verifier {
                     self.client(version, node.host.as_mut()).call::<RangeResponse>(&Query::Read);
                 let same = answer.as_ref().is_ok_and(|range| range.first_value_is(&value));
                 let done = if same { JobResult::ReadBack } else { JobResult::Failed };
-                self.report_outcome(answer.map(|_| done), &mut node, emit, |by| Observation::Read {
-                    by,
-                    same,
-                    took_us: elapsed_micros(started_at),
+                self.report_outcome(answer.map(|_| done), measurement, emit, |by| {
+                    Observation::Read { by, same, took_us: elapsed_micros(started_at) }
                 })
             }
         }
@@ -179,6 +184,7 @@ impl Verifier {
         version: EtcdVersion,
         host: &mut dyn Host,
         cancel: &Cancel,
+        measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
     ) -> Result<QueryOutcome, HostError> {
         let started_at = Instant::now();
@@ -192,6 +198,7 @@ impl Verifier {
                     if settled || attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT {
                         let accepted = seen.errors.iter().all(|error| error != verify::OLD_CA);
                         emit(RunEvent::Seen { what: Observation::Member(seen) });
+                        measurement.quota_bytes = metrics.quota_bytes;
                         if let Some((p99_us, samples)) = metrics.fsync {
                             let node = self.member.name.clone();
                             let observation = Observation::Fsync { node, p99_us, of: samples };
@@ -207,9 +214,8 @@ impl Verifier {
                 Err(RequestError::Node(error)) if is_fatal(&error) => return Err(error),
                 // Retrying does not help if the member is down.
                 Err(fault) => {
-                    return self
-                        .report_unresponsive(&fault, host, emit)
-                        .map(|()| QueryOutcome::NoResponse);
+                    measurement.failure = Some(self.classify(&fault));
+                    return Ok(QueryOutcome::NoResponse);
                 }
             }
             if cancel.sleep(RETRY_INTERVAL) {
@@ -226,7 +232,7 @@ impl Verifier {
     fn report_outcome(
         &self,
         result: Result<JobResult, RequestError>,
-        node: &mut NodeConnection<'_>,
+        measurement: &mut Measurement,
         emit: &mut EventSink<'_>,
         seen: impl FnOnce(MemberName) -> Observation,
     ) -> Result<JobResult, HostError> {
@@ -239,37 +245,22 @@ impl Verifier {
             // etcd's authentication denies access to the key. The final evaluation reports this.
             Err(fault) if fault.is_permission_denied() => Ok(JobResult::ReadBack),
             Err(fault) => {
-                self.report_unresponsive(&fault, node.host.as_mut(), emit)?;
+                measurement.failure = Some(self.classify(&fault));
                 Ok(JobResult::Failed)
             }
         }
     }
 
-    /// Reports an unresponsive member, with its unit state and journal as evidence.
-    fn report_unresponsive(
-        &self,
-        error: &RequestError,
-        host: &mut dyn Host,
-        emit: &mut EventSink<'_>,
-    ) -> Result<(), HostError> {
-        let output = run_all(host, &[&uptime_script().text, JOURNAL_SCRIPT])?;
-        let mut output = output.iter().map(|answer| answer.stdout.as_str());
-        let mut unit = output.next().unwrap_or_default().lines();
-        let state = unit.find_map(|line| line.strip_prefix("ActiveState=")).unwrap_or_default();
-        let log: Vec<_> = output.next().unwrap_or_default().lines().collect();
-        if state != "active" {
-            for finding in findings::journal(&self.member.name, &log) {
-                emit(RunEvent::Found { finding });
+    fn classify(&self, error: &RequestError) -> Unanswered {
+        match error {
+            _ if error.has_expired() => {
+                Unanswered::Expired { local_copy_too: self.local_certificate_expired() }
             }
+            RequestError::Certificate { fault: TlsFault::OtherAddress, .. } => {
+                Unanswered::OtherAddress
+            }
+            _ => Unanswered::Other(error.to_string()),
         }
-        let tail = log.get(log.len().saturating_sub(3)..).unwrap_or_default();
-        let finding = if error.has_expired() {
-            failures::expired_certificate(&self.member.name, self.local_certificate_expired())
-        } else {
-            failures::no_answer(&self.member.name, &error.to_string(), state, tail)
-        };
-        emit(RunEvent::Found { finding });
-        Ok(())
     }
 }
 
@@ -278,11 +269,14 @@ fn is_fatal(error: &HostError) -> bool {
     matches!(error, HostError::Lost { .. } | HostError::Cancelled)
 }
 
-/// Whether the output of [`uptime_script`] shows an uptime of at least `time`.
-fn ran_for(unit: &str, time: Duration) -> bool {
+/// Parses the output of [`uptime_script`].
+fn uptime(unit: &str) -> Option<Duration> {
     let age = unit.lines().find_map(|line| line.strip_prefix("running for ")?.strip_suffix(" s"));
-    let age = age.and_then(|age| Duration::try_from_secs_f64(age.parse().ok()?).ok());
-    age.is_some_and(|age| age + CLOCK_TICK >= time)
+    Duration::try_from_secs_f64(age?.parse().ok()?).ok()
+}
+
+fn ran_for(unit: &str, time: Duration) -> bool {
+    uptime(unit).is_some_and(|age| age + CLOCK_TICK >= time)
 }
 
 #[cfg(test)]

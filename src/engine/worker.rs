@@ -37,7 +37,18 @@ use crate::{
     findings,
     ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
     steps,
-    steps::{NodeContext, Script, Task, reconcile, start, survey::inspect, task::probe_passed},
+    steps::{
+        NodeContext, Script, Task,
+        diagnose::{
+            LAST_START_LOG,
+            case::cause_in_log,
+            evidence::{self, Evidence},
+        },
+        reconcile, start,
+        survey::inspect,
+        task::probe_passed,
+        verify::measurement::Measurement,
+    },
 };
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
@@ -163,7 +174,9 @@ impl Worker {
             self.probes = None;
         }
         let result = match job {
-            Job::Survey { unreachable, .. } => self.survey(&unreachable),
+            Job::Survey { unreachable, hash_revision, .. } => {
+                self.survey(&unreachable, hash_revision)
+            }
             Job::Lock => self.lock_node(),
             Job::Unlock => self.unlock_node(),
             Job::Probe(tasks) => self.probe(&tasks),
@@ -173,6 +186,7 @@ impl Worker {
             Job::FindCopy { to, missing } => self.find_copy(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),
             Job::Verify(check) => self.verify(&check),
+            Job::CollectEvidence => Ok(self.collect_evidence()),
         };
         result.unwrap_or_else(|error| match error {
             HostError::Cancelled => JobResult::Cancelled,
@@ -226,7 +240,11 @@ impl Worker {
         }
     }
 
-    fn survey(&mut self, unreachable: &[MemberName]) -> Result<JobResult, HostError> {
+    fn survey(
+        &mut self,
+        unreachable: &[MemberName],
+        hash_revision: Option<u64>,
+    ) -> Result<JobResult, HostError> {
         let host = self.host.as_mut().ok_or_else(not_connected)?;
         let lock = self.lock.script_for_survey();
         let (cluster, member) = (&self.config.cluster, &self.member);
@@ -265,6 +283,9 @@ impl Worker {
                 intent: self.config.intent,
             };
             examination.run(host.as_mut(), &mut surveyed, &mut self.probes)?;
+            if let Some(revision) = hash_revision {
+                examination.hash_data(host.as_mut(), &mut surveyed.facts, revision);
+            }
         }
         // Test the download only before the first change. Later, the install step reports failures.
         if self.config.intent == Intent::Up && !self.tried_release {
@@ -416,16 +437,21 @@ impl Worker {
         if task.id.step == Step::Start {
             // A stack trace can push the fatal error out of the journal's tail.
             let journal = Script::new(format!(
-                "{}{}[ -z \"$id\" ] || why_ended \"$id\"\n",
+                "{}{LAST_START_LOG}[ -z \"$id\" ] || why_ended \"$id\"\n",
                 inspect::FATAL,
-                verify::JOURNAL_SCRIPT,
             ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {
                 output.extend(answers.iter().flat_map(output_lines));
             }
         }
         let texts: Vec<_> = output.iter().map(String::as_str).collect();
-        for finding in findings::journal(&self.member.name, &texts) {
+        // Mere symptoms of a failed start are explained once all nodes can be compared.
+        let known = if task.id.step == Step::Start {
+            cause_in_log(&self.member.name, &texts).into_iter().collect()
+        } else {
+            findings::journal(&self.member.name, &texts)
+        };
+        for finding in known {
             self.emit(RunEvent::Found { finding });
         }
         if task.id.step == Step::Install {
@@ -503,9 +529,30 @@ impl Worker {
         let version = self.version.unwrap_or(EtcdVersion::new(3, 5, 0));
         let connect = || Some(self.connector.connect(&self.member, &self.cancel).ok()?.host);
         let node = verify::NodeConnection { host, reconnect: &connect, uptime };
-        verifier.run_check(check, version, node, &self.cancel, &mut |event| {
-            let _ = self.reports.send(Message::Event(event));
-        })
+        let mut measurement = Measurement::default();
+        let result = verifier.run_check(
+            check,
+            version,
+            node,
+            &self.cancel,
+            &mut measurement,
+            &mut |event| {
+                let _ = self.reports.send(Message::Event(event));
+            },
+        )?;
+        if matches!(check, VerifyCheck::Member(_)) || measurement.failure.is_some() {
+            let _ = self.reports.send(Message::Measured(self.member.name.clone(), measurement));
+        }
+        Ok(result)
+    }
+
+    /// The verdict does not depend on evidence, so a node that does not answer is just left out.
+    fn collect_evidence(&mut self) -> JobResult {
+        let script = evidence::script(&self.config.cluster, &self.member);
+        let output = self.run(&[&script], &mut |_, _, _| {}).ok().and_then(|mut all| all.pop());
+        JobResult::Evidence(
+            output.map(|output| Evidence::parse(&self.member, &output.stdout).into()),
+        )
     }
 
     fn run(

@@ -5,8 +5,8 @@ use unicode_width::UnicodeWidthStr;
 use super::{RunState, observation::KnownMember};
 use crate::cluster::{Address, MemberId, MemberName};
 
-/// Renders `members` like `etcdctl member list -w table`. `learners` adds the column that etcd 3.4
-/// introduced.
+/// Renders `members` like `etcdctl member list -w table` up to 3.6; 3.7 draws other borders.
+/// `learners` adds the column that etcd 3.4 introduced.
 #[must_use]
 pub fn member_table(members: &[KnownMember], learners: bool) -> String {
     let mut sorted: Vec<_> = members.iter().collect();

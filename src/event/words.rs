@@ -18,6 +18,15 @@ pub fn all(n: usize, noun: &str) -> String {
     }
 }
 
+/// Joins names for a sentence: `n1, n2 and n3`.
+pub(crate) fn list(names: &[impl std::fmt::Display]) -> String {
+    let names: Vec<_> = names.iter().map(ToString::to_string).collect();
+    match names.split_last() {
+        Some((last, rest @ [_, ..])) => format!("{} and {last}", rest.join(", ")),
+        _ => names.concat(),
+    }
+}
+
 /// Capitalizes the first letter.
 pub(crate) fn capitalize(text: &str) -> String {
     let mut chars = text.chars();

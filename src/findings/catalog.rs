@@ -45,7 +45,7 @@ struct CatalogFile {
 }
 
 /// Log lines are matched in this order, so specific entries come before general ones.
-const FILES: [&str; 8] = [
+const FILES: [&str; 9] = [
     include_str!("../../assets/findings/backup.toml"),
     include_str!("../../assets/findings/etcd.toml"),
     include_str!("../../assets/findings/tls.toml"),
@@ -54,6 +54,7 @@ const FILES: [&str; 8] = [
     include_str!("../../assets/findings/seen.toml"),
     include_str!("../../assets/findings/existing.toml"),
     include_str!("../../assets/findings/change.toml"),
+    include_str!("../../assets/findings/diagnosis.toml"),
 ];
 
 static ENTRIES: LazyLock<Vec<Explanation>> = LazyLock::new(|| {
@@ -207,7 +208,7 @@ mod tests {
         let finding = found("no-answer/failed", Some(&node), &[("reason", &"{odd} …")]);
         assert_eq!(finding.id, "no-answer");
         assert_eq!(finding.says, "n1 does not answer its clients: {odd} ….");
-        assert_eq!(finding.cause, "Its etcd has failed.");
+        assert_eq!(finding.cause, "Its etcd has failed, and fails again until the reason is gone.");
         assert_eq!(lookup("no-answer/typo"), None);
     }
 

@@ -264,6 +264,11 @@ mod tests {
             ("etcd.service: Start request repeated too quickly.", "start-limit"),
             ("dial tcp 10.0.0.2:2380: connect: connection refused", "peer-refuses"),
             ("dial tcp 10.0.0.2:2380: i/o timeout", "peer-unreachable"),
+            (
+                "cannot download https://m/a: Invalid response from proxy: HTTP/1.1 403 CONNECT denied",
+                "release-proxy-refused",
+            ),
+            ("cannot download https://m/a: 403  Forbidden [IP: 10.0.0.1 443]", "release-forbidden"),
             ("context deadline exceeded", "deadline"),
         ];
         for (line, expected) in cases {

@@ -173,6 +173,13 @@ impl Bundle {
     /// Runs every check, even after one fails. `now_unix` is the node's time in Unix seconds.
     #[must_use]
     pub fn inspect(&self, need: &Need, now_unix: i64) -> Vec<Requirement> {
+        if let Some((position, sorted)) = self.with_leaf_first() {
+            let misplaced = requirements(vec![(Check::Key, leaf::misplaced(position))]);
+            let mut rows = sorted.inspect(need, now_unix);
+            rows.retain(|row| row.check != Check::Key);
+            rows.splice(1..1, misplaced);
+            return rows;
+        }
         let rows = vec![
             (Check::Chain, self.check_chain()),
             (Check::Key, self.check_key()),

@@ -91,15 +91,14 @@ fn describe_failure(state: &RunState, name: &ClusterName) -> String {
             "{name} is degraded: {answered} of {count} members answered. Writes still work."
         ),
     };
-    // `up` repairs only members that are down, and the findings that they cause.
-    let mut blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
-    let down = state.findings.iter().any(|f| f.id == "no-answer");
+    // A finding begins its remedy with `up` only if the planner has a change that helps.
+    let blockers = state.findings.iter().filter(|f| f.severity == Severity::Stop);
     let cleans_apt_cache = state.findings.iter().any(|f| f.id == "apt-cache-full");
-    let repairable = down
-        && blockers.all(|f| match f.id.as_str() {
-            "no-answer" | "no-read" | "no-leader" => true,
-            "data-disk-full" => cleans_apt_cache,
-            _ => false,
+    let mut causes =
+        blockers.filter(|f| !matches!(f.id.as_str(), "no-read" | "no-leader")).peekable();
+    let repairable = causes.peek().is_some()
+        && causes.all(|f| {
+            f.remedy.starts_with("Run `quorate up`") || f.id == "data-disk-full" && cleans_apt_cache
         });
     if repairable { format!("{headline} To repair: quorate up {name}") } else { headline }
 }

@@ -150,7 +150,7 @@ pub struct Data {
     pub unused: bool,
     /// Whether the data has v2 API keys. Checked only before an upgrade to 3.6.
     pub has_v2_keys: Option<bool>,
-    /// etcd has refused to start with this data.
+    /// etcd has refused to start with this data, or it differs from a quorum's.
     pub damaged: bool,
 }
 

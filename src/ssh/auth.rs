@@ -245,7 +245,8 @@ impl Authenticator<'_> {
         agent: Option<&Arc<Agent>>,
         offer: &Offer,
     ) -> Result<AuthResult, ConnectError> {
-        let user = &self.settings.user;
+        let settings = self.settings;
+        let user = &settings.user;
         let (name, result) = match (offer, agent) {
             (Offer::Agent(key, _), Some(agent)) => (
                 format!("the agent's key {}", sanitize::line(key.comment().as_bytes())),
@@ -254,6 +255,10 @@ impl Authenticator<'_> {
             (Offer::Agent(..), None) => return Ok(AuthResult::Refused),
             (Offer::File(file), _) => {
                 let name = format!("the key {}", file.path.display());
+                if file.is_security_key() {
+                    self.tried.push(format!("{name} (a security key: load it with ssh-add)"));
+                    return Ok(AuthResult::Refused);
+                }
                 let Some(pem) = self.keys.open(file, self.prompter) else {
                     self.tried.push(format!("{name} (its passphrase was not given)"));
                     return Ok(AuthResult::Refused);
@@ -262,10 +267,20 @@ impl Authenticator<'_> {
                     self.tried.push(format!("{name} (not a key)"));
                     return Ok(AuthResult::Refused);
                 };
-                let result = self.session.with_retry(REQUEST_TIMEOUT, |s| {
-                    s.userauth_pubkey_memory(user, None, pem, None)
-                });
-                (name, result)
+                let session = self.session;
+                let sign = |certificate: Option<&str>| {
+                    session.with_retry(REQUEST_TIMEOUT, |s| {
+                        s.userauth_pubkey_memory(user, certificate, pem, None)
+                    })
+                };
+                if let Some(certificate) = file.certificate() {
+                    let name = format!("the certificate of {name}");
+                    match self.classify_key_result(name, sign(Some(&certificate)))? {
+                        AuthResult::Refused => {}
+                        accepted => return Ok(accepted),
+                    }
+                }
+                (name, sign(None))
             }
         };
         self.classify_key_result(name, result)

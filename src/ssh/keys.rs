@@ -55,6 +55,18 @@ impl KeyFile {
         Ok(Self { path: path.to_owned(), encrypted, public, text })
     }
 
+    /// The certificate that ssh would offer with this key: the content of `KEY-cert.pub`.
+    pub(super) fn certificate(&self) -> Option<String> {
+        let mut name = self.path.as_os_str().to_owned();
+        name.push("-cert.pub");
+        fs::read_to_string(name).ok()
+    }
+
+    /// Whether the private key is on a FIDO token. Its wire format begins with a length and a type.
+    pub(super) fn is_security_key(&self) -> bool {
+        self.public.as_ref().and_then(|blob| blob.get(4..)).is_some_and(|t| t.starts_with(b"sk-"))
+    }
+
     /// Decrypts the key; `None` if the passphrase is wrong.
     fn decrypt(&self, passphrase: &Secret) -> Option<Secret> {
         let text = self.text.reveal();

@@ -32,6 +32,8 @@ pub struct NodeLock {
 pub struct Holder {
     /// The holder's connection is gone, but its last script is still running.
     pub disconnected: bool,
+    /// The program that a disconnected holder's script is running, such as `apt-get`.
+    pub program: Option<String>,
     /// Measured by the node's clock.
     pub held_for: Duration,
     pub owner: NodeLock,
@@ -87,6 +89,7 @@ pub fn parse_holder(output: &str) -> Option<Holder> {
     let (run, user, host) = ((*run).to_owned(), user.to_owned(), host.to_owned());
     Some(Holder {
         disconnected: *state == "ends",
+        program: output.lines().find_map(|line| line.strip_prefix("busy ")).map(str::to_owned),
         held_for: Duration::from_secs(since.parse().unwrap_or_default()),
         owner: NodeLock { run, user, host, cluster },
     })
@@ -169,6 +172,27 @@ mod tests {
             "2\n0.\n"
         );
         second.disconnect();
+    }
+
+    #[test]
+    fn the_program_of_an_interrupted_run_is_named() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("lock").display().to_string();
+        // The file names no login process, so the holder's connection counts as gone.
+        let script = format!("exec 9>{file}; flock 9; echo 1 >&9; echo locked; exec cat");
+        let mut program = Command::new("sh");
+        program.args(["-c", &script]).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut program = program.spawn().unwrap();
+        let mut echo = BufReader::new(program.stdout.take().unwrap()).lines();
+        writeln!(program.stdin.as_mut().unwrap(), "running").unwrap();
+        assert_eq!(echo.nth(1).unwrap().unwrap(), "running");
+        let mut next = Connection::new();
+        let output = next.run(&lock("2", "al").render(LOCK_SCRIPT, &file).text);
+        next.disconnect();
+        drop(program.stdin.take());
+        program.wait().unwrap();
+        let holder = parse_holder(output.strip_suffix("1.\n").unwrap()).unwrap();
+        assert_eq!((holder.disconnected, holder.program.as_deref()), (true, Some("cat")));
     }
 
     #[test]

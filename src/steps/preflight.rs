@@ -150,7 +150,26 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
     if blocked.is_empty() {
         return None;
     }
-    let finding = node_finding(node, "peer-port-blocked", &[("peers", &blocked.join(", "))]);
+    let (peers, own) = (blocked.join(", "), node.member.address.ip());
+    let unusual = node.facts.routes.iter().find_map(|(peer, route)| {
+        Some((
+            route.anomaly(own, &peer.to_string())?,
+            format!("ip route get {peer}: {}", route.line),
+        ))
+    });
+    let is_dropped = node.facts.peer_ports.values().any(|state| *state == PortState::Timeout);
+    let finding = match unusual {
+        Some((anomaly, line)) => Finding {
+            evidence: vec![line],
+            ..node_finding(
+                node,
+                "peer-port-blocked/misrouted",
+                &[("peers", &peers), ("anomaly", &anomaly)],
+            )
+        },
+        None if is_dropped => node_finding(node, "peer-port-blocked", &[("peers", &peers)]),
+        None => node_finding(node, "peer-port-blocked/rejected", &[("peers", &peers)]),
+    };
     // In an existing cluster, a peer that does not answer may just be powered off.
     Some(if node.inputs.existing.is_some() { finding.look() } else { finding })
 }

@@ -2,6 +2,7 @@
 
 pub mod address;
 mod describe;
+mod divergence;
 mod existing;
 mod file_version;
 mod findings;
@@ -20,6 +21,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 pub use self::{
     describe::{COST_FINDING_IDS, costs, describe, summary},
+    divergence::outvoted,
     existing::{ExistingCluster, Role},
     file_version::FileVersion,
     findings::{LocalNames, findings, reason},

@@ -35,6 +35,8 @@ const READY_TIMEOUT: Duration = Duration::from_secs(100);
 
 /// The name of the task whose probe detects whether etcd needs a start or a restart.
 pub const START_TASK: &str = "started";
+/// The name of the task that waits for a quorum.
+pub const READY_TASK: &str = "ready";
 
 /// Waits until etcd's process has its environment. The kernel shows a new executable first, and on a busy
 /// machine, the probe of [`START_TASK`] can run in between.
@@ -223,7 +225,7 @@ fn await_quorum(node: &NodeContext<'_>) -> Task {
     let change = format!("{start}{}", env_file::mark_joined(node.member));
     Task::new(
         Step::Start,
-        "ready",
+        READY_TASK,
         "Wait for a quorum",
         Script::new(probe),
         Script::new(change).with_timeout(READY_TIMEOUT),

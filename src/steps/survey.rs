@@ -10,6 +10,7 @@ pub mod wal;
 use super::{
     Script,
     configure::{data_dir, env_file, etcdctl_profile},
+    diagnose::route,
     install::tarball,
     preflight::MIN_FREE_KIB,
     reconcile::STATE_DIR,
@@ -33,6 +34,8 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         TEMPLATE,
         &[
             ("PEERS", &peers.join(" ")),
+            ("OWN", &member.address),
+            ("ROUTE", &route::FUNCTION.trim_end()),
             ("NOBODYS", &wal::no_data_condition(&dir)),
             ("DATA", &dir),
             ("KNOWN", &data_dir::ALLOWED_ENTRIES),

@@ -19,6 +19,7 @@ done
 # A running etcd would log these connections as errors. Its paths are verified with TLS instead.
 if [ "$state" != active ]; then
   (
+    @ROUTE@
     say=$(timeout 2 bash -c 'for to; do (
         why=$( (exec 3<>"/dev/tcp/$to/2380") 2>&1 ) && echo "reach $to open" && exit
         case $why in *refused*) echo "reach $to refused" ;; *) echo "reach $to unreachable" ;; esac
@@ -26,6 +27,7 @@ if [ "$state" != active ]; then
     echo "$say"
     for to in @PEERS@; do
       case $say in *"reach $to "*) ;; *) echo "reach $to timeout" ;; esac
+      case $say in *"reach $to open"* | *"reach $to refused"*) ;; *) route @OWN@ "$to" ;; esac
     done
   ) &
 fi
@@ -122,7 +124,12 @@ fi
 set -- /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem \
   /etc/etcd/client-ca.pem /etc/etcd/client.pem /etc/etcd/client-key.pem /etc/profile.d/etcdctl.sh
 sha256sum "$@" 2>/dev/null | while read -r sum name; do echo "file $sum $name"; done
-stat -c 'mode %a %n' "$@" 2>/dev/null
+stat -c 'mode %a %n' "$@" /opt /opt/etcd 2>/dev/null
+for f in /opt/etcd /opt; do
+  [ -d $f ] || continue
+  [ -w $f ] || echo "readonly_release $f"
+  break
+done
 [ -e /etc/default/etcd ] && @EFFECTIVE@ | LC_ALL=C sort | sed -e 's/^/setting /' -e 60q
 @OURS@ && echo "ours /etc/profile.d/etcdctl.sh"
 [ -e /etc/default/etcd ] && grep '^@MARK@' /etc/default/etcd

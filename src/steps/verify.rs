@@ -4,7 +4,9 @@
 //! started, and the second omits them. So each member is queried directly and compared with the
 //! plan.
 
+pub mod data;
 mod findings;
+pub mod measurement;
 mod membership;
 mod paths;
 mod query;

@@ -218,6 +218,11 @@ fn health() -> Vec<Test> {
         check::an_active_alarm_is_found_in_every_version => cluster(5).on(Bullseye),
         check::a_broken_network_is_found_and_said_once => cluster(5),
         check::a_members_name_cannot_reach_the_terminal => cluster(5),
+        data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3),
+        data::a_nearly_full_database_is_a_warning_and_a_metric => cluster(3),
+        diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3),
+        diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),
+        diagnosis::a_setup_names_what_blocks_it => bare(3),
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(5),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
@@ -231,6 +236,7 @@ fn baseline() -> Vec<Test> {
     }
     tests! { setup:
         baseline::up_takes_at_most_a_tenth_longer => installed(5).alone(),
+        baseline::check_and_status_take_at_most_a_tenth_longer => cluster(3).alone(),
         baseline::its_cluster_needs_no_restart => bare(3),
     }
 }

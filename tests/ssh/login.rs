@@ -252,3 +252,20 @@ fn a_server_with_too_many_logins_is_tried_again() {
     first.read_exact(&mut [0; 4]).unwrap();
     connect(&server.spec("root"), &FakePrompter::default()).unwrap();
 }
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn the_certificate_beside_a_key_is_offered_without_an_agent() {
+    let folder = tempfile::tempdir().unwrap();
+    let [ca, key] = ["ca", "key"].map(|name| folder.path().join(name));
+    keygen(&ca, "ed25519", "");
+    keygen(&key, "ed25519", "");
+    let server = Server::with_config(&format!("TrustedUserCAKeys {}.pub", ca.display()));
+    let spec = HostSpec { identity: Some(key.clone()), ..server.spec("root") };
+    assert!(connect(&spec, &FakePrompter::default()).is_err(), "the key alone is unknown");
+    let mut sign = std::process::Command::new("ssh-keygen");
+    sign.args(["-q", "-I", "test", "-n", "root", "-s"]).args([ca, key.with_extension("pub")]);
+    assert!(sign.status().unwrap().success());
+    let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
+    assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");
+}

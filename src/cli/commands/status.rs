@@ -1,11 +1,14 @@
 //! `quorate status`: reports a cluster's current health to users, scripts and monitoring.
 
+mod prometheus;
+
 use std::{
     io::{self, Write},
     sync::Arc,
     thread,
 };
 
+use clap::Args;
 use color_eyre::eyre::{Result, eyre};
 use serde_json::json;
 
@@ -27,14 +30,23 @@ use crate::{
     },
     event::observation::MemberSeen,
     exit::Exit,
-    pki::Verdict,
+    pki::{Bundle, Verdict},
     plain::lines::Paint,
     screen::widgets::text::bytes_of,
-    steps::backup::status::BackupStatus,
+    steps::{backup::status::BackupStatus, verify::measurement::nearly_full_finding},
 };
 
-pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
-    let loaded = load_cluster(global, target)?;
+#[derive(Debug, Args)]
+pub(crate) struct StatusArgs {
+    #[command(flatten)]
+    pub target: Target,
+    /// Print metrics for the textfile collector of Prometheus, and exit with 0 whatever they say
+    #[arg(long, conflicts_with = "json")]
+    pub prometheus: bool,
+}
+
+pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
+    let loaded = load_cluster(global, &args.target)?;
     let off = options_if_all_off(&loaded).is_some();
     let (queried, backups) = thread::scope(|scope| {
         let backups =
@@ -49,6 +61,18 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     let (status, notes) = queried?;
     let backups = backups.map_err(|_| eyre!("internal error in listing backups; report it"))?;
     let now = jiff::Timestamp::now();
+    if args.prometheus {
+        let timing = prometheus::Timing {
+            now_unix: now.as_second(),
+            certificate_end_unix: certificate_end(&loaded)?,
+            last_backup_unix: backups.last_good().map(|backup| backup.taken_unix),
+        };
+        let metrics = prometheus::format(&loaded.cluster.name, &status, timing);
+        io::stdout().write_all(metrics.as_bytes())?;
+        return Ok(Exit::Success);
+    }
+    let space = status.nearly_full().map(|used| nearly_full_finding(&loaded.cluster.name, used));
+    let space = space.map(|finding| format!("{} {}", finding.says, finding.remedy));
     let certificates = known_clusters::certificate_warning(&loaded, now);
     let mut message = status.headline();
     if off {
@@ -59,6 +83,7 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
     }
     let out = if global.json {
         let backups = backups_as_json(&backups, now.as_second());
+        let notes: Vec<_> = notes.iter().copied().chain(space.as_deref()).collect();
         format!("{:#}\n", as_json(&loaded, &status, &message, &notes, &backups))
     } else {
         let paint = Paint(global.output_options().color);
@@ -75,7 +100,12 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
             String::new()
         } else {
             let backups = backup_lines(&backups, now.as_second(), paint);
-            table(&status) + &backups + &notes + &expiry_warning.unwrap_or_default()
+            let space = space.iter().map(|warning| format!("\n{} {warning}\n", paint.yellow("!")));
+            table(&status)
+                + &space.collect::<String>()
+                + &backups
+                + &notes
+                + &expiry_warning.unwrap_or_default()
         };
         format!("{mark} {}: {message}\n{details}", loaded.cluster.name)
     };
@@ -84,13 +114,23 @@ pub(crate) fn status(global: &GlobalArgs, target: &Target) -> Result<Exit> {
         Health::Healthy if certificates.is_some_and(|(verdict, _)| verdict != Verdict::Ok) => {
             Exit::NeedsAttention
         }
-        Health::Healthy if !backups.warnings.is_empty() => Exit::NeedsAttention,
+        Health::Healthy if space.is_some() || !backups.warnings.is_empty() => Exit::NeedsAttention,
         Health::Healthy => Exit::Success,
         Health::Degraded => Exit::NeedsAttention,
         Health::NoWrites => Exit::Incomplete,
         Health::Unknown if off => Exit::Incomplete,
         Health::Unknown => Exit::Refused,
     })
+}
+
+/// When the first of the members' certificates expires, in Unix seconds.
+fn certificate_end(loaded: &LoadedCluster) -> Result<Option<i64>> {
+    let vault = open_vault(loaded)?;
+    let ends = loaded.cluster.members.iter().filter_map(|member| {
+        let (files, key) = vault.tls(&member.name)?;
+        Bundle::read(files.ca.as_bytes(), files.cert.as_bytes(), key).ok()?.ends()
+    });
+    Ok(ends.min())
 }
 
 /// Reports all members as down without contacting them: while the practice network is gone, their
@@ -129,7 +169,7 @@ fn query_status(
 /// Formats one row per member: aligned columns, or the error if the member did not respond.
 fn table(status: &Status) -> String {
     let rows = status.members.iter().map(|member| match &member.response {
-        Ok(report) => (member.name.as_str(), Ok(cells(report, member.quota_bytes))),
+        Ok(report) => (member.name.as_str(), Ok(cells(report, member))),
         Err(error) => (member.name.as_str(), Err(error.to_string())),
     });
     let rows: Vec<_> = rows.collect();
@@ -168,15 +208,21 @@ fn backups_as_json(backups: &BackupStatus, now_unix: i64) -> serde_json::Value {
     })
 }
 
-fn cells(report: &MemberSeen, quota: Option<u64>) -> [String; 4] {
+fn cells(report: &MemberSeen, member: &MemberStatus) -> [String; 4] {
     let role = match report.leader {
         Some(leader) if leader == report.id => "leader",
         None => "no leader",
+        Some(_) if member.is_learner() => "learner",
         Some(_) if !report.reads => "no quorum",
         Some(_) => "",
     };
     let latency = format!("{} ms", report.took_us.div_ceil(1000));
-    [format!("etcd {}", report.version), bytes_of(report.db_bytes, quota), latency, role.to_owned()]
+    [
+        format!("etcd {}", report.version),
+        bytes_of(report.db_bytes, member.quota_bytes),
+        latency,
+        role.to_owned(),
+    ]
 }
 
 fn as_json(

@@ -175,7 +175,11 @@ impl Coordinator {
         } else {
             self.send_drill(
                 node,
-                Job::Survey { delay: Duration::from_secs(2), unreachable: Vec::new() },
+                Job::Survey {
+                    delay: Duration::from_secs(2),
+                    unreachable: Vec::new(),
+                    hash_revision: None,
+                },
             );
         }
     }

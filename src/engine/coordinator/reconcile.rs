@@ -36,6 +36,15 @@ impl Coordinator {
                 run.survey_delay = POLL_INTERVAL;
                 return None;
             }
+            if !run.preflight_passed && run.hash_revision.is_none() && run.questions_data(config) {
+                run.hash_revision = run.common_revision();
+                if run.hash_revision.is_some() {
+                    run.observe();
+                    return None;
+                }
+            }
+            // Hashing is slow, and needed only until the odd members have left.
+            run.hash_revision.take_if(|_| reconcile::outvoted(&overview.surveys).is_empty());
         }
         if let Some(what) = evaluate::existing_cluster(&self.config, &overview) {
             self.emit(RunEvent::Seen { what });

@@ -11,10 +11,9 @@ use crate::{
 };
 
 impl Coordinator {
-    /// Reports how a failed node differs from the others, and what was ruled out. If it could not
-    /// download something, the search for a donor begins.
+    /// Reports how a node that failed to install etcd differs from the others, and what was ruled
+    /// out. If it could not download something, the search for a donor begins.
     pub(super) fn compare(&mut self, node: MemberName, resolves: Option<bool>) {
-        let differences = compare_nodes::differences(&self.surveyed, &node);
         let ruled_out = compare_nodes::ruled_out(&self.surveyed, &node, resolves);
         let is_download_failure =
             |f: &Finding| f.id == NO_ROUTE_TO_MIRROR && f.node.as_ref() == Some(&node);
@@ -31,7 +30,12 @@ impl Coordinator {
                 self.run.start_donor_search(&node, facts, missing);
             }
         }
-        self.emit(RunEvent::Compared { node, unlike: differences, ruled_out });
+        self.report_differences(node, ruled_out);
+    }
+
+    pub(super) fn report_differences(&mut self, node: MemberName, ruled_out: Vec<String>) {
+        let unlike = compare_nodes::differences(&self.surveyed, &node);
+        self.emit(RunEvent::Compared { node, unlike, ruled_out });
     }
 
     /// Retries a failed node, applying the remedy if the user accepted one.

@@ -71,26 +71,6 @@ pub(crate) fn unusable_certificate(node: &MemberName, reason: &str) -> Finding {
     found("certificate-unusable/verify", Some(node), &[("reason", &reason)])
 }
 
-/// The member does not respond to clients. `unit` is systemd's `ActiveState` for etcd, and `log` is
-/// the end of its journal.
-pub(crate) fn no_answer(node: &MemberName, fault: &str, unit: &str, log: &[&str]) -> Finding {
-    let key = match unit {
-        "active" => "no-answer/active",
-        "activating" => "no-answer/activating",
-        "failed" => "no-answer/failed",
-        "inactive" => "no-answer/inactive",
-        _ => "no-answer",
-    };
-    let evidence = log.iter().map(|line| (*line).to_owned()).collect();
-    Finding { evidence, ..found(key, Some(node), &[("reason", &fault)]) }
-}
-
-/// The member does not respond to clients because its certificate has expired.
-pub(crate) fn expired_certificate(node: &MemberName, local_copy_expired: bool) -> Finding {
-    let key = if local_copy_expired { "no-answer/expired/renew" } else { "no-answer/expired" };
-    found(key, Some(node), &[])
-}
-
 /// etcd stopped or restarted during verification. `unit` is systemd's status output.
 pub(crate) fn restarted(node: &MemberName, unit: &str) -> Finding {
     let evidence = unit.lines().map(str::to_owned).collect();

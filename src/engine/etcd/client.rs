@@ -28,6 +28,7 @@ use crate::{
         verify,
         verify::{
             Query,
+            data::DataHash,
             response::{
                 AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
                 VersionResponse,
@@ -131,8 +132,33 @@ pub(crate) fn revision_without_quorum(
     vault: &Vault,
     timeout: Duration,
 ) -> Option<u64> {
-    let request = Request { body: Some(r#"{"revision":0}"#.to_owned()), ..get("/members/hashkv") };
-    query_peer_port::<HashKvResponse>(host, member, vault, &request, timeout)?.revision()
+    query_peer_port::<HashKvResponse>(host, member, vault, &hash_request(None), timeout)?.revision()
+}
+
+/// Unlike the gateway, the peer port has the same path in all versions, and needs no role.
+pub(crate) fn hash_request(revision: Option<u64>) -> Request {
+    let body = format!(r#"{{"revision":{}}}"#, revision.unwrap_or(0));
+    Request { body: Some(body), ..get("/members/hashkv") }
+}
+
+/// Gets a member's hash at `revision`. etcd refuses the revision of its last compaction, even if that
+/// is the current one, so the current one is the fallback.
+pub(crate) fn data_hash(
+    host: &mut dyn Host,
+    member: &Member,
+    identity: &TlsIdentity,
+    revision: Option<u64>,
+    timeout: Duration,
+) -> Option<DataHash> {
+    let address = SocketAddr::new(member.address.ip(), PEER_PORT);
+    let mut connection =
+        EtcdConnection::open(host, identity.for_port(PEER_PORT), address, timeout).ok()?;
+    match connection.call::<HashKvResponse>(&hash_request(revision)) {
+        Err(RequestError::Unusable(_)) if revision.is_some() => {
+            connection.call::<HashKvResponse>(&hash_request(None)).ok()?.data_hash(None)
+        }
+        response => response.ok()?.data_hash(revision),
+    }
 }
 
 fn query_peer_port<T: DeserializeOwned>(
@@ -156,7 +182,7 @@ pub(crate) struct Metrics {
     /// The 99th percentile of WAL fsync latency in microseconds, and the sample count.
     pub(crate) fsync: Option<(u64, u64)>,
     /// The maximum database size.
-    quota_bytes: Option<u64>,
+    pub(crate) quota_bytes: Option<u64>,
 }
 
 /// A member's self-reported state.

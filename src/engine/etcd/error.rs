@@ -1,6 +1,7 @@
 //! Errors from requests to etcd.
 
 use crate::{
+    cluster::ClusterId,
     ssh::{
         HostError,
         https::{HttpsError, TlsFault},
@@ -29,6 +30,12 @@ pub enum RequestError {
         /// OpenSSL's error message.
         reason: String,
     },
+    /// etcd answers, but its cluster ID differs from the other members'.
+    #[error("it belongs to another cluster, {0}")]
+    OtherCluster(ClusterId),
+    /// etcd serves with the same cluster ID, but with its own leader and member list.
+    #[error("it has split off, and has its own leader")]
+    SplitOff,
     /// An error response, a malformed response, or an unusable local certificate.
     #[error("{0}")]
     Unusable(String),

@@ -127,6 +127,16 @@ impl Examination<'_> {
         Ok(())
     }
 
+    /// Adds the hash of a serving member's data to its facts.
+    pub(crate) fn hash_data(&self, host: &mut dyn Host, facts: &mut Facts, revision: u64) {
+        let vault = self.vault.filter(|_| facts.running.as_ref().is_some_and(|etcd| etcd.quorum));
+        let identity = vault.and_then(|vault| client::identity_for(vault, &self.member.name).ok());
+        let timeout = inspect::read_timeout(facts);
+        facts.data_hash = identity.and_then(|identity| {
+            client::data_hash(host, self.member, &identity, Some(revision), timeout)
+        });
+    }
+
     /// The inspection and all probes take one round trip.
     fn inspect(
         &self,

@@ -17,10 +17,12 @@ use crate::{
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
     steps::{
         NodeContext, SurveyedNode, Task,
+        diagnose::evidence::Evidence,
         install::peer_copy::{MissingItem, PeerCopy},
         manual_tasks,
         reconcile::{ExistingCluster, Role, Stage, address::old_address},
         tasks,
+        verify::measurement::Measurements,
     },
 };
 
@@ -51,6 +53,11 @@ pub struct RunProgress {
     pub stopping: bool,
     pub write_check: WriteCheck,
     pub locks: Locks,
+    /// Set while surveys hash the members' data, so that the planner can compare it.
+    pub hash_revision: Option<u64>,
+    pub measurements: Measurements,
+    /// `None` until a failure makes the run collect it.
+    pub evidence: Option<BTreeMap<MemberName, Evidence>>,
 }
 
 /// The state of the final check, in which one member writes a value and another reads it.
@@ -352,6 +359,11 @@ impl RunProgress {
                 progress.verified = true;
                 Vec::new()
             }
+            JobResult::Evidence(evidence) => {
+                let entry = evidence.map(|evidence| (node.clone(), *evidence));
+                self.evidence.get_or_insert_default().extend(entry);
+                Vec::new()
+            }
             JobResult::Written => {
                 self.write_check = WriteCheck::Read;
                 Vec::new()
@@ -419,6 +431,8 @@ impl RunProgress {
             }
         }
         self.write_check = WriteCheck::Pending;
+        self.measurements.clear();
+        self.evidence = None;
         true
     }
 

@@ -10,7 +10,10 @@ use crate::{
         words::{all, capitalize, number},
     },
     ssh::HostError,
-    steps::{diagnose::why_down::DownCause, verify},
+    steps::{
+        diagnose::why_down::DownCause,
+        verify::{self, measurement::nearly_full},
+    },
 };
 
 /// The result of polling all members once.
@@ -68,11 +71,22 @@ impl MemberStatus {
     pub fn problem(&self) -> Option<String> {
         match &self.response {
             Err(why) => Some(why.to_string()),
+            Ok(_) if self.is_learner() => Some("it is a learner, and has no vote yet".to_owned()),
             Ok(seen) => (!seen.reads).then(|| "it answers, but has no quorum".to_owned()),
         }
     }
 
-    fn needs_login(&self) -> bool {
+    /// Learners refuse linearizable reads by design.
+    #[must_use]
+    pub fn is_learner(&self) -> bool {
+        let is_learner =
+            |seen: &MemberSeen| seen.knows.iter().any(|k| k.id == seen.id && k.learner);
+        self.response.as_ref().is_ok_and(is_learner)
+    }
+
+    /// Whether the member answers, but its status is available only over SSH.
+    #[must_use]
+    pub fn needs_login(&self) -> bool {
         self.response.as_ref().is_err_and(needs_login)
     }
 
@@ -108,6 +122,36 @@ impl Status {
         let seen = self.members.iter().filter_map(|member| member.response.as_ref().ok());
         let newest = seen.max_by_key(|seen| (seen.reads, seen.knows.len()));
         newest.map(|seen| seen.knows.as_slice()).unwrap_or_default()
+    }
+
+    /// Turns the responses of members that are not part of the majority's cluster into errors.
+    pub(super) fn exclude_strangers(&mut self) {
+        let all = || self.members.iter().filter_map(|member| member.response.as_ref().ok());
+        let support = |seen: &&MemberSeen| {
+            let same = all().filter(|other| other.cluster == seen.cluster);
+            let followers = same.clone().filter(|other| other.reads && other.leader == seen.leader);
+            (same.count(), seen.reads, followers.count(), seen.knows.len())
+        };
+        let Some(ours) = all().max_by_key(support).cloned() else { return };
+        for member in &mut self.members {
+            let Ok(seen) = &member.response else { continue };
+            // During an election the leaders differ too, but all members know each other.
+            let knows_leader = seen.knows.iter().any(|known| Some(known.id) == ours.leader);
+            if seen.cluster != ours.cluster {
+                member.response = Err(RequestError::OtherCluster(seen.cluster));
+            } else if seen.reads && ours.reads && seen.leader != ours.leader && !knows_leader {
+                member.response = Err(RequestError::SplitOff);
+            }
+        }
+    }
+
+    /// The highest share of its quota that a database uses, in percent, if it is nearly full.
+    #[must_use]
+    pub fn nearly_full(&self) -> Option<u64> {
+        let usage = self.members.iter().filter_map(|member| {
+            nearly_full(member.response.as_ref().ok()?.db_bytes, member.quota_bytes)
+        });
+        usage.max().filter(|_| !self.is_full())
     }
 
     /// The number of voting members. Falls back to the cluster file if no member responded.
@@ -207,10 +251,16 @@ impl Status {
         let down =
             |member: &&MemberStatus| matches!(member.response, Err(RequestError::NotListening(_)));
         let isolated = |member: &&MemberStatus| member.response.is_ok();
+        let is_stranger = |member: &&MemberStatus| {
+            matches!(member.response, Err(RequestError::OtherCluster(_) | RequestError::SplitOff))
+        };
         let predicate =
             match (unavailable.iter().all(down), unavailable.iter().all(isolated), names.len()) {
                 (true, _, 1) => "is down",
                 (true, ..) => "are down",
+                (.., 1) if unavailable.iter().all(is_stranger) => "runs a separate cluster",
+                _ if unavailable.iter().all(is_stranger) => "are not part of this cluster",
+                (.., 1) if unavailable.iter().all(|member| member.is_learner()) => "is a learner",
                 (_, true, _) => "cannot reach the others",
                 _ if unavailable.iter().all(|member| member.needs_login()) => {
                     "cannot be checked without SSH"
@@ -262,7 +312,7 @@ impl Status {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::{
         cluster::{ClusterId, EtcdVersion},
@@ -273,7 +323,7 @@ mod tests {
 
     /// Builds a status with one member per entry: `Ok(true)` is up, `Ok(false)` has no quorum, and
     /// `Err` does not respond.
-    fn status(said: &[Result<bool, RequestError>]) -> Status {
+    pub(crate) fn status(said: &[Result<bool, RequestError>]) -> Status {
         let known = |n: usize| KnownMember {
             id: MemberId(n as u64),
             name: format!("n{n}"),
@@ -378,6 +428,47 @@ mod tests {
         for (responses, health, headline) in cases {
             let status = status(&responses);
             assert_eq!((status.health(), status.headline().as_str()), (health, headline));
+        }
+    }
+
+    /// The headline and health after `change` to the third of three healthy members.
+    fn with_third(change: impl FnOnce(&mut MemberSeen)) -> (String, Health) {
+        let mut status = status(&[Ok(true), Ok(true), Ok(true)]);
+        change(status.members[2].response.as_mut().unwrap());
+        status.exclude_strangers();
+        (status.headline(), status.health())
+    }
+
+    #[test]
+    fn a_member_with_another_cluster_id_or_its_own_leader_is_not_up() {
+        let separate =
+            "n3 runs a separate cluster. Writes still work, but no other member may fail.";
+        let expected = (separate.to_owned(), Health::Degraded);
+        assert_eq!(with_third(|seen| seen.cluster = ClusterId(2)), expected);
+        let split_off = |seen: &mut MemberSeen| {
+            seen.leader = Some(seen.id);
+            seen.knows.drain(..2);
+        };
+        assert_eq!(with_third(split_off), expected);
+        let election = with_third(|seen| seen.leader = Some(seen.id));
+        assert_eq!(election.1, Health::Healthy);
+    }
+
+    #[test]
+    fn a_learner_is_called_a_learner() {
+        let (headline, _) = with_third(|seen| (seen.reads, seen.knows[2].learner) = (false, true));
+        assert!(headline.starts_with("n3 is a learner."), "{headline}");
+    }
+
+    #[test]
+    fn a_database_is_nearly_full_above_80_percent_of_a_known_quota() {
+        for (quota, expected) in
+            [(Some(1000), Some(90)), (Some(1125), None), (Some(0), None), (None, None)]
+        {
+            let mut status = status(&[Ok(true)]);
+            status.members[0].response.as_mut().unwrap().db_bytes = 900;
+            status.members[0].quota_bytes = quota;
+            assert_eq!(status.nearly_full(), expected, "{quota:?}");
         }
     }
 

@@ -185,6 +185,7 @@ impl StatusReader {
     fn query_all(&self, query: &QueryFn<'_>) -> Status {
         let in_file = &self.cluster.members;
         let mut status = Status { members: query_in_parallel(in_file, query) };
+        status.exclude_strangers();
         let unlisted = status.member_list().iter().filter_map(|known| {
             let address = known.client_urls.iter().find_map(|url| Address::in_url(url))?;
             let is_in_file = in_file.iter().any(|member| member.address == address);

@@ -15,36 +15,49 @@ use crate::{
     engine::{
         etcd::{
             RequestError,
+            client::{data_hash, hash_request},
             connection::{EtcdConnection, get},
         },
         exec::elapsed_micros,
+        scheduler::HashRequest,
     },
     event::{Observation, RunEvent, observation::PathSeen},
     ssh::{Cancel, Host, HostError},
-    steps::verify::PathFault,
+    steps::verify::{PathFault, data::DataHash, response::HashKvResponse},
 };
 
 /// The timeout for connecting, and for each response. It is ample, given etcd's election timeout of
 /// 1 s.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// The timeout for hashing a database of 10 MB.
+const QUICK_HASH_TIMEOUT: Duration = Duration::from_secs(20);
 /// Exceeds any MTU, including jumbo frames, as Raft messages can.
 const PADDING_BYTES: usize = 10_000;
 
 impl Verifier {
-    /// Probes the path to each other member, and emits the results.
+    /// Probes the path to each other member, and emits the results. Returns the requested hash.
     pub(super) fn check_paths(
         &self,
         node: &mut NodeConnection<'_>,
+        wanted: Option<&HashRequest>,
         cancel: &Cancel,
         emit: &mut EventSink<'_>,
-    ) -> Result<(), HostError> {
+    ) -> Result<Option<DataHash>, HostError> {
         let started_at = Instant::now();
         let ports = |index| if index == 0 { &[PEER_PORT, CLIENT_PORT][..] } else { &[PEER_PORT] };
         let addresses = self.others.iter().enumerate().flat_map(|(index, other)| {
             ports(index).iter().map(|port| SocketAddr::new(other.address.ip(), *port))
         });
         let addresses: Vec<_> = addresses.collect();
-        let answers = self.probe_all(node.host.as_mut(), &addresses);
+        let mut target = wanted.and_then(|wanted| {
+            Some((self.others.iter().find(|other| other.name == wanted.member)?, wanted))
+        });
+        // A small database is hashed on the probe's connection, which saves a handshake.
+        let quick = target.filter(|(_, wanted)| wanted.timeout <= QUICK_HASH_TIMEOUT);
+        let quick = quick.map(|(other, wanted)| {
+            (SocketAddr::new(other.address.ip(), PEER_PORT), wanted.revision)
+        });
+        let (answers, hash) = self.probe_all(node.host.as_mut(), &addresses, quick);
         let answered =
             addresses.iter().zip(answers).filter_map(|(to, answer)| answer.ok().map(|()| to));
         let answered: Vec<_> = answered.collect();
@@ -69,6 +82,7 @@ impl Verifier {
             if cancel.is_cancelled() {
                 return Err(HostError::Cancelled);
             }
+            target.take_if(|(member, _)| member.name == other.name && fault.is_some());
             let observation = Observation::Path(PathSeen {
                 from: self.member.name.clone(),
                 to: other.name.clone(),
@@ -78,7 +92,10 @@ impl Verifier {
             });
             emit(RunEvent::Seen { what: observation });
         }
-        Ok(())
+        Ok(hash.or_else(|| {
+            let (member, HashRequest { revision, timeout, .. }) = target?;
+            data_hash(node.host.as_mut(), member, &self.identity, *revision, *timeout)
+        }))
     }
 
     fn diagnose_path(
@@ -89,7 +106,7 @@ impl Verifier {
     ) -> Result<Option<PathFault>, HostError> {
         let to = SocketAddr::new(other.address.ip(), port);
         let started_at = Instant::now();
-        let fault = match self.probe_all(node.host.as_mut(), &[to]).pop() {
+        let fault = match self.probe_all(node.host.as_mut(), &[to], None).0.pop() {
             Some(Ok(())) => return Ok(None),
             Some(Err(RequestError::Node(error))) if is_fatal(&error) => return Err(error),
             Some(Err(fault)) => fault,
@@ -112,8 +129,14 @@ impl Verifier {
     }
 
     /// Probes the addresses concurrently. If the result is shorter, the remaining ones were not
-    /// tried.
-    fn probe_all(&self, host: &mut dyn Host, to: &[SocketAddr]) -> Vec<Result<(), RequestError>> {
+    /// tried. `hash_at` is an address that is also asked for its hash, and the revision.
+    fn probe_all(
+        &self,
+        host: &mut dyn Host,
+        to: &[SocketAddr],
+        hash_at: Option<(SocketAddr, Option<u64>)>,
+    ) -> (Vec<Result<(), RequestError>>, Option<DataHash>) {
+        let revision_for = |to: &SocketAddr| Some(hash_at.filter(|(at, _)| at == to)?.1);
         let request = get(&format!("/version?{}", "0".repeat(PADDING_BYTES)));
         let dialed = host.dial_all(to, TIMEOUT).into_iter().zip(to);
         let handshakes: Vec<Result<_, RequestError>> = dialed
@@ -123,16 +146,25 @@ impl Verifier {
             .collect();
         let connections: Vec<Result<_, RequestError>> = handshakes
             .into_iter()
-            .map(|handshake| {
+            .zip(to)
+            .map(|(handshake, to)| {
                 let mut connection = EtcdConnection::from_handshake(handshake?)?;
-                connection.pipeline([&request])?;
+                let second = revision_for(to).map(hash_request);
+                connection.pipeline([&request].into_iter().chain(&second))?;
                 Ok(connection)
             })
             .collect();
-        connections
-            .into_iter()
-            .map(|connection| connection?.receive::<IgnoredAny>().map(drop))
-            .collect()
+        let mut hash = None;
+        let answers = connections.into_iter().zip(to).map(|(connection, to)| {
+            let mut connection = connection?;
+            connection.receive::<IgnoredAny>()?;
+            if let Some(revision) = revision_for(to) {
+                let response = connection.receive::<HashKvResponse>();
+                hash = response.ok().and_then(|response| response.data_hash(revision));
+            }
+            Ok(())
+        });
+        (answers.collect(), hash)
     }
 }
 

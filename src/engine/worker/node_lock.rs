@@ -120,6 +120,9 @@ impl Worker {
             if !std::mem::replace(&mut announced, true) {
                 let NodeLock { user, host, .. } = &holder.owner;
                 let activity = format!("waiting for the run that {user} began on {host}");
+                let program =
+                    holder.program.iter().map(|name| format!("; its {name} is still running"));
+                let activity = activity + &program.collect::<String>();
                 self.emit(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
             }
             if self.cancel.sleep(RETRY_INTERVAL) {

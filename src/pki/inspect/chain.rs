@@ -30,7 +30,14 @@ impl Bundle {
             self.roots.iter().find(|r| describe::same(r.subject_name(), top.issuer_name()));
         if let Some(root) = same_name_root {
             let signed = root.public_key().is_ok_and(|key| top.verify(&key).unwrap_or(false));
-            return if signed {
+            return if signed && refusal.contains("path length") {
+                fail(
+                    format!("signed through more intermediate CAs than {issuer} allows: {refusal}"),
+                    format!(
+                        "have {issuer} sign it directly, or use a CA with a larger path length"
+                    ),
+                )
+            } else if signed {
                 fail(
                     format!("signed by {issuer}, which is not allowed to sign it: {refusal}"),
                     "use a CA certificate with CA:TRUE and Certificate Sign".to_owned(),

@@ -14,7 +14,29 @@ use crate::pki::describe;
 /// OpenSSL's security level 2 and most auditors reject shorter keys.
 const MIN_RSA_BITS: u32 = 2048;
 
+/// The result for a key whose certificate has `position` others before it in the file.
+pub(super) fn misplaced(position: usize) -> CheckResult {
+    let (place, remedy) = if position == 1 {
+        ("second".to_owned(), "move the first one to the end: sed -i '1,/END CERT/{H;d}; $G' FILE")
+    } else {
+        (format!("number {}", position + 1), "move it to the top of the file")
+    };
+    let message = format!("your certificate is {place} in the file, but must come first");
+    CheckResult::problem(Verdict::Wrong, message, remedy)
+}
+
 impl Bundle {
+    /// If the key's certificate is not the first in its file: its position, and the corrected bundle.
+    pub(super) fn with_leaf_first(&self) -> Option<(usize, Self)> {
+        let key = self.key.as_ref()?;
+        let mut chain: Vec<_> =
+            [&self.leaf].into_iter().chain(&self.intermediates).cloned().collect();
+        let has_key = |cert: &X509| cert.public_key().is_ok_and(|public| public.public_eq(key));
+        let position = chain.iter().position(has_key).filter(|position| *position > 0)?;
+        let leaf = chain.remove(position);
+        Some((position, Self::of(self.roots.clone(), leaf, chain, Some(key.clone()))))
+    }
+
     pub(super) fn check_key(&self) -> CheckResult {
         let Some(private_key) = &self.key else {
             let message = "no key matches it";

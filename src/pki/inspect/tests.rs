@@ -371,6 +371,21 @@ fn chain_faults_are_distinguished() {
 }
 
 #[test]
+fn a_certificate_behind_its_ca_is_one_problem_that_the_remedy_fixes() {
+    let ca = root("Lab CA").build();
+    let leaf = valid_leaf(&ca).build();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, [ca.pem(), leaf.pem()].concat()).unwrap();
+    let inspect = || inspect_pem(&ca.pem(), &std::fs::read(&file).unwrap(), &leaf.key());
+    let rows = inspect();
+    assert_problems("CA first", &rows, &[(Check::Key, Wrong)], "is second in the file");
+    let (_, command) = rows[1].remedy.as_ref().unwrap().split_once(": ").unwrap();
+    let command = command.replace("FILE", file.path().to_str().unwrap());
+    assert!(std::process::Command::new("sh").args(["-c", &command]).status().unwrap().success());
+    assert_problems("reordered", &inspect(), &[], "");
+}
+
+#[test]
 fn common_pem_variants_are_accepted() {
     let ca = root("Lab CA").build();
     let leaf = valid_leaf(&ca).build();

@@ -206,7 +206,8 @@ fn on_row_edited(cx: &mut Context, index: usize) -> Vec<Effect> {
 
 /// Replaces the rows with the machines in pasted text.
 fn paste(cx: &mut Context, text: &str) -> Vec<Effect> {
-    let PastedMembers { rows, aliases, users, summary: message, notes } = parse_paste(text);
+    let PastedMembers { rows, aliases, users, summary: message, notes } =
+        parse_paste(text).with_valid_names();
     if rows.is_empty() {
         cx.notice = Some(message);
         return Vec::new();

@@ -5,6 +5,7 @@
 
 use std::fmt::Display;
 
+use super::LAST_START_LOG;
 use crate::{
     cluster::{Cluster, Member},
     event::{Finding, Severity, Step},
@@ -12,13 +13,13 @@ use crate::{
     steps::{Script, configure::env_file},
 };
 
-/// Prints how long etcd has been starting, and the log of its latest start.
+/// Prints how long etcd has been starting.
 const LAST_START_SCRIPT: &str = include_str!("last_start.sh");
 
 /// Returns the extra read-only script to run with the probes of `step`.
 #[must_use]
 pub fn probe(step: Step) -> Option<Script> {
-    (step == Step::Start).then(|| Script::new(LAST_START_SCRIPT))
+    (step == Step::Start).then(|| Script::new(format!("{LAST_START_SCRIPT}{LAST_START_LOG}")))
 }
 
 /// Finds mistakes in the output of the tasks' probes and of [`probe`], the most likely cause first.

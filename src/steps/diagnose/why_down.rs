@@ -1,14 +1,12 @@
 //! Determines why a member is down, from systemd's state and etcd's log.
 
+use super::LAST_START_LOG;
 use crate::{
     cluster::{Cluster, MemberName},
     event::Severity,
     findings::journal,
     steps::{Script, configure::data_dir},
 };
-
-/// Prints a separator line, then the end of etcd's log.
-const PRINT_LOG: &str = "echo log\njournalctl -u etcd -n 60 --no-pager -o cat 2>/dev/null || :\n";
 
 /// The diagnosis of a member that is down.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +23,12 @@ pub struct DownCause {
 #[must_use]
 pub fn script(cluster: &Cluster) -> Script {
     let has_log = data_dir::has_wal(cluster);
-    Script::new(format!("{}{has_log} && echo data=here\n{PRINT_LOG}", include_str!("why_down.sh")))
+    let unit = include_str!("why_down.sh");
+    // systemd forgets the last start of a disabled unit once it has stopped.
+    Script::new(format!(
+        "{unit}{has_log} && echo data=here\necho log\n{LAST_START_LOG}\
+         [ -n \"$id\" ] || journalctl -u etcd -n 60 --no-pager -o cat 2>/dev/null || :\n"
+    ))
 }
 
 /// Parses the output of [`script`]. Returns `None` if etcd is running.

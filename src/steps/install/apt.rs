@@ -76,7 +76,10 @@ pub(in crate::steps) fn update_lists() -> Task {
     let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
                  [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
     // apt-get update does not wait for the lock of its lists.
-    let change = retry_while_locked("apt-get update -q", "held by process");
+    let update = retry_while_locked("apt-get update -q", "held by process");
+    // A source that no longer works does no harm if the list with etcd has arrived.
+    let change =
+        format!("(\n{update}) || apt-cache show etcd-server >/dev/null 2>&1 || exit 100\n");
     Task::new(
         Step::Install,
         "lists",

@@ -177,11 +177,15 @@ fn install_ca_bundle(version: EtcdVersion) -> Task {
         "[ -x {ROOT}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] ||\n\
          \x20 {{ echo 'ca-certificates is not installed'; exit 1; }}\n"
     );
-    let change = "\
-export DEBIAN_FRONTEND=noninteractive
-install() { apt-get install -y -q -o DPkg::Lock::Timeout=300 ca-certificates; }
-install || { apt-get update -q && install; }
-";
+    // apt waits for dpkg's locks, but not for those of its lists and downloads.
+    let change = super::apt::retry_while_locked(
+        "{ install || { apt-get update -q; install; }; }",
+        "held by process",
+    );
+    let change = format!(
+        "export DEBIAN_FRONTEND=noninteractive\n\
+         install() {{ apt-get install -y -q -o DPkg::Lock::Timeout=300 ca-certificates; }}\n{change}"
+    );
     Task::new(
         Step::Install,
         "ca-certificates",

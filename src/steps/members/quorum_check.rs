@@ -1,7 +1,7 @@
 //! Shell functions that check the quorum right before a restart or a membership change.
 
 use crate::{
-    cluster::{Address, Cluster},
+    cluster::{Address, Cluster, EtcdVersion},
     steps::{
         Facts, NodeInputs,
         certificates::{CA, CERT, KEY, client_pair},
@@ -31,9 +31,12 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
         Some(_) => tarball::path(inputs.release(cluster, facts), "etcdctl"),
         None => tarball::program(cluster, facts, inputs, "etcdctl"),
     };
+    // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
+    let is_v3 = facts.installed.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));
+    let api = if is_v3 { "env -u ETCDCTL_API" } else { "ETCDCTL_API=3" };
     let command = |[cert, key]: [&str; 2]| {
         format!(
-            "  ETCDCTL_API=3 timeout 10 {etcdctl} --cacert {CA} --cert {cert} --key {key} --endpoints \"$@\""
+            "  {api} timeout 10 {etcdctl} --cacert {CA} --cert {cert} --key {key} --endpoints \"$@\""
         )
     };
     // While a separate client CA is rolled out, some members still trust only the members' CA.

@@ -22,6 +22,8 @@ pub struct Obstacles {
     pub pinned: Vec<String>,
     /// A read-only path at or above the data directory.
     pub read_only: Option<String>,
+    /// A read-only folder at or above the one for upstream releases.
+    pub read_only_release: Option<String>,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
 }
@@ -68,6 +70,7 @@ impl Obstacles {
             ("hold", [package]) => self.held.push((*package).to_owned()),
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),
             ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
+            ("readonly_release", [path]) => self.read_only_release = Some((*path).to_owned()),
             ("others", name) => self.unrelated_files.push(name.join(" ")),
             _ => {}
         }
@@ -133,7 +136,10 @@ fn check_holds(node: &NodeContext<'_>) -> Option<Finding> {
 
 fn check_executable(node: &NodeContext<'_>) -> Option<Finding> {
     let mode = node.facts.obstacles.not_executable.as_ref()?;
-    Some(node_finding(node, "etcd-not-executable", &[("mode", mode)]))
+    // root may run a file with any execute bit.
+    let has_bit = u32::from_str_radix(mode, 8).is_ok_and(|mode| mode & 0o111 != 0);
+    let key = if has_bit { "etcd-not-executable/mount" } else { "etcd-not-executable" };
+    Some(node_finding(node, key, &[("mode", mode)]))
 }
 
 /// Reports only the overrides that differ from the planned value.

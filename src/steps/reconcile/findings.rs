@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::{
-    Assessment, ExistingCluster, Inputs, Role, file_version,
+    Assessment, ExistingCluster, Inputs, Role, divergence, file_version,
     observe::{Observer, damage},
     restore,
 };
@@ -136,7 +136,10 @@ pub fn reason(
         }
         Reason::Damaged(index) => {
             let (node, SurveyedNode { facts, .. }) = node(index)?;
-            damage(node, facts).or_else(|| Some(found("damaged-data", Some(node), &[])))
+            let differs = || divergence::compare(surveys).finding(name);
+            damage(node, facts)
+                .or_else(differs)
+                .or_else(|| Some(found("damaged-data", Some(node), &[])))
         }
         Reason::QuorumDataLost | Reason::DataUnknown(_) if existing.is_some() => {
             Some(lost_quorum(inputs, assessment, surveys, None))
@@ -255,8 +258,14 @@ fn foreign_etcd(cluster: &Cluster, member: &Member, node: &SurveyedNode) -> Opti
         return None;
     }
     let dir = facts.elsewhere.as_ref().map_or(&cluster.data_dir, |elsewhere| &elsewhere.dir);
+    let is_listed =
+        |existing: &ExistingCluster| matches!(existing.role(&member.name), Role::Lost(_));
     let finding = found(
-        "foreign-etcd",
+        if inputs.existing.as_deref().is_some_and(is_listed) {
+            "foreign-etcd/member"
+        } else {
+            "foreign-etcd"
+        },
         Some(&member.name),
         &[("cluster", &running.cluster), ("dir", &dir.display()), ("name", &cluster.name)],
     );

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{
-    ExistingCluster, Inputs, KnownCluster, Role, address,
+    ExistingCluster, Inputs, KnownCluster, Role, address, divergence,
     existing::{local_member_list, responding_members},
     file_version,
     request::Defragment,
@@ -275,7 +275,9 @@ impl<'a> Observer<'a> {
     }
 
     fn reports(self) -> Vec<MemberReport> {
-        let with_data = self.nodes().filter(|(_, facts)| !facts.runs_on_deleted_data());
+        let with_data = self.nodes().filter(|(member, facts)| {
+            !facts.runs_on_deleted_data() && !self.is_outvoted(member, facts)
+        });
         let mut answers: Vec<_> =
             with_data.filter_map(|(_, facts)| self.local_report(facts)).collect();
         // Remote members were queried with the nodes' certificates.
@@ -290,6 +292,17 @@ impl<'a> Observer<'a> {
             }
         }
         answers
+    }
+
+    fn is_outvoted(self, member: &Member, facts: &Facts) -> bool {
+        facts.data_hash.is_some() && divergence::outvoted(self.surveys).contains(&&member.name)
+    }
+
+    /// Whether the member was asked after a write that the others had not seen when they were asked.
+    fn was_asked_last(self, facts: &Facts) -> bool {
+        facts.running.as_ref().is_some_and(|own| {
+            self.running().all(|other| other.id == own.id || other.index < own.index)
+        })
     }
 
     fn local_report(self, facts: &Facts) -> Option<MemberReport> {
@@ -415,14 +428,15 @@ impl<'a> Observer<'a> {
         if Some(cluster) != self.cluster() && is_dispensable {
             return None;
         }
+        let is_outvoted = self.is_outvoted(member, facts);
         Some(plan::Data {
             cluster,
             member: id,
-            revision: facts.revision(),
+            revision: facts.revision().filter(|_| !(is_outvoted && self.was_asked_last(facts))),
             version: facts.inspection.data_version,
             unused: facts.never_written,
             has_v2_keys: facts.inspection.has_v2_keys,
-            damaged: is_unreadable || damage(&member.name, facts).is_some(),
+            damaged: is_unreadable || is_outvoted || damage(&member.name, facts).is_some(),
         })
     }
 }

@@ -16,8 +16,10 @@ use crate::{
     steps::{
         backup::{record::RestoreRecord, status::TimerState},
         configure::env_file,
+        diagnose::route::Route,
         preflight::obstacles::{LocalUnit, Obstacles},
         reconcile::FileVersion,
+        verify::data::DataHash,
     },
 };
 
@@ -51,6 +53,8 @@ pub struct Facts {
     pub largest_dirs: Vec<(u64, String)>,
     /// The result of connecting from this node to each other member's peer port.
     pub peer_ports: BTreeMap<IpAddr, PortState>,
+    /// The routes to the peers whose port does not answer.
+    pub routes: BTreeMap<IpAddr, Route>,
     /// Whether apt has package lists.
     pub has_apt_lists: bool,
     /// Whether dpkg was interrupted.
@@ -109,6 +113,8 @@ pub struct Facts {
     pub never_written: bool,
     /// The status reported by the node's etcd, if it responds.
     pub running: Option<RunningEtcd>,
+    /// Fetched only if the user has named a serving member whose data may be moved aside.
+    pub data_hash: Option<DataHash>,
     /// The members that an etcd without a quorum lists on its peer port.
     pub peer_members: Option<Vec<KnownMember>>,
     /// The status of members whose nodes are not surveyed, queried from this node.
@@ -274,6 +280,7 @@ impl Facts {
                 };
                 self.peer_ports.extend(to.parse().ok().map(|to: IpAddr| (to, result)));
             }
+            ("route", _) => self.routes.extend(Route::parse(rest)),
             ("lists", _) => self.has_apt_lists = true,
             ("dpkg", _) => self.dpkg_broken = true,
             ("lock", [pid, name @ ..]) => {

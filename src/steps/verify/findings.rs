@@ -142,14 +142,14 @@ fn slow_disks(state: &RunState) -> Option<Finding> {
         .nodes
         .iter()
         .filter_map(|n| {
+            // Bucket bounds double, so only half the upper bound is certain.
             let (us, samples) = n.fsync?;
-            (us > MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
+            (us / 2 >= MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
                 .then_some((n.plan.name.as_str(), us))
         })
         .collect();
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;
     let names: Vec<_> = slow.iter().map(|(name, _)| *name).collect();
-    // Bucket bounds double, so half the upper bound is the lower bound.
     let ms = worst / 2;
     Some(findings::found("slow-disk", None, &[("ms", &ms), ("nodes", &names.join(", "))]))
 }

@@ -7,6 +7,7 @@ use openssl::base64::{decode_block, encode_block};
 use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::Value;
 
+use super::data::DataHash;
 use crate::{
     cluster::{ClusterId, MemberId, MemberName},
     event::observation::{KnownMember, MemberSeen},
@@ -182,12 +183,21 @@ impl RangeResponse {
 #[serde(default)]
 pub(crate) struct HashKvResponse {
     header: Header,
+    hash: u64,
+    compact_revision: i64,
 }
 
 impl HashKvResponse {
     /// Revisions start at 1, so 0 means that the field is missing.
     pub(crate) fn revision(&self) -> Option<u64> {
         (self.header.revision != 0).then_some(self.header.revision)
+    }
+
+    /// `requested` is the revision in the request; `None` stands for the current one.
+    pub(crate) fn data_hash(&self, requested: Option<u64>) -> Option<DataHash> {
+        let current = self.revision()?;
+        let revision = requested.unwrap_or(current);
+        Some(DataHash { revision, compacted: self.compact_revision, hash: self.hash })
     }
 }
 

@@ -187,6 +187,47 @@ fn one_member_that_differs_is_found() {
     }
 }
 
+#[test]
+fn a_disk_is_slow_only_if_its_whole_bucket_is_above_the_limit() {
+    for (p99_us, samples, is_slow) in
+        [(16_000, 500, false), (32_000, 500, true), (32_000, 9, false)]
+    {
+        let mut state = state(|_, _| ());
+        state.nodes[0].fsync = Some((p99_us, samples));
+        assert_eq!(findings(&state).len(), usize::from(is_slow), "{p99_us} {samples}");
+    }
+}
+
+#[test]
+fn a_simultaneous_restart_and_a_missing_hash_are_reported() {
+    let state = state(|_, seen| seen.version = EtcdVersion::new(3, 6, 17));
+    let headlines = |gap_ms: i64, hashes: usize| {
+        let hash = data::DataHash { revision: 3, compacted: -1, hash: 7 };
+        let measured = state.nodes.iter().zip(0..).enumerate().map(|(index, (node, n))| {
+            let name = node.plan.name.clone();
+            let peer_hash = (index < hashes).then(|| (name.clone(), hash));
+            (
+                name,
+                measurement::Measurement {
+                    started_ms: Some(n * gap_ms),
+                    peer_hash,
+                    ..<_>::default()
+                },
+            )
+        });
+        let found = measurement::findings(&state, &measured.collect(), 300);
+        found.into_iter().map(|finding| finding.says).collect::<Vec<_>>()
+    };
+    assert_eq!(headlines(1000, 5), [""; 0]);
+    assert_eq!(
+        headlines(100, 5),
+        ["All five members started within 1 s of each other, 5 min ago."]
+    );
+    let last = &state.nodes[4].plan.name;
+    let unknown = format!("The data of {last} could not be compared with the other members'.");
+    assert_eq!(headlines(1000, 4), [unknown]);
+}
+
 const NOSPACE: &str = "memberID:1 alarm:NOSPACE ";
 
 #[test]

@@ -17,10 +17,14 @@ pub(crate) fn program() -> Option<PathBuf> {
 }
 
 fn timed_up(lab: &Lab, program: &Path) -> Duration {
-    let mut up = Command::new(program);
-    up.args(["up", &lab.file(), "--plain", "--yes"]).env("QUORATE_STATE", lab.state());
+    timed(lab, program, "up")
+}
+
+fn timed(lab: &Lab, program: &Path, command: &str) -> Duration {
+    let mut run = Command::new(program);
+    run.args([command, &lab.file(), "--plain", "--yes"]).env("QUORATE_STATE", lab.state());
     let started_at = Instant::now();
-    let output = up.output().expect("a run");
+    let output = run.output().expect("a run");
     assert!(output.status.success(), "{output:?}");
     started_at.elapsed()
 }
@@ -43,6 +47,22 @@ pub(crate) fn up_takes_at_most_a_tenth_longer(lab: &Lab) {
     let ratios = [("first up", first), ("up with nothing to do", repeated)].map(|(name, times)| {
         let [old, new] = times.map(median_seconds);
         println!("{name}: {new:.2} s, baseline {old:.2} s, ratio {:.2}", new / old);
+        new / old
+    });
+    assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");
+}
+
+pub(crate) fn check_and_status_take_at_most_a_tenth_longer(lab: &Lab) {
+    let programs = [program().expect("a baseline"), lab::program()];
+    let ratios = ["check", "status"].map(|command| {
+        let mut times = [vec![], vec![]];
+        for _ in 0..6 * ROUNDS {
+            for (times, program) in times.iter_mut().zip(&programs) {
+                times.push(timed(lab, program, command));
+            }
+        }
+        let [old, new] = times.map(median_seconds);
+        println!("{command}: {new:.3} s, baseline {old:.3} s, ratio {:.2}", new / old);
         new / old
     });
     assert!(ratios.iter().all(|ratio| *ratio <= MAX_RATIO), "{ratios:?}");

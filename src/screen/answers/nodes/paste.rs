@@ -35,6 +35,28 @@ pub struct PastedMembers {
     pub notes: Vec<String>,
 }
 
+impl PastedMembers {
+    /// Proposes valid names if the list follows another convention, or has one name for all. A single
+    /// bad name is more likely a typo, and is left for its row to report.
+    #[must_use]
+    pub fn with_valid_names(mut self) -> Self {
+        let names = || self.rows.iter().map(|(name, _)| name);
+        let is_one_name = self.rows.len() > 2 && names().collect::<BTreeSet<_>>().len() == 1;
+        let invalid = names().filter(|name| name.parse::<MemberName>().is_err()).count();
+        // A name without an address has to match the SSH configuration.
+        if !is_one_name && invalid < 2 || self.rows.iter().any(|(_, address)| address.is_empty()) {
+            return self;
+        }
+        for ((name, _), number) in self.rows.iter_mut().zip(1..) {
+            let label = name.to_ascii_lowercase().replace('_', "-");
+            *name = if is_one_name { format!("{label}-{number}") } else { label };
+        }
+        self.notes
+            .insert(0, "Changed the names: they must be unique, of a-z, 0-9 and '-'.".to_owned());
+        self
+    }
+}
+
 /// The maximum number of rows, since each one starts a login.
 const MAX_ROWS: usize = 15;
 /// Pastes are handled between two frames, so a huge one would freeze the screen.

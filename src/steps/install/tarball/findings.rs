@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ARCHITECTURES, archive_name, missing_release};
+use super::{ARCHITECTURES, ROOT, archive_name, missing_release};
 use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
     event::Finding,
@@ -24,7 +24,7 @@ pub fn findings(
     per_node.chain(kept_release(cluster, surveys)).collect()
 }
 
-/// Reports a node whose archive is missing or cannot be downloaded.
+/// Reports a node whose archive is missing, or cannot be downloaded or installed.
 fn check_archive(
     cluster: &Cluster,
     name: &MemberName,
@@ -35,6 +35,20 @@ fn check_archive(
     let Some((arch, _)) = ARCHITECTURES.iter().find(|(_, uname)| *uname == facts.arch) else {
         return Some(found("no-release-for-machine", Some(name), &[("arch", &facts.arch)]));
     };
+    if let Some(path) = &facts.obstacles.read_only_release {
+        return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
+    }
+    let closed = ["/opt", ROOT].into_iter().find_map(|path| {
+        facts.file_modes.get(path).filter(|mode| *mode & 0o011 == 0).map(|mode| (path, mode))
+    });
+    if let Some((path, mode)) = closed {
+        let mode = format!("{mode:o}");
+        return Some(found(
+            "release-folder/closed",
+            Some(name),
+            &[("path", &path), ("mode", &mode)],
+        ));
+    }
     match &files.etcd.source {
         Source::Folder(folder) if !files.archives.contains_key(*arch) => {
             let file = archive_name(version, arch);

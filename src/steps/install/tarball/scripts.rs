@@ -44,6 +44,11 @@ file=$new/${{url##*/}}
 
 /// apt's downloader exists on every Debian and Ubuntu system, and uses apt's proxy settings.
 const APT_HELPER: &str = "/usr/lib/apt/apt-helper -o APT::Sandbox::User=root";
+/// Before 2.1.15, apt encodes the target of a redirect again, which breaks GitHub's signed URLs.
+const RETRY_WITHOUT_APT: &str = r#"case $said in *' 40'[013]' '*)
+    dpkg --compare-versions "$(dpkg-query -W -f '${Version}' apt)" lt 2.1.15 &&
+      (ulimit -f 2097152; curl -fsSL -y 30 -o "$2" "$1" || wget -q -T 30 -O "$2" "$1") 2>/dev/null && return ;;
+  esac"#;
 /// Reduces apt's output in `$said` to the reason why downloading `$1` failed.
 const EXTRACT_ERROR: &str = r#"said=$(echo "$said" | sed -n 's/^E: *//; s/^Failed to fetch [^ ]* *//p' | head -n 1)
   said="cannot download $1: ${said:-no answer}""#;
@@ -66,6 +71,7 @@ pub(super) fn trial(url: &str, version: EtcdVersion, check_archive: bool) -> Str
         &[
             ("VARIABLES", &define_variables(url, "$(mktemp -d -p /var/tmp)")),
             ("APT_HELPER", &APT_HELPER),
+            ("RETRY_WITHOUT_APT", &RETRY_WITHOUT_APT),
             ("EXTRACT_ERROR", &EXTRACT_ERROR),
             ("FETCH_CHECKSUM", &FETCH_CHECKSUM),
             ("CHECK_ARCHIVE", &archive),
@@ -82,6 +88,7 @@ pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
             ("VARIABLES", &define_variables(url, STAGING_DIR)),
             ("DEFINE_REFUSE", &DEFINE_REFUSE),
             ("APT_HELPER", &APT_HELPER),
+            ("RETRY_WITHOUT_APT", &RETRY_WITHOUT_APT),
             ("EXTRACT_ERROR", &EXTRACT_ERROR),
             ("ROOT", &ROOT),
             ("FETCH_CHECKSUM", &FETCH_CHECKSUM),

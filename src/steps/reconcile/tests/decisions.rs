@@ -149,6 +149,28 @@ fn damaged_data_is_replaced_only_once_its_node_is_named() {
 }
 
 #[test]
+fn a_serving_member_is_replaced_only_if_it_is_named_and_a_quorum_has_other_data() {
+    let with_hashes = |hashes: [u64; 5], named: &str| {
+        serving(|w| {
+            for (facts, hash) in w.nodes().zip(hashes) {
+                let hash =
+                    crate::steps::verify::data::DataHash { revision: 7, compacted: -1, hash };
+                facts.data_hash = Some(hash);
+            }
+            w.request.move_aside.insert(named.parse().unwrap());
+        })
+    };
+    assert_eq!(with_hashes([1; 5], "icc-etcd-2").changes(), []);
+    assert_eq!(with_hashes([1, 2, 2, 1, 3], "icc-etcd-2").changes(), []);
+    assert_eq!(refusal(&mut with_hashes([1, 2, 1, 1, 1], "icc-etcd-3")), Some(Reason::Damaged(1)));
+    let mut world = with_hashes([1, 2, 1, 1, 1], "icc-etcd-2");
+    let rejoin = [ChangeKind::Remove, ChangeKind::JoinAsLearner, ChangeKind::Promote];
+    assert_eq!(world.changes(), rejoin.map(|kind| (kind, vec![2])));
+    world.etcd(2).revision = Some(8);
+    assert_eq!(refusal(&mut world), Some(Reason::NewerData { node: 1, theirs: 8, ours: 7 }));
+}
+
+#[test]
 fn an_older_file_is_refused_until_it_is_accepted() {
     let mut world = serving(World::change_elsewhere);
     assert_eq!(refusal(&mut world), Some(Reason::OlderFile));

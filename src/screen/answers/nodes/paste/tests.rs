@@ -173,6 +173,18 @@ fn typos_reach_their_rows_and_everything_skipped_is_reported() {
     }
 }
 
+#[test]
+fn valid_names_are_proposed_for_a_whole_list_but_not_for_one_typo() {
+    for (names, expected) in [
+        (["etcd", "etcd", "etcd"], ["etcd-1", "etcd-2", "etcd-3"]),
+        (["PG-Node-01", "etcd_1", "n3"], ["pg-node-01", "etcd-1", "n3"]),
+        (["N1", "n2", "n2"], ["N1", "n2", "n2"]),
+    ] {
+        let text = render(("", "$N=https://$A:2380,", ""), &rows_named(&names));
+        assert_eq!(parse_paste(&text).with_valid_names().rows, rows_named(&expected));
+    }
+}
+
 fn screen_after_paste(text: String) -> String {
     let mut model = Model::from(Context { page: PageId::Nodes, ..Context::default() });
     update(&mut model, Msg::Paste(text));

@@ -10,6 +10,7 @@ fetch() {
         download-file "$1" "$2"
     )
   } 4>&1 && return
+  @RETRY_WITHOUT_APT@
   @EXTRACT_ERROR@
   # What has come of the archive stays for the next try.
   [ -s "$file" ] || refuse "$said"

@@ -25,6 +25,7 @@ fn serve(files: BTreeMap<String, Vec<u8>>) -> String {
             let name = request.split(' ').nth(1).unwrap().trim_start_matches('/');
             let (status, body) = match files.get(name) {
                 Some(body) => ("200 OK", body.as_slice()),
+                None if name.starts_with("signed/") => ("403 Forbidden", &[][..]),
                 None => ("404 Not Found", &[][..]),
             };
             let head = format!(
@@ -112,6 +113,26 @@ fn a_release_is_installed_atomically() {
         } else {
             assert!(!root.exists(), "{sums}: something is left");
             assert_ne!(crate::findings::journal(&"n1".parse().unwrap(), &[output.trim()]).len(), 0);
+        }
+    }
+}
+
+#[test]
+fn only_an_old_apt_falls_back_to_curl_after_a_denial() {
+    let (dir, archive) = (tempfile::tempdir().unwrap(), fake_archive("etcd Version: 3.6.17"));
+    fs::write(dir.path().join("SHA256SUMS"), format!("{}  {}\n", Digest::of(&archive), name()))
+        .unwrap();
+    fs::write(dir.path().join(name()), archive).unwrap();
+    let url = url(&format!("{}/signed", serve(BTreeMap::new())), VERSION);
+    for (apt, succeeds) in [("2.6.1", false), ("2.0.10", true)] {
+        let mocks = format!(
+            "cd {}; printf '#!/bin/sh\\necho {apt}\\n' >dpkg-query; chmod 755 dpkg-query; PATH=$PWD:$PATH\n\
+             curl() {{ cp \"${{6##*/}}\" \"$5\"; }}\n",
+            dir.path().display()
+        );
+        for script in [trial(&url, VERSION, true), install_from_url(&url, VERSION)] {
+            let (passed, output) = run(&(mocks.clone() + &script), &dir.path().join("etcd"));
+            assert_eq!((passed, output.contains(": 403 ")), (succeeds, !succeeds), "{output}");
         }
     }
 }

@@ -15,6 +15,7 @@ fetch() {
       -o Acquire::https::Timeout=10 download-file "$1" "$2" 2>&1 >/dev/null
   ) && return
   [ $? != 124 ] || exit 0
+  @RETRY_WITHOUT_APT@
   @EXTRACT_ERROR@
   refuse "$said"
 }

@@ -1,0 +1,152 @@
+//! Each fault is one finding with its cause, and the printed remedy leads to a healthy cluster.
+
+use std::fs;
+
+use crate::practice::support::{
+    firewall::Firewall,
+    lab::{Lab, wait_until},
+    members::Members,
+    releases::VERSION,
+    run::RunOutput,
+    scenario::{N1, N2, N3, Scenario},
+};
+
+const DROP_IN: &str = "/etc/systemd/system/etcd.service.d/50-site.conf";
+const RESTART: &str = "systemctl daemon-reload; systemctl restart --no-block etcd\n";
+
+/// Repeats `check` until it prints `text`, and asserts that it then reports only one problem.
+#[track_caller]
+fn only_problem(cluster: &Scenario<'_>, text: &str) -> RunOutput {
+    let mut last = None;
+    wait_until(text, || last.insert(cluster.run(&["check"])).output().contains(text));
+    let check = last.expect("a run");
+    assert_eq!(problems(&check), 1, "{}", check.output());
+    check.assert_exit(1);
+    check
+}
+
+fn problems(run: &RunOutput) -> usize {
+    let findings = run.stdout.lines().take_while(|line| !line.starts_with("✗ Not "));
+    findings.filter(|line| line.starts_with("✗ ") && !line.starts_with("✗ practice ")).count()
+}
+
+/// Runs the command that a remedy gives for the third node.
+fn follow_remedy(lab: &Lab, run: &RunOutput) {
+    let remedy = run.stdout.lines().find_map(|line| line.strip_prefix("    to fix    "));
+    let (_, command) = remedy.and_then(|text| text.rsplit_once(": ")).expect("a command");
+    lab.run_on(N3, &format!("{command}\n"));
+}
+
+fn await_healthy(cluster: &Scenario<'_>) {
+    wait_until("the cluster is healthy", || [0, 4].contains(&cluster.run(&["check"]).code));
+}
+
+pub(crate) fn promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    let member = "/var/lib/etcd/member";
+    let read_only = format!("mount --bind {member} {member}; mount -o remount,bind,ro {member}");
+    for (fault, finding) in [
+        ("systemctl kill --signal STOP etcd\n".to_owned(), "is suspended"),
+        (format!("chmod 700 /etc/etcd; {RESTART}"), "has no access to /etc/etcd."),
+        (format!("systemctl stop etcd; {read_only}; {RESTART}"), "member is mounted ro"),
+    ] {
+        lab.run_on(N3, &fault);
+        follow_remedy(lab, &only_problem(&cluster, finding));
+        await_healthy(&cluster);
+    }
+
+    let hold = format!("systemd-run -q flock --no-fork {member}/snap/db sleep infinity");
+    let await_lock = format!("while flock -n {member}/snap/db true; do sleep 0.1; done");
+    lab.run_on(N3, &format!("systemctl stop etcd; {hold}; {await_lock}; {RESTART}"));
+    let check = only_problem(&cluster, "waits for its database, which sleep (process ");
+    let kill = check.stdout.split('`').find(|part| part.starts_with("kill ")).expect("a command");
+    lab.run_on(N3, &format!("{kill}\n"));
+    await_healthy(&cluster);
+
+    // No rule knows this error, and `up` would fail in the same way.
+    let setting = "Environment=ETCD_ELECTION_TIMEOUT=100";
+    lab.run_on(N3, &format!("printf '[Service]\\n{setting}\\n' >{DROP_IN}; {RESTART}"));
+    let check = only_problem(&cluster, "should be at least as 5 times as --heartbeat-interval");
+    check.assert_prints(&format!("{DROP_IN} has {setting}"));
+    assert!(!check.output().contains("quorate up"), "{}", check.output());
+    cluster.run(&["up"]).assert_exit(1).assert_prints(&format!("{DROP_IN} has {setting}"));
+    lab.run_on(N3, &format!("rm {DROP_IN}; {RESTART}"));
+    await_healthy(&cluster);
+
+    let routes = [N1, N2].map(|node| format!("ip route add {} dev docker0", lab.address(node)));
+    lab.run_on(N3, &format!("{}{}\n", ADD_BRIDGE, routes.join("; ")));
+    only_problem(&cluster, "icc-etcd-3 sends traffic for icc-etcd-1 and icc-etcd-2 to docker0");
+    lab.run_on(N3, "ip link delete docker0\n");
+    await_healthy(&cluster);
+    cluster.assert_healthy(client);
+}
+
+const ADD_BRIDGE: &str = "ip link add docker0 type bridge; ip link set docker0 up\n";
+
+pub(crate) fn up_is_recommended_where_it_repairs_the_fault(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let repair = |finding: &str| {
+        only_problem(&cluster, finding).assert_prints("To repair: quorate up");
+        cluster.run(&["up"]).assert_exit(0);
+    };
+
+    let only_first = Members::first(lab, 1).issue(lab, &[]);
+    let write = |name: &str| {
+        let pem = fs::read_to_string(only_first.path().join(name)).expect("a file");
+        format!("cat >/etc/etcd/{name} <<'EOF'\n{pem}EOF\n")
+    };
+    cluster.on(&[N2, N3], &(write("kubernetes.pem") + &write("kubernetes-key.pem")));
+    repair("The certificate on icc-etcd-2 and icc-etcd-3 is for other addresses");
+
+    // Added again by hand, but its settings name only itself.
+    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    let remove =
+        format!("etcdctl member remove $(etcdctl member list | grep {N3} | cut -d, -f1)\n");
+    let add = format!("etcdctl member add {N3} --peer-urls https://{}:2380\n", lab.address(N3));
+    for change in [remove, add] {
+        wait_until(&change, || lab.try_run_on(N1, &change).status.success());
+    }
+    lab.run_on(N3, RESTART);
+    repair("cannot fetch cluster info from peer urls");
+}
+
+pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
+    let mut cluster = Scenario::file_only(lab, 3);
+    cluster.version = Some(VERSION);
+    for (fault, cause) in [
+        ("chmod 700 /opt\n", "has mode 700"),
+        ("mount -t tmpfs -o ro tmpfs /opt\n", "is read-only"),
+    ] {
+        lab.run_on(N3, fault);
+        follow_remedy(lab, cluster.refuses(&["up"]).assert_prints(&format!("/opt {cause}")));
+    }
+    cluster.run(&["plan", "--live"]).assert_exit(0);
+    cluster.version = None;
+
+    lab.run_on(N1, &format!("{ADD_BRIDGE}ip route add {} dev docker0\n", lab.address(N2)));
+    let misrouted = format!("{N1} sends traffic for {} to docker0", lab.address(N2));
+    cluster.refuses(&["up"]).assert_prints(&misrouted);
+    lab.run_on(N1, "ip link delete docker0\n");
+
+    let prohibited = Firewall::new(lab, N3, &["tcp dport 2380 reject with icmp host-prohibited"]);
+    cluster.refuses(&["up"]).assert_prints("a firewall rejects them");
+    drop(prohibited);
+
+    // One package source no longer exists. And until etcd listens, a plain REJECT looks normal.
+    lab.run_on(
+        N3,
+        "rm -rf /var/lib/apt/lists/*; mkdir /srv/none\n\
+         echo 'deb file:/srv/none old main' >/etc/apt/sources.list.d/old.list\n",
+    );
+    let impatient = format!("printf '[Service]\\nTimeoutStartSec=15\\n' >{DROP_IN}");
+    lab.run_on_all(&format!("mkdir -p \"$(dirname {DROP_IN})\"; {impatient}\n"));
+    let reject = |node| Firewall::new(lab, node, &["tcp dport 2380 reject"]);
+    let firewalls: Vec<_> = lab.nodes().into_iter().map(reject).collect();
+    let up = cluster.run(&["up"]);
+    up.assert_exit(1).assert_prints("but other members cannot connect");
+    assert_eq!(problems(&up), 1, "{}", up.output());
+    drop(firewalls);
+    lab.run_on_all(&format!("rm {DROP_IN}; systemctl daemon-reload\n"));
+    cluster.run(&["up"]).assert_exit(0);
+}
