@@ -4,6 +4,7 @@
 //! This module is pure, and defines a file format: one JSON object per line. Variants and fields
 //! can be added, but never renamed. An event from a newer version parses as [`RunEvent::Unknown`].
 
+pub mod changes;
 pub mod drill;
 pub mod finding;
 pub mod observation;
@@ -43,7 +44,7 @@ pub struct Stamped {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "snake_case")]
 pub enum RunEvent {
-    /// Always the first event.
+    /// Always a run's first event. Later runs in the same log keep the first one's clock and `at`.
     RunStarted(RunStarted),
     /// An SSH connection attempt started.
     Connecting {

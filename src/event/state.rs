@@ -94,6 +94,16 @@ impl RunState {
         self.nodes.iter().filter(move |n| n.by_hand.contains(&step) || n.tasks.iter().any(changed))
     }
 
+    /// Whether the run restores a snapshot, which `up` cannot continue.
+    pub(crate) fn is_restore(&self) -> bool {
+        self.restore_loss().is_some()
+    }
+
+    /// The warning whose evidence compares the snapshot with the cluster.
+    pub(crate) fn restore_loss(&self) -> Option<&Finding> {
+        self.findings.iter().find(|finding| finding.id == "restore-loses-writes")
+    }
+
     /// The leader, if all queried members report the same one.
     #[must_use]
     pub fn leader(&self) -> Option<MemberId> {
@@ -107,8 +117,10 @@ impl RunState {
         self.ms = self.ms.max(ms);
         match event {
             RunEvent::RunStarted(started) => {
-                self.nodes = started.members.iter().cloned().map(NodeState::new).collect();
-                self.started = Some(started.clone());
+                // A log can continue with another run, such as the repair after a fault.
+                let nodes = started.members.iter().cloned().map(NodeState::new).collect();
+                let started = Some(started.clone());
+                *self = Self { started, nodes, ms: self.ms, ..Self::default() };
             }
             RunEvent::Numbered { plan, text, files } => {
                 self.plan = Some(plan.clone());
@@ -330,7 +342,7 @@ impl RunState {
                     node.plan.id = member.map_or(MemberId::NONE, |member| member.id);
                 }
             }
-            // Front ends show these in the review, straight from the event.
+            // `ChangeProgress` follows the changes, and the review shows the slowest flush.
             Observation::Changes { .. } | Observation::Flush { .. } => {}
             Observation::CertificatesEnd { at_unix } => self.certificates_end = Some(*at_unix),
             Observation::Fsync { node, p99_us, of } => {

@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     event::{
         Finding, Observation, RunEvent, RunState, Stamped, Step, TaskId, TaskOutcome, TaskPlan,
-        observation::NodeSeen, words,
+        changes::ChangeProgress, observation::NodeSeen, words,
     },
     screen::widgets::text::elapsed,
 };
@@ -38,6 +38,9 @@ pub(crate) struct Task {
 pub(crate) struct RunRecord {
     /// The final state.
     pub(crate) state: RunState,
+    pub(crate) changes: ChangeProgress,
+    /// When each change to an existing cluster began, by its number, and the count of members then.
+    pub(crate) change_starts: BTreeMap<usize, (u64, String)>,
     /// In planning order.
     pub(crate) tasks: Vec<Task>,
     /// Each finding with its time in milliseconds.
@@ -55,10 +58,17 @@ impl RunRecord {
             run.state.apply(stamped.ms, &stamped.event);
             run.apply(stamped.ms, &stamped.event);
         }
+        // A drill moves the verdict's time, but is not part of the run's duration.
+        let verdict = events.iter().rfind(|s| matches!(s.event, RunEvent::Judged { .. }));
+        run.state.judged_ms = verdict.map(|stamped| stamped.ms).or(run.state.judged_ms);
         run
     }
 
     fn apply(&mut self, ms: u64, event: &RunEvent) {
+        self.changes.apply(ms, event);
+        if let Some((number, _)) = self.changes.current() {
+            self.change_starts.entry(number).or_insert_with(|| (ms, self.changes.describe_count()));
+        }
         match event {
             RunEvent::StepStarted { node, step } => {
                 self.step_starts.entry((*step, node.clone())).or_insert(ms);
@@ -142,7 +152,12 @@ impl RunRecord {
 
     /// The steps that the run went through.
     pub(crate) fn steps(&self) -> Vec<Step> {
-        self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default()
+        let mut steps = self.state.started.as_ref().map(|s| s.steps.clone()).unwrap_or_default();
+        // A run does not know in advance whether it changes the members.
+        if self.step_started_ms(Step::Members).is_some() && !steps.contains(&Step::Members) {
+            steps.insert(steps.len().min(1), Step::Members);
+        }
+        steps
     }
 
     /// When the first node started `step`.

@@ -20,7 +20,10 @@ use self::{
     source::{Lines, Source},
 };
 pub use super::chapters::Chapter;
-use crate::event::{self, MemberPlan, RunEvent, RunStarted, RunState, Stamped, state::NodeState};
+use crate::event::{
+    self, MemberPlan, RunEvent, RunStarted, RunState, Stamped, changes::ChangeProgress,
+    state::NodeState,
+};
 
 /// The read size for sequential access.
 const CHUNK_BYTES: usize = 1 << 16;
@@ -105,7 +108,8 @@ impl RunLogReader {
     fn new(source: Source, path: &Path, max_events: usize) -> Result<Self, RunLogError> {
         let mut scan = Scan::new(source.clone());
         scan.advance(max_events)?;
-        match (scan.state.started.clone(), scan.newer_format.take()) {
+        let first = scan.snapshots.first().and_then(|first| first.state.started.clone());
+        match (first, scan.newer_format.take()) {
             (Some(started), _) => Ok(Self { source, started, scan }),
             (None, Some((format, version))) => {
                 Err(RunLogError::Newer(path.to_owned(), version, format))
@@ -117,7 +121,7 @@ impl RunLogReader {
         }
     }
 
-    /// The run's start event.
+    /// The first run's start event.
     #[must_use]
     pub fn started(&self) -> &RunStarted {
         &self.started
@@ -233,28 +237,36 @@ impl RunLogReader {
     /// Returns the state at `ms`, and the events after it.
     #[must_use]
     pub fn seek(&self, ms: u64) -> (RunState, Events) {
+        let (state, _, events) = self.seek_with_changes(ms);
+        (state, events)
+    }
+
+    /// Like [`RunLogReader::seek`], with the progress of the changes to an existing cluster.
+    #[must_use]
+    pub fn seek_with_changes(&self, ms: u64) -> (RunState, ChangeProgress, Events) {
         let snapshot = self.snapshot(ms);
+        let mut changes = snapshot.map(|s| s.changes.clone()).unwrap_or_default();
         let mut events = self.reader(snapshot);
         let mut state = snapshot.map(|s| s.state.clone()).unwrap_or_default();
         let mut output_offsets: Vec<Vec<u64>> = vec![Vec::new(); self.scan.output_offsets.len()];
         // On a read error, keep the state built so far.
         while let Ok(Some((offset, stamped))) = events.next_until(ms) {
             state.apply(stamped.ms, &stamped.event);
+            changes.apply(stamped.ms, &stamped.event);
             defer_output(&mut state, &mut output_offsets, offset);
         }
         for (index, after) in output_offsets.iter().enumerate() {
-            let before =
-                snapshot.and_then(|s| s.output_counts.get(index)).copied().unwrap_or_default();
+            let before = snapshot.and_then(|s| s.outputs.get(index)).cloned().unwrap_or_default();
             let before = self
                 .scan
                 .output_offsets
                 .get(index)
-                .and_then(|output_offsets| output_offsets.get(..before));
+                .and_then(|output_offsets| output_offsets.get(before));
             if let Some(node) = state.nodes.get_mut(index) {
                 node.log = self.node_log(&node.plan, before.unwrap_or_default(), after);
             }
         }
-        (state, events)
+        (state, changes, events)
     }
 
     /// Rebuilds the tail of a node's log from output offsets `before` and `after` a snapshot.
@@ -367,7 +379,7 @@ impl Events {
             };
             let Some(mut stamped) = parsed else { continue };
             let is_start = matches!(stamped.event, RunEvent::RunStarted(_));
-            if is_start && self.seen_start {
+            if is_start && self.seen_start && stamped.ms <= self.ms {
                 self.finished = true;
                 return Ok(None);
             }

@@ -9,7 +9,6 @@ use crate::{
         Ended, Intent, RunStarted, RunState, Severity, Step, StepOutcome,
         observation::PathSeen,
         state::NodeState,
-        table::observed,
         words::{all, number},
     },
 };
@@ -19,7 +18,7 @@ use crate::{
 pub fn outcome_line(state: &RunState) -> String {
     let Some(started) = &state.started else { return "The log is empty.".to_owned() };
     let name = &started.cluster;
-    let duration = format_duration(state.ms);
+    let duration = format_duration(state.judged_ms.unwrap_or(state.ms));
     let Some(ended) = state.ended else {
         return format!("The log ends before the run on {name} does.");
     };
@@ -114,16 +113,16 @@ pub fn check_verdict(state: &RunState, ended: Ended) -> String {
     state.started.as_ref().map(|started| verdict(state, started, ended)).unwrap_or_default()
 }
 
-/// Formats the closing lines of a run's output.
+/// Formats the closing lines of a run's output. `table` is shown if a member has responded.
 #[must_use]
-pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
+pub fn summary(state: &RunState, ended: Ended, table: &str, paint: Paint) -> String {
     let mut out = String::new();
     let Some(started) = &state.started else { return out };
     if started.intent == Intent::Check {
         out.push_str(&super::check::report(state, paint));
     }
     if state.nodes.iter().any(|n| n.member.is_some()) {
-        write_proofs(state, &mut out);
+        write_proofs(state, table, &mut out);
     }
     let changes = matches!(started.intent, Intent::Up | Intent::Reset);
     let last = match ended {
@@ -135,7 +134,8 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
             } else {
                 ""
             };
-            paint.green(&format!("✓ {prefix}{verdict} Done in {}.", format_duration(state.ms)))
+            let duration = format_duration(state.judged_ms.unwrap_or(state.ms));
+            paint.green(&format!("✓ {prefix}{verdict} Done in {duration}."))
         }
         Ended::Well => paint.green(&format!("✓ {}", verdict(state, started, ended))),
         Ended::Stopped | Ended::Incomplete | Ended::WithFindings if changes => {
@@ -153,11 +153,9 @@ pub fn summary(state: &RunState, ended: Ended, paint: Paint) -> String {
     out
 }
 
-fn write_proofs(state: &RunState, out: &mut String) {
-    if let Some(table) = observed(state) {
-        // Writing to a String cannot fail.
-        let _ = writeln!(out, "\n{table}");
-    }
+fn write_proofs(state: &RunState, table: &str, out: &mut String) {
+    // Writing to a String cannot fail.
+    let _ = writeln!(out, "\n{table}");
     let answered: Vec<_> = state.nodes.iter().filter_map(|n| n.member.as_ref()).collect();
     let mut facts = Vec::new();
     if let Some(leader) = state.leader() {
@@ -275,7 +273,11 @@ fn describe_unfinished(
         let _ = writeln!(out, "  changed   {}", describe_changes(state));
     }
     let verb = if started.intent == Intent::Reset { "reset" } else { "up" };
-    let _ = write!(out, "  continue  quorate {verb} {}", started.cluster);
+    let _ = if state.is_restore() {
+        write!(out, "  continue  the same `quorate restore` again")
+    } else {
+        write!(out, "  continue  quorate {verb} {}", started.cluster)
+    };
     out
 }
 

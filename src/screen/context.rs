@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     cluster::{EtcdVersion, MemberName},
-    event::{Ended, Intent, RunState, Step, state::NodeState},
+    event::{Ended, Intent, RunState, Step, changes::ChangeProgress, state::NodeState},
     ssh::host_keys::EntryLocation,
     steps::Request,
 };
@@ -83,7 +83,7 @@ impl Capabilities {
     /// The capabilities of a run's screen, whether the run is live, replayed or exported.
     #[must_use]
     pub fn for_intent(intent: Intent) -> Self {
-        let drill = intent == Intent::Up;
+        let drill = matches!(intent, Intent::Up | Intent::Check);
         Self { rerun: true, drill, shell: true, save: true, archive: true, ..Self::default() }
     }
 }
@@ -135,6 +135,8 @@ pub struct Context {
     pub run: RunState,
     /// When the first event arrived. The elapsed time keeps running between events.
     pub run_started_at: Option<Duration>,
+    /// How long the run took to reach its verdict. The time on the screen after that does not count.
+    pub finished_ms: Option<u64>,
     /// The run's threads have ended.
     pub engine_exited: bool,
     /// Index of the selected node.
@@ -165,8 +167,8 @@ pub struct Context {
     /// The current status of the cluster.
     pub live: live::State,
     pub backups: backups::State,
-    /// The planned changes to an existing cluster, applied one member at a time.
-    pub changes: Vec<String>,
+    /// The planned changes to an existing cluster, and its voting members.
+    pub changes: ChangeProgress,
     /// The slowest disk's average flush time in microseconds, and its node.
     pub slowest_disk: Option<(u64, MemberName)>,
     /// The issuer of the members' certificates.
@@ -207,6 +209,13 @@ impl Context {
     #[must_use]
     pub fn selected(&self) -> Option<&NodeState> {
         self.run.nodes.get(self.node)
+    }
+
+    /// Selects the node that a change works on, so that the output pane follows it.
+    pub(crate) fn select_busy_node(&mut self) {
+        let busy = self.changes.busy_node();
+        let index = self.run.nodes.iter().position(|node| Some(&node.plan.name) == busy);
+        self.node = index.unwrap_or(self.node);
     }
 
     pub(crate) fn select_previous_node(&mut self) {

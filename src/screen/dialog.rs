@@ -1,7 +1,9 @@
-//! Modal dialogs of at most 60×12 cells, with a safe answer preselected.
+//! Modal dialogs of at most 60×14 cells, with a safe answer preselected.
 
 mod choice;
 mod text_input;
+
+use std::sync::LazyLock;
 
 use tui_input::Input;
 
@@ -59,6 +61,8 @@ pub enum DialogKind {
     UndoAll,
     /// Confirms replacing all data with a snapshot.
     Restore,
+    /// Confirms resetting the practice machines.
+    StartOver,
     /// Asks for a bookmark's name.
     Bookmark,
     /// Asks which fault to inject.
@@ -98,16 +102,10 @@ impl std::fmt::Debug for TextInput {
 }
 
 /// The faults to practice on; the first one is a drill.
-const FAULTS: &[Choice] = &[
-    Choice::StopOneByOne,
-    Choice::InjectFault(InjectedFault::TwoStopped),
-    Choice::InjectFault(InjectedFault::NoData),
-    Choice::InjectFault(InjectedFault::WrongSetting),
-    Choice::InjectFault(InjectedFault::Partition),
-    Choice::InjectFault(InjectedFault::FullDisk),
-    Choice::InjectFault(InjectedFault::ExpiredCertificate),
-    Choice::Cancel,
-];
+static FAULTS: LazyLock<Vec<Choice>> = LazyLock::new(|| {
+    let faults = InjectedFault::ALL.map(Choice::InjectFault);
+    [&[Choice::StopOneByOne][..], &faults, &[Choice::Surprise, Choice::Cancel]].concat()
+});
 
 impl Dialog {
     #[must_use]
@@ -196,6 +194,12 @@ impl Dialog {
         Self::Input { kind: DialogKind::Restore, name, input: TextInput::default() }
     }
 
+    /// The user confirms by typing the cluster's name.
+    #[must_use]
+    pub fn start_over(name: String) -> Self {
+        Self::Input { kind: DialogKind::StartOver, name, input: TextInput::default() }
+    }
+
     #[must_use]
     pub fn bookmark() -> Self {
         Self::Input { kind: DialogKind::Bookmark, name: String::new(), input: TextInput::default() }
@@ -221,7 +225,8 @@ impl Dialog {
             {
                 &[Choice::Cancel]
             }
-            Self::Choose { kind: DialogKind::InjectFault { drill }, .. } => match FAULTS {
+            Self::Choose { kind: DialogKind::InjectFault { drill }, .. } => match FAULTS.as_slice()
+            {
                 [_one_by_one, others @ ..] if !drill => others,
                 all => all,
             },
@@ -243,6 +248,7 @@ impl Dialog {
                     DialogKind::LoseQuorum { .. }
                     | DialogKind::UndoAll
                     | DialogKind::Restore
+                    | DialogKind::StartOver
                     | DialogKind::Bookmark,
                 ..
             } => &[Choice::Cancel],
@@ -273,6 +279,7 @@ impl Dialog {
             _ if input.is_some_and(|input| input.0.value().is_empty()) => "",
             Self::Input { kind: DialogKind::UndoAll, .. } => "undo everything",
             Self::Input { kind: DialogKind::Restore, .. } => "restore",
+            Self::Input { kind: DialogKind::StartOver, .. } => "start over",
             Self::Input { kind: DialogKind::LoseQuorum { .. }, .. } => "stop it",
             Self::Input { kind: DialogKind::Bookmark, .. } => "save",
             Self::Prompt(_) if self.takes_text() => "continue",
@@ -399,6 +406,7 @@ fn confirm_name(
         }
         DialogKind::UndoAll => vec![Effect::Exit(Exit::UndoAll)],
         DialogKind::Restore => forward_answer(model, kind, Choice::StartRun),
+        DialogKind::StartOver => vec![Effect::Exit(Exit::StartOver)],
         _ => Vec::new(),
     }
 }

@@ -10,10 +10,10 @@ use super::{
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
-    event::{Looked, RunState, Stamped, step::Step},
-    history::{chapters::Chapter, timeline::Timeline},
+    event::{Looked, RunState, Stamped, changes::ChangeProgress, step::Step},
+    history::{chapters::Chapter, exercises::ExerciseId, timeline::Timeline},
     screen::{
-        Capabilities, Effect, Exit, Model, Page, RunMode, pages::by_hand::ByHand,
+        Capabilities, Effect, Exit, Model, Page, RunMode, StepStatus, live, pages::by_hand::ByHand,
         run_events::needs_review,
     },
 };
@@ -68,7 +68,7 @@ pub struct SeekResult {
 #[derive(Clone, Debug)]
 pub enum StateUpdate {
     /// Replace the state.
-    Replace(Box<RunState>),
+    Replace(Box<RunState>, ChangeProgress),
     /// Apply the events since the previous moment.
     Apply(Vec<Stamped>),
 }
@@ -118,9 +118,6 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
         Some(time.strftime("%-d %b %H:%M").to_string())
     });
     model.mode = RunMode::Replay(day.unwrap_or_default());
-    // The pages look as they did in the run, but their commands are not offered.
-    model.capabilities =
-        run.started.as_ref().map(|s| Capabilities::for_intent(s.intent)).unwrap_or_default();
     let playing_since = playing.then_some((model.now, state.position_ms));
     model.replay = Some(State { playing_since, speed: state.speed.max(1), ..state });
     model.run = run;
@@ -130,11 +127,18 @@ pub fn open(mut model: Model, state: State, run: RunState, playing: bool) -> Mod
 
 /// Restores the page and node that were shown during the run, as far as the log records them.
 pub fn follow(model: &mut Model) {
+    model.was_running = model.changes.was_running();
+    // The pages look as they did in the run, but their commands are not offered.
+    let intent = model.run.started.as_ref().map(|started| started.intent);
+    model.capabilities = intent.map(Capabilities::for_intent).unwrap_or_default();
+    live::recording::restore(model);
     let run = &model.run;
+    let mut tasks = run.nodes.iter().flat_map(|node| &node.tasks);
+    let has_moved_on = run.over || tasks.any(|task| ExerciseId::of(&task.plan.id).is_some());
     let view = run.looked.clone();
     model.page = match (run.ended, &view) {
-        // The result of a drill stays visible until the run is over.
-        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !run.over) => PageId::Drill,
+        // The result of a drill stays visible until the run is over, or an exercise begins.
+        _ if run.drill.as_ref().is_some_and(|drill| !drill.ended || !has_moved_on) => PageId::Drill,
         (Some(_), _) => PageId::Cluster,
         (None, Some(Looked { by_hand: true, .. })) => PageId::ByHand,
         (None, Some(Looked { guided: true, .. })) => PageId::Guided,
@@ -154,9 +158,13 @@ pub fn follow(model: &mut Model) {
     }
     let index = view.and_then(|view| model.run.nodes.iter().position(|n| n.plan.name == view.node));
     model.node = index.unwrap_or_default();
+    if model.page == PageId::Run {
+        model.select_busy_node();
+    }
     if model.page == PageId::Cluster && !model.succeeded() {
         model.pages.cluster.failure.select_node(&mut model.cx);
     }
+    live::select_down_member(model);
 }
 
 /// Shows a step done by hand, and the hints that the user got for it.
@@ -218,10 +226,11 @@ fn seek(model: &mut Model, to: u64) -> Vec<Effect> {
 
 pub(crate) fn on_seek_done(model: &mut Model, result: SeekResult) -> Vec<Effect> {
     match result.update {
-        StateUpdate::Replace(run) => model.run = *run,
+        StateUpdate::Replace(run, changes) => (model.run, model.changes) = (*run, changes),
         StateUpdate::Apply(events) => {
             for stamped in &events {
                 model.run.apply(stamped.ms, &stamped.event);
+                model.changes.apply(stamped.ms, &stamped.event);
             }
         }
     }
@@ -263,9 +272,18 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
             &[Command::Play],
             if replay.playing_since.is_some() { "pause" } else { "play" },
         ));
-        key_hints.push(KeyHint::new(&[Command::Left, Command::Right], "5 s"));
-        key_hints.push(KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter"));
-        key_hints.push(KeyHint::new(&[Command::Faster, Command::Slower], "speed"));
+        key_hints.push(
+            KeyHint::new(&[Command::Left, Command::Right], "5 s")
+                .with_help(&["back 5 s", "forward 5 s"]),
+        );
+        key_hints.push(
+            KeyHint::new(&[Command::PageUp, Command::PageDown], "chapter")
+                .with_help(&["previous chapter", "next chapter"]),
+        );
+        key_hints.push(
+            KeyHint::new(&[Command::Faster, Command::Slower], "speed")
+                .with_help(&["faster", "slower"]),
+        );
         key_hints.push(KeyHint::new(&[Command::First, Command::Last], ""));
     }
     key_hints.push(KeyHint::arrows_up_down("node"));
@@ -281,7 +299,7 @@ pub(crate) fn key_hints(model: &Model, replay: &State) -> Vec<KeyHint> {
     } else if replay.nested {
         key_hints.push(KeyHint::new(&[Command::Back], "back"));
     }
-    key_hints.push(KeyHint::new(&[Command::Quit], if replay.nested { "back" } else { "leave" }));
+    key_hints.push(KeyHint::new(&[Command::Quit], "quit"));
     key_hints
 }
 
@@ -348,7 +366,9 @@ pub(crate) fn status_line(model: &Model, replay: &State) -> String {
         (true, _) => "A recording. Nothing runs, and no machine is contacted.".to_owned(),
         (false, true) => "The end. PgUp goes back; Space plays it from the start.".to_owned(),
         (false, false) => {
-            let step = model.step().map_or("", Step::title);
+            let steps = model.breadcrumbs();
+            let current = steps.iter().find(|(status, _)| *status == StepStatus::Current);
+            let step = current.map_or("the result", |(_, title)| title);
             format!("Paused in {step}. Look at any node, log or lesson; Space continues.")
         }
     }

@@ -86,7 +86,8 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
         Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
         Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
-        Msg::FaultInjected(result) => live::on_fault_injected(&mut model.cx, result),
+        Msg::FaultInjected(result) => live::exercise::on_injected(cx, result),
+        Msg::FaultProbed { node, passed } => live::repair_shell::on_probed(cx, &node, passed),
         Msg::Backup(report) => return pages.backups.on_report(cx, *report),
         Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
         Msg::Key(key) => return on_key(model, &key),
@@ -304,6 +305,11 @@ fn on_command(model: &mut Model, command: Command) -> Vec<Effect> {
             return page.handle_command(cx, command);
         }
         (Command::Diffs, _) => toggle_overlay(model, Overlay::Diffs),
+        (Command::Script, PageId::Guided)
+            if model.overlay != Some(Overlay::Script) && model.replay.is_none() =>
+        {
+            return model.pages.guided.show_commands(&mut model.cx);
+        }
         (Command::Script, _) => toggle_overlay(model, Overlay::Script),
         (Command::Checks, _) => toggle_overlay(model, Overlay::Checks),
         (_, _) if model.replay.is_some() => return replay::handle_command(model, command),

@@ -128,7 +128,7 @@ fn backup() -> Vec<Test> {
 fn tui() -> Vec<Test> {
     tests! { tui:
         by_hand::icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter => bare(5),
-        by_hand::f3_and_enter_complete_every_step => bare(3),
+        by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         common_mistakes::the_labs_own_lines_are_each_told_in_words_within_3_s => bare(5).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone(),
@@ -141,7 +141,7 @@ fn tui() -> Vec<Test> {
         failure::everything_is_taken_back_and_whoever_helps_gets_no_key => bare(5),
         faults::every_mishap_shows_and_can_be_repaired => cluster(5),
         replay::replay_equals_life_in_every_cell => cluster(5),
-        review::promise_3_on_own_machines_the_review_never_rests_on_go => bare(5),
+        review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie),
     }
 }

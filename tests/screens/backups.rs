@@ -120,6 +120,6 @@ fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
         assert!(enter(&mut model).is_empty());
         assert_eq!(model.page, PageId::Review);
     }
-    update(&mut model, Msg::Paste("practice".to_owned()));
+    update(&mut model, Msg::Paste("icc-etcd".to_owned()));
     assert!(enter(&mut model).iter().any(|effect| matches!(effect, Effect::Send(RunCommand::Go))));
 }

@@ -14,6 +14,7 @@ use crate::{
         support::{
             backups,
             launch::{load_cluster, plain_connector, run_config, run_engine},
+            terminal_table::terminal_table,
         },
     },
     event::{Ended, Intent},
@@ -45,6 +46,6 @@ pub(crate) fn check(global: &GlobalArgs, args: &CheckArgs) -> Result<Exit> {
         let now = jiff::Timestamp::now().as_second();
         writeln!(io::stdout(), "\n{}", backups::status(&loaded, &connector).headline(now))?;
     }
-    reporter.finish(ended)?;
+    reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(ended.into())
 }

@@ -18,6 +18,7 @@ use crate::{
             backups::{self, rehearse, with_progress_bar},
             find::LoadedCluster,
             launch::{load_cluster, plain_connector, run_config, run_engine},
+            terminal_table::terminal_table,
             user_files::parse_path,
         },
     },
@@ -93,7 +94,7 @@ pub(crate) fn restore(global: &GlobalArgs, args: &RestoreArgs) -> Result<Exit> {
     (config.approved, config.request) = (args.confirm.is_some(), Arc::new(request));
     let mut reporter = Reporter::new(io::stdout(), global.output_options());
     let ended = run_engine(global, &loaded, config, connector, &mut reporter)?;
-    reporter.finish(ended)?;
+    reporter.finish(ended, &terminal_table(reporter.state()))?;
     Ok(ended.into())
 }
 

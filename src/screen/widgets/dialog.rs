@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// The largest size, in columns and rows.
-const MAX_SIZE: (u16, u16) = (60, 12);
+const MAX_SIZE: (u16, u16) = (60, 14);
 /// Limits the preview of a remedy's file.
 const MAX_FILE_LINES: usize = 3;
 
@@ -158,14 +158,22 @@ fn dialog_text(model: &Model, dialog: &Dialog) -> (&'static str, Vec<String>) {
         ),
         Dialog::Input { kind: DialogKind::Restore, name, .. } => (
             "Replace all data?",
+            ["The current data is renamed, with the date added.".to_owned()]
+                .into_iter()
+                .chain(model.run.restore_loss().into_iter().flat_map(|loss| loss.evidence.clone()))
+                .chain([format!("To confirm, type {name}:")])
+                .collect(),
+        ),
+        Dialog::Input { kind: DialogKind::StartOver, name, .. } => (
+            "Start the lab over?",
             vec![
-                "All members stop, and every write after the snapshot is lost. The current data is \
-                 renamed, with the date added."
+                "This removes etcd from all machines, and renames its data, settings and \
+                 certificates. A new report begins, so save this one first."
                     .to_owned(),
                 format!("To confirm, type {name}:"),
             ],
         ),
-        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore, .. }
+        Dialog::Choose { kind: DialogKind::LoseQuorum { .. } | DialogKind::UndoAll | DialogKind::Restore | DialogKind::StartOver, .. }
         | Dialog::Input { .. } => lose_quorum_text(dialog),
         Dialog::Prompt(question) => prompt_text(model, &question.prompt),
     }

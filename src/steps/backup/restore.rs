@@ -3,7 +3,7 @@
 use super::{record::RestoreRecord, save, shell, snapshot::Snapshot};
 use crate::{
     cluster::{Cluster, Digest},
-    event::Step,
+    event::{Step, changes::REPLACE_DATA_TASK},
     steps::{
         Facts, NodeContext, Script, Task,
         configure::data_dir,
@@ -72,7 +72,7 @@ pub fn replace_data(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
     );
     let change = Script::new(exchange(node, record)).with_timeout(restart_guard::TIMEOUT);
     let title = "Stop etcd, and exchange its data for the restored data";
-    Task::new(Step::Configure, "replace-data", title, Script::new(probe), change)
+    Task::new(Step::Configure, REPLACE_DATA_TASK, title, Script::new(probe), change)
 }
 
 fn exchange(node: &NodeContext<'_>, record: &RestoreRecord) -> String {
@@ -95,7 +95,7 @@ fn exchange(node: &NodeContext<'_>, record: &RestoreRecord) -> String {
         token = record.token,
         data = data_dir::quoted_path(node.cluster),
         write_record = record.write_script(),
-        await_exit = restart_guard::await_old_process(node.facts),
+        await_exit = restart_guard::await_old_process_without_peers(),
         move_aside = data_dir::move_member_dir(node.cluster),
     )
 }

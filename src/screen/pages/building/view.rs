@@ -17,7 +17,7 @@ pub(crate) fn draw(page: &Building, cx: &Context, theme: &Theme, mut writer: Row
     writer.blank();
     let [done, rest] = theme.progress_bar(page.percent.into(), 100);
     writer.line(Line::from(vec![
-        "   Building the machines   ".into(),
+        format!("   {} the machines   ", if page.exist { "Starting" } else { "Building" }).into(),
         done,
         rest,
         format!(" {:>3} %", page.percent).into(),

@@ -13,10 +13,13 @@ use crate::{
     event::{Intent, observation::KnownMember, words::number},
     pki::inspect::SOON,
     screen::{
-        Context, kubernetes,
+        Context, backups, kubernetes,
         live::{self, Health, Status},
         pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
-        widgets::{buttons::choice, member_table, row_writer::RowWriter, text, theme::Theme},
+        widgets::{
+            buttons::choice, header::cells, member_table, row_writer::RowWriter, text,
+            theme::Theme, warnings,
+        },
     },
 };
 
@@ -27,13 +30,21 @@ pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowW
     if live::if_unhealthy(cx).is_some() {
         draw_causes(cx, &mut writer);
         writer.blank();
+        if let Some(help) = cx.live.exercise.as_ref().and_then(live::Exercise::help_text) {
+            writer.wrapped("   ", "   ", &help, theme.warn);
+            writer.blank();
+        }
         return draw_choice_list(page, cx, theme, &mut writer);
     }
     draw_members(cx, theme, &mut writer);
     writer.blank();
     draw_facts(cx, theme, &mut writer);
-    writer.skip_to_last(2);
+    writer.skip_to_last(cells(choice_rows(cx)));
     draw_choice_grid(page, cx, theme, &mut writer);
+}
+
+fn choice_rows(cx: &Context) -> usize {
+    choices(cx).len().div_ceil(choices_per_row(cx)).max(2)
 }
 
 fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
@@ -43,12 +54,11 @@ fn draw_choice_grid(page: &Cluster, cx: &Context, theme: &Theme, writer: &mut Ro
         let mut line = Line::default();
         for (index, title) in (nth * row..).zip(chunk) {
             let (pointer, style) = theme.pointer(index == page.choice);
-            // Align each choice with the one above or below it.
-            let below = titles.get(index + row).or_else(|| titles.get(index.wrapping_sub(row)));
-            let neighbor_width = below.map_or(0, |title| text::width(title));
+            let column = titles.iter().skip(index % row).step_by(row);
+            let column_width = column.map(|title| text::width(title)).max().unwrap_or_default();
             line.push_span(pointer);
             line.push_span(Span::styled(title.clone(), style));
-            line.push_span(" ".repeat(neighbor_width.saturating_sub(text::width(title))));
+            line.push_span(" ".repeat(column_width.saturating_sub(text::width(title))));
         }
         writer.line(line);
     }
@@ -75,8 +85,7 @@ pub(super) fn draw_health(status: &Status, theme: &Theme, writer: &mut RowWriter
 fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
     let mut causes: Vec<(String, Vec<&str>)> = Vec::new();
     for member in live::down_members(cx) {
-        let cause = live::down_cause(cx, member).map(|cause| cause.message.clone());
-        let Some(cause) = cause.or_else(|| member.problem()) else { continue };
+        let Some(cause) = live::describe_problem(cx, member) else { continue };
         match causes.iter_mut().find(|(known, _)| *known == cause) {
             Some((_, members)) => members.push(&member.name),
             None => causes.push((cause, vec![&member.name])),
@@ -176,10 +185,17 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let run = &cx.run;
     let total = run.nodes.len();
     draw_version(cx, theme, writer);
+    let listing = backups::listing(cx);
+    if let Some((status, now)) = listing {
+        let last = status.last_good().map(|backup| backup.describe(now));
+        writer.line(format!("   Last backup   {}", last.as_deref().unwrap_or("none found")));
+    }
     let paths: Vec<_> = run.nodes.iter().flat_map(|n| &n.paths).collect();
     let fault = paths.iter().find(|p| p.fault.is_some());
     match fault {
         _ if paths.is_empty() => {}
+        // Good news gives way to the backup and to warnings.
+        None if listing.is_some() && writer.rows_left() < choice_rows(cx) + 5 => {}
         None => writer.line(format!(
             "   Connections   all {} work: every member can reach the other {}",
             paths.len(),
@@ -191,9 +207,18 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
             format!(" {} to {}: {}", p.from, p.to, p.fault.as_deref().unwrap_or_default()).into(),
         ])),
     }
+    // Warnings come before the other facts. Keep one row for the certificates, and the choices.
+    let manual_rows = usize::from(manual_work_summary(run).is_some());
+    let max_rows = writer.rows_left().saturating_sub(choice_rows(cx) + manual_rows + 1).max(1);
+    let mut warnings: Vec<_> = run.findings.iter().map(|finding| finding.says.clone()).collect();
+    // A check reports failed backups, too.
+    let backup =
+        listing.filter(|(status, _)| !status.warnings.iter().any(|w| warnings.contains(&w.says)));
+    warnings.extend(backup.and_then(|(status, _)| status.warning()));
+    let warnings =
+        warnings::lines(&warnings, "   Warning       ", theme, (writer.width(), max_rows));
     // Certificates and disk share a row if space is short.
-    let below =
-        2 + usize::from(manual_work_summary(run).is_some()) + usize::from(!run.findings.is_empty());
+    let below = choice_rows(cx) + manual_rows + warnings.len();
     draw_expiry_and_disk(cx, theme, writer, writer.rows_left() > below + 2);
     if let Some(version) = cx.version().filter(|_| writer.rows_left() > below) {
         writer.line(format!("   Kubernetes    {}", kubernetes::verdict(cx, version)));
@@ -202,15 +227,8 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         let available = writer.width().saturating_sub(17);
         writer.line(format!("   Done by you   {}", text::fit(&text, available)));
     }
-    if let [first, rest @ ..] = run.findings.as_slice() {
-        let more =
-            if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
-        let available = writer.width().saturating_sub(20 + text::width(&more));
-        writer.line(Line::from(vec![
-            "   Warning       ".into(),
-            theme.warning(),
-            format!(" {}{more}", text::fit(&first.says, available)).into(),
-        ]));
+    for line in warnings {
+        writer.line(line);
     }
 }
 
@@ -290,7 +308,8 @@ pub(crate) fn draw_kubernetes_help(page: &Cluster, cx: &Context, mut writer: Row
 
 /// Sidebar text with suggested commands, for a node and for Kubernetes.
 pub(super) fn next_steps(cx: &Context) -> Vec<String> {
-    let mut lines = kubernetes::refusal(cx.version());
+    let mut lines = warnings::paragraphs(&cx.run.findings);
+    lines.extend(kubernetes::refusal(cx.version()));
     lines.extend([
         "On any node, as root:".to_owned(),
         "  etcdctl member list -w table".to_owned(),

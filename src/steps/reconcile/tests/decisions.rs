@@ -42,8 +42,11 @@ fn an_upgrade_takes_only_the_steps_that_upstream_supports() {
     ] {
         assert_eq!(refusal(&mut upgrade(from, to)), Some(reason), "{from} to {to}");
     }
-    for (from, to) in [("3.5.16", "3.5.36"), ("3.5.32", "3.6.17"), ("3.4.23", "3.5.36")] {
-        assert_eq!(upgrade(from, to).changes(), one_by_one(ChangeKind::Upgrade, &[2, 3, 4, 5, 1]));
+    let rolling = one_by_one(ChangeKind::Upgrade, &[2, 3, 4, 5, 1]);
+    assert_eq!(upgrade("3.5.16", "3.5.36").changes(), rolling);
+    for (from, to) in [("3.5.32", "3.6.17"), ("3.4.23", "3.5.36")] {
+        let backup = one_by_one(ChangeKind::BackUp, &[2]);
+        assert_eq!(upgrade(from, to).changes(), [backup, rolling.clone()].concat());
     }
 }
 
@@ -67,7 +70,8 @@ fn an_unfinished_upgrade_can_go_back_or_continue() {
     install(&mut world, 2, "3.6.17");
     assert_eq!(world.changes(), one_by_one(ChangeKind::Upgrade, &[2]));
     world.set_target_version("3.6.17");
-    assert_eq!(world.changes(), one_by_one(ChangeKind::Upgrade, &[3, 4, 5, 1]));
+    let backup = one_by_one(ChangeKind::BackUp, &[3]);
+    assert_eq!(world.changes(), [backup, one_by_one(ChangeKind::Upgrade, &[3, 4, 5, 1])].concat());
 }
 
 #[test]

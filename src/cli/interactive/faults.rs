@@ -1,0 +1,118 @@
+//! Injects faults into practice machines and checks their repair, over separate SSH connections.
+
+use std::{
+    sync::{Arc, mpsc::Sender},
+    time::Instant,
+};
+
+use crate::{
+    backup,
+    cli::support::{backups, find::LoadedCluster},
+    cluster::{Member, MemberName},
+    engine::{Connector, RunCommand, connector::ssh::SshConnector},
+    event::{RunEvent, Step, TaskOutcome, TaskPlan},
+    pki::expired_certificate,
+    screen::live::Exercise,
+    ssh::{Call, Cancel, ScriptOutput},
+    steps::{Script, training::faults::InjectedFault},
+    tui::FaultService,
+};
+
+struct PracticeMachines {
+    loaded: LoadedCluster,
+    connector: Arc<SshConnector>,
+    /// The run whose log records the faults.
+    run: Sender<RunCommand>,
+}
+
+pub(super) fn service(
+    loaded: &LoadedCluster,
+    connector: Arc<SshConnector>,
+    run: Sender<RunCommand>,
+) -> Arc<dyn FaultService> {
+    Arc::new(PracticeMachines { loaded: loaded.clone(), connector, run })
+}
+
+impl PracticeMachines {
+    fn run_scripts(
+        &self,
+        member: &Member,
+        scripts: &[Script],
+    ) -> Result<Vec<ScriptOutput>, String> {
+        let connection = self.connector.connect(member, &Cancel::default());
+        let mut host = connection.map_err(|failure| failure.reason)?.host;
+        let mut run = |script: &Script| {
+            let call =
+                Call { script: script.text.as_bytes(), as_root: true, timeout: script.timeout() };
+            host.run(&[call], &mut |_, _, _| {}).map_err(|error| error.to_string())
+        };
+        Ok(scripts
+            .iter()
+            .map(&mut run)
+            .collect::<Result<Vec<_>, _>>()?
+            .into_iter()
+            .flatten()
+            .collect())
+    }
+
+    fn record(&self, events: Vec<RunEvent>) {
+        // The send fails if the user has left the run.
+        let _ = self.run.send(RunCommand::Record(events));
+    }
+
+    fn back_up(&self) -> color_eyre::Result<()> {
+        let nodes = backups::nodes(&self.loaded, Arc::clone(&self.connector))?;
+        backup::take(&nodes, &backup::default_dir(&self.loaded.file), &mut |_, _| ())?;
+        Ok(())
+    }
+
+    fn inject_on(&self, member: &Member, exercise: &Exercise) -> Result<(), String> {
+        let now = jiff::Timestamp::now().as_second();
+        let expired = || expired_certificate(&self.loaded.cluster, member, now);
+        let script = exercise.fault.script(&self.loaded.cluster, &member.name, expired);
+        let script = script.map_err(|error| error.to_string())?;
+        let (node, task) = (member.name.clone(), exercise.id().task());
+        let plan = TaskPlan {
+            id: task.clone(),
+            title: exercise.fault.title().to_owned(),
+            holds: String::new(),
+            change: script.text.clone(),
+            undo: None,
+        };
+        self.record(vec![
+            RunEvent::Planned { node: node.clone(), step: Step::Drill, tasks: vec![plan] },
+            RunEvent::TaskStarted { node: node.clone(), task: task.clone() },
+        ]);
+        let started_at = Instant::now();
+        let result = self.run_scripts(member, &[script]).and_then(|outputs| {
+            let failed = outputs.iter().find(|output| output.status != 0);
+            failed.map_or(Ok(()), |output| {
+                Err(output.stderr.lines().last().unwrap_or("the command failed").to_owned())
+            })
+        });
+        let outcome = match result.clone() {
+            Ok(()) => TaskOutcome::Changed,
+            Err(error) => TaskOutcome::Failed { error, tail: Vec::new() },
+        };
+        let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.record(vec![RunEvent::TaskEnded { node, task, outcome, took_ms }]);
+        result
+    }
+}
+
+impl FaultService for PracticeMachines {
+    fn inject(&self, exercise: &Exercise) -> Result<(), String> {
+        if exercise.fault.needs_backup() {
+            self.back_up().map_err(|error| format!("the backup failed: {error}"))?;
+        }
+        let mut members = exercise.nodes.iter().filter_map(|node| self.loaded.cluster.member(node));
+        members.try_for_each(|member| self.inject_on(member, exercise))
+    }
+
+    fn probe(&self, fault: InjectedFault, node: &MemberName) -> Vec<bool> {
+        let Some(member) = self.loaded.cluster.member(node) else { return Vec::new() };
+        let outputs =
+            self.run_scripts(member, &fault.probes(&self.loaded.cluster)).unwrap_or_default();
+        outputs.iter().map(|output| output.status == 0).collect()
+    }
+}
