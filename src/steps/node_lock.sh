@@ -16,8 +16,9 @@ if ! flock -n 9; then
   if ! flock -w "$wait" 9; then
     [ -d "/proc/${login:-none}" ] && state=works || state=ends
     # The programs of an interrupted run have inherited its lock.
-    [ $state = works ] || for fd in /proc/[0-9]*/fd/9; do
-      [ "$(readlink "$fd")" = "$lock" ] && read -r name <"${fd%/fd/9}/comm" || continue
+    [ "$state" = works ] || for fd in /proc/[0-9]*/fd/9; do
+      [ "$(readlink "$fd")" = "$lock" ] || continue
+      read -r name <"${fd%/fd/9}/comm" || continue
       case $name in sh | dash | bash | sleep | readlink) ;; *) echo "busy $name"; break ;; esac
     done 2>/dev/null
     echo "$state ${run:-0} $(($(date +%s) - ${began:-$(date +%s)})) $who"

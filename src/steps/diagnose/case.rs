@@ -35,6 +35,9 @@ const SYMPTOMS: [&str; 6] = [
 /// More would bury the decisive line.
 const MAX_DIFFERENCES: usize = 4;
 
+/// A command's error is at the end of its output, but often not on the last line.
+const MAX_QUOTED_LINES: usize = 5;
+
 /// Everything that is known at the end of a run.
 #[derive(Clone, Copy)]
 pub struct Case<'a> {
@@ -160,12 +163,11 @@ impl<'a> Case<'a> {
         if self.has_earlier_cause(node) || failed_to_start(node) {
             return None;
         }
-        let lines = || tail.iter().filter(|line| !line.trim().is_empty());
-        let is_error = |line: &&String| line.starts_with("E: ") || line.starts_with("Error: ");
-        let line = lines().find(is_error).or_else(|| lines().next_back());
+        let lines: Vec<_> = tail.iter().filter(|line| !line.trim().is_empty()).collect();
+        let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
         let finding =
             found("task-failed", Some(&node.plan.name), &[("task", title), ("error", error)]);
-        Some(Finding { evidence: line.map(|line| excerpt(line)).into_iter().collect(), ..finding })
+        Some(Finding { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
     }
 
     fn has_quorum(self) -> bool {

@@ -59,8 +59,11 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
     };
     let members = state.nodes.iter().filter_map(|node| node.member.as_ref());
     let members: Vec<_> = members.filter(|seen| seen.cluster == started.cluster_id).collect();
-    let is_complete = members.len() == state.nodes.len() && members.iter().all(|seen| seen.reads);
-    let restart = (is_complete && started.intent == Intent::Check)
+    let is_complete = members.len() == state.nodes.len()
+        && members.iter().all(|seen| seen.reads)
+        && state.nodes.iter().flat_map(|node| &node.paths).all(|path| path.fault.is_none());
+    // Practice machines always boot together.
+    let restart = (is_complete && started.intent == Intent::Check && !started.practice)
         .then(|| check_restart(&members, measurements, now_unix))
         .flatten();
     let data = check_data(&started.cluster, &members, measurements, is_complete);

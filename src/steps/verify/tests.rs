@@ -200,7 +200,8 @@ fn a_disk_is_slow_only_if_its_whole_bucket_is_above_the_limit() {
 
 #[test]
 fn a_simultaneous_restart_and_a_missing_hash_are_reported() {
-    let state = state(|_, seen| seen.version = EtcdVersion::new(3, 6, 17));
+    let mut state = state(|_, seen| seen.version = EtcdVersion::new(3, 6, 17));
+    state.started.as_mut().unwrap().practice = false;
     let headlines = |gap_ms: i64, hashes: usize| {
         let hash = data::DataHash { revision: 3, compacted: -1, hash: 7 };
         let measured = state.nodes.iter().zip(0..).enumerate().map(|(index, (node, n))| {

@@ -21,7 +21,14 @@ impl<'a> Case<'a> {
             let peers: Vec<_> =
                 self.cluster.members.iter().filter(|peer| is_broken(member, peer)).collect();
             if let Some(finding) = self.wrong_route(member, &peers) {
-                causes.push(finding);
+                // The headline says what the fault means for the cluster.
+                let effect = paths.iter().find(|path| path.node == finding.node);
+                causes.push(match effect {
+                    Some(path) => {
+                        Finding { says: path.says.clone(), cause: finding.says, ..finding }
+                    }
+                    None => finding,
+                });
                 culprits.push(member);
             }
         }
