@@ -10,7 +10,7 @@ use super::{
     input::{key_hints::KeyHint, keymap::Command},
 };
 use crate::{
-    event::{Looked, RunState, Stamped, changes::ChangeProgress, step::Step},
+    event::{Looked, RunState, Stamped, changes::ChangeProgress},
     history::{chapters::Chapter, exercises::ExerciseId, timeline::Timeline},
     screen::{
         Capabilities, Effect, Exit, Model, Page, RunMode, StepStatus, live, pages::by_hand::ByHand,

@@ -111,7 +111,7 @@ pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
         cluster.refuses(&[&["restore", &file], options].concat())
     };
     let confirm = ["--confirm", "practice"];
-    refuses(&good[..good.len() / 2 + 1], &confirm).assert_prints("is truncated");
+    refuses(&good[..=good.len() / 2], &confirm).assert_prints("is truncated");
     let mut flipped = good.clone();
     flipped[good.len() / 2] ^= 1;
     refuses(&flipped, &confirm).assert_prints("does not match its SHA-256");
