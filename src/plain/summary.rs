@@ -276,7 +276,9 @@ fn describe_unfinished(
     let _ = if state.is_restore() {
         write!(out, "  continue  the same `quorate restore` again")
     } else {
-        write!(out, "  continue  quorate {verb} {}", started.cluster)
+        // Until then, the same command would fail in the same way.
+        let after = if problems.is_empty() { "" } else { "once that is fixed: " };
+        write!(out, "  continue  {after}quorate {verb} {}", started.cluster)
     };
     out
 }

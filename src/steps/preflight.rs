@@ -150,12 +150,9 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
     if blocked.is_empty() {
         return None;
     }
-    let (peers, own) = (blocked.join(", "), node.member.address.ip());
+    let peers = blocked.join(", ");
     let unusual = node.facts.routes.iter().find_map(|(peer, route)| {
-        Some((
-            route.anomaly(own, &peer.to_string())?,
-            format!("ip route get {peer}: {}", route.line),
-        ))
+        Some((route.dead_end(&peer.to_string())?, format!("ip route get {peer}: {}", route.line)))
     });
     let is_dropped = node.facts.peer_ports.values().any(|state| *state == PortState::Timeout);
     let finding = match unusual {

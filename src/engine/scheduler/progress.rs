@@ -361,7 +361,9 @@ impl RunProgress {
             }
             JobResult::Evidence(evidence) => {
                 let entry = evidence.map(|evidence| (node.clone(), *evidence));
-                self.evidence.get_or_insert_default().extend(entry);
+                if let Some(collected) = &mut self.evidence {
+                    collected.extend(entry);
+                }
                 Vec::new()
             }
             JobResult::Written => {

@@ -22,21 +22,28 @@ impl Route {
         Some((peer, Self { own_device, line: fields.next()?.trim().to_owned() }))
     }
 
-    /// Describes what is unusual about the route, as a predicate for the node's name.
+    fn field(&self, name: &str) -> Option<&str> {
+        self.line.split(' ').skip_while(|word| *word != name).nth(1)
+    }
+
+    /// Why the route may keep a connection from opening, as a predicate for the node's name.
     #[must_use]
-    pub fn anomaly(&self, own: IpAddr, peer: &str) -> Option<String> {
-        let field = |name| self.line.split(' ').skip_while(|word| *word != name).nth(1);
-        match (field("dev"), field("src")) {
-            (None, _) => Some(format!("has no route to {peer}")),
-            (Some(device), _) if device != self.own_device => Some(format!(
-                "sends traffic for {peer} to {device}, but its address is on {}",
-                self.own_device
-            )),
-            (_, Some(source)) if source.parse() != Ok(own) => {
-                Some(format!("sends traffic for {peer} from {source}, not from {own}"))
-            }
-            _ => None,
+    pub fn dead_end(&self, peer: &str) -> Option<String> {
+        let own = &self.own_device;
+        match self.field("dev") {
+            None => Some(format!("has no route to {peer}")),
+            // Routed networks put the address on the loopback interface.
+            Some(device) => (device != own && own != "lo").then(|| {
+                format!("sends traffic for {peer} to {device}, but its address is on {own}")
+            }),
         }
+    }
+
+    /// Why a peer may reject an open connection: etcd checks its source against the certificate.
+    #[must_use]
+    pub fn other_source(&self, own: IpAddr, peer: &str) -> Option<String> {
+        let source = self.field("src").filter(|source| source.parse() != Ok(own))?;
+        Some(format!("sends traffic for {peer} from {source}, not from {own}"))
     }
 }
 
@@ -60,7 +67,8 @@ mod tests {
             ),
         ] {
             let (_, route) = Route::parse(&format!("10.0.0.2 eth0 {line}")).unwrap();
-            assert_eq!(route.anomaly([10, 0, 0, 1].into(), "n2").as_deref(), expected);
+            let anomaly = route.dead_end("n2").or(route.other_source([10, 0, 0, 1].into(), "n2"));
+            assert_eq!(anomaly.as_deref(), expected);
         }
     }
 }

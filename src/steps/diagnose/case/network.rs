@@ -77,18 +77,24 @@ impl<'a> Case<'a> {
         self.evidence.get(&from.name)?.unreached.get(&to.address.ip()).map(String::as_str)
     }
 
-    /// An unusual route counts only if the peer's route back is not unusual in the same way.
+    /// An unusual route counts only if the peer's route back is not unusual too.
     fn wrong_route(self, member: &Member, peers: &[&Member]) -> Option<Finding> {
         let route = |from: &Member, to: &Member| {
             self.evidence.get(&from.name)?.routes.get(&to.address.ip())
         };
         let anomaly = |from: &Member, to: &Member, name: &str| {
-            route(from, to)?.anomaly(from.address.ip(), name)
+            let is_closed = self.evidence.get(&from.name)?.unreached.contains_key(&to.address.ip());
+            let route = route(from, to)?;
+            if is_closed {
+                route.dead_end(name)
+            } else {
+                route.other_source(from.address.ip(), name)
+            }
         };
         let affected: Vec<_> = peers
             .iter()
             .filter(|peer| anomaly(member, peer, "").is_some())
-            .filter(|peer| anomaly(member, peer, "") != anomaly(peer, member, ""))
+            .filter(|peer| anomaly(peer, member, "").is_none())
             .collect();
         let names: Vec<&MemberName> = affected.iter().map(|peer| &peer.name).collect();
         let anomaly = anomaly(member, affected.first()?, &list(&names))?;

@@ -13,12 +13,13 @@ use crate::{
 };
 
 /// Findings of the survey that already say why a member is down.
-const EXPLAINS_OUTAGE: [&str; 8] = [
+const EXPLAINS_OUTAGE: [&str; 9] = [
     "damaged-data",
     "etcd-not-executable",
     "foreign-data",
     "lost-data",
     "member-forgot-its-log",
+    "missed-restore",
     "missing-data",
     "not-mounted",
     "port-taken",

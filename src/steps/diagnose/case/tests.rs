@@ -207,7 +207,10 @@ fn promise_6_differences_contain_no_secrets() {
 fn a_wrong_route_or_a_firewall_rule_explains_both_directions() {
     let first = lab().members[0].address;
     for (output, expected) in [
-        (format!("route {first} eth0 {first} dev docker0\n"), "for icc-etcd-1 to docker0"),
+        (
+            format!("route {first} eth0 {first} dev docker0\nunreached {first} \n"),
+            "for icc-etcd-1 to docker0",
+        ),
         ("firewall ip saddr 10.0.0.1 drop\n".to_owned(), "the rule `ip saddr 10.0.0.1 drop`"),
     ] {
         let mut scene = Scene::new(&output, true);
