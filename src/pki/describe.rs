@@ -11,9 +11,9 @@ use openssl::{
 use crate::sanitize;
 
 /// Longer names are truncated. A DNS name has at most 253 characters.
-const LONGEST: usize = 253;
+const MAX_NAME_CHARS: usize = 253;
 /// The maximum number of names read from one certificate.
-const MOST: usize = 1000;
+const MAX_NAMES: usize = 1000;
 
 /// The names and addresses that a certificate is valid for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -59,7 +59,7 @@ fn in_words(name: &X509NameRef) -> String {
 
 /// Names in certificates are untrusted text.
 fn printable(bytes: &[u8]) -> String {
-    sanitize::truncated_line(&String::from_utf8_lossy(bytes), LONGEST)
+    sanitize::truncated_line(&String::from_utf8_lossy(bytes), MAX_NAME_CHARS)
 }
 
 /// Whether the subject is also the issuer, as in a root certificate.
@@ -94,7 +94,7 @@ pub fn short_fingerprint(cert: &X509) -> String {
 #[must_use]
 pub fn names(cert: &X509) -> Names {
     let mut names = Names::default();
-    for name in cert.subject_alt_names().iter().flatten().take(MOST) {
+    for name in cert.subject_alt_names().iter().flatten().take(MAX_NAMES) {
         if let Some(dns) = name.dnsname() {
             names.dns.push(printable(dns.as_bytes()));
         }
