@@ -208,7 +208,7 @@ mod tests {
         let finding = found("no-answer/failed", Some(&node), &[("reason", &"{odd} …")]);
         assert_eq!(finding.id, "no-answer");
         assert_eq!(finding.says, "n1 does not answer its clients: {odd} ….");
-        assert_eq!(finding.cause, "Its etcd has failed, and fails again until the reason is gone.");
+        assert_eq!(finding.cause, "Its etcd has failed.");
         assert_eq!(lookup("no-answer/typo"), None);
     }
 

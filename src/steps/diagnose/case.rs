@@ -215,7 +215,9 @@ impl<'a> Case<'a> {
 
     fn planned_changes(self, name: &MemberName) -> impl Iterator<Item = ChangeKind> {
         let index = self.cluster.members.iter().position(|member| member.name == *name);
-        let changes = self.plan.into_iter().flat_map(|plan| &plan.changes);
+        // `up` would refuse because of that problem.
+        let is_refused = self.state.node(name).is_some_and(|node| self.has_earlier_cause(node));
+        let changes = self.plan.filter(|_| !is_refused).into_iter().flat_map(|plan| &plan.changes);
         let own = changes.filter(move |change| index.is_some_and(|at| change.nodes.contains(&at)));
         own.map(|change| change.kind)
     }

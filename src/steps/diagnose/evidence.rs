@@ -113,6 +113,13 @@ impl Evidence {
         }
     }
 
+    /// Whether systemd skipped the last start, because one of the unit's conditions was not met.
+    #[must_use]
+    pub fn was_skipped(&self) -> bool {
+        self.property("ConditionResult") == Some("no")
+            && self.property("ConditionTimestampMonotonic").is_some_and(|time| time != "0")
+    }
+
     /// Whether something else ended etcd, so that another start may succeed.
     #[must_use]
     pub fn was_killed(&self) -> bool {

@@ -1,7 +1,7 @@
 # Collects what could explain a failure of etcd, one fact per line. Read-only.
 # $data is the data directory, $own the member's address, and the arguments are the other members'.
 property() { systemctl show etcd -p "$1" --value; }
-systemctl show etcd -p ActiveState,SubState,Result,FreezerState | sed 's/^/unit /'
+systemctl show etcd -p ActiveState,SubState,Result,FreezerState,ConditionResult,ConditionTimestampMonotonic | sed 's/^/unit /'
 pid=$(property MainPID) id=$(property InvocationID) user=$(property User)
 
 # The log of this start. If systemd has just restarted etcd, the previous start has the reason.
@@ -60,6 +60,7 @@ fi
 ! cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -qE '^ *[0-9]+: [0-9A-F]+:094C [^ ]+ 0A ' || echo 'listens yes'
 { nft --stateless list ruleset || iptables-save; } 2>/dev/null | grep -iwE 'drop|reject' | head -n 40 |
   sed 's/^[[:space:]]*/firewall /'
+ip rule 2>/dev/null | sed 's/^[0-9]*:[[:space:]]*/rule /'
 for peer; do
   route "$own" "$peer"
   ip neighbor show to "$peer" nud permanent 2>/dev/null | sed 's/^/neighbor /'

@@ -41,6 +41,7 @@ impl Properties {
             }
             ("program", _) => (format!("{second} has a size of "), format!("{first} bytes")),
             ("firewall", _) => (format!("the firewall has the rule `{rest}`"), String::new()),
+            ("rule", _) => (format!("`ip rule` has the entry {}", rest.trim()), String::new()),
             ("neighbor", _) => {
                 (format!("`ip neighbor` has the static entry {}", rest.trim()), String::new())
             }

@@ -118,7 +118,9 @@ impl<'a> Case<'a> {
         let members = self.cluster.members.iter();
         let targets = members.filter(|member| pairs().any(|(_, to)| to == member));
         let targets: Vec<_> = targets.map(|member| &member.name).collect();
-        let finding = found("peer-port-closed", None, &[("nodes", &list(&targets))]);
-        (!evidence.is_empty()).then_some(Finding { evidence, ..finding })
+        (!evidence.is_empty()).then(|| Finding {
+            evidence,
+            ..found("peer-port-closed", None, &[("nodes", &list(&targets))])
+        })
     }
 }

@@ -65,6 +65,9 @@ impl Case<'_> {
         };
         let finding = match evidence.state() {
             UnitState::Unknown => return Some(symptom("")),
+            UnitState::Stopped if evidence.was_skipped() && !self.differences(name).is_empty() => {
+                return Some(self.lead_with_difference(name, symptom("/inactive")));
+            }
             UnitState::Stopped if reason.is_some() && self.plans_change(name) => {
                 return Some(symptom("/inactive/repairable"));
             }

@@ -134,7 +134,7 @@ fn promise_14_a_cause_is_named_only_with_evidence() {
         // The mount and the path are unusual, but etcd complains about something else.
         (
             format!("{FAILED}mount ro /srv\ndenied /etc/etcd\nfatal unheard of\n"),
-            "until the reason is gone.\nunheard of\n",
+            "Its etcd has failed.\nunheard of\n",
         ),
     ] {
         let finding = Scene::new(&output, false).finding();
@@ -168,6 +168,9 @@ fn up_is_recommended_only_if_a_planned_change_would_help() {
     assert!(recommends(&stopped) && recommends(&Scene::new(killed, false)));
     stopped.plan.changes.clear();
     assert!(!recommends(&stopped));
+    let skipped = "unit ActiveState=inactive\nunit ConditionResult=no\n\
+                   unit ConditionTimestampMonotonic=5\ndirective /a ConditionPathExists=/b\n";
+    assert!(!recommends(&Scene::new(skipped, false)));
     let mut crashing = Scene::new(&format!("{FAILED}fatal panic: odd\n"), false);
     assert!(!recommends(&crashing));
     crashing.plan.changes[0].kind = ChangeKind::FinishJoin;
@@ -211,6 +214,7 @@ fn a_wrong_route_or_a_firewall_rule_explains_both_directions() {
             format!("route {first} eth0 {first} dev docker0\nunreached {first} \n"),
             "for icc-etcd-1 to docker0",
         ),
+        ("rule from all dport 2380 prohibit\n".to_owned(), "entry from all dport 2380 prohibit"),
         ("firewall ip saddr 10.0.0.1 drop\n".to_owned(), "the rule `ip saddr 10.0.0.1 drop`"),
     ] {
         let mut scene = Scene::new(&output, true);
