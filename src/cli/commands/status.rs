@@ -63,9 +63,9 @@ pub(crate) fn status(global: &GlobalArgs, args: &StatusArgs) -> Result<Exit> {
     let now = jiff::Timestamp::now();
     if args.prometheus {
         let timing = prometheus::Timing {
-            now_unix: now.as_second(),
-            certificate_end_unix: certificate_end(&loaded)?,
-            last_backup_unix: backups.last_good().map(|backup| backup.taken_unix),
+            now: now.as_second(),
+            certificate_end: certificate_end(&loaded)?,
+            last_backup: backups.last_good().map(|backup| backup.taken_unix),
         };
         let metrics = prometheus::format(&loaded.cluster.name, &status, timing);
         io::stdout().write_all(metrics.as_bytes())?;

@@ -72,7 +72,7 @@ impl Properties {
             }
             match (self.values.get(key), first.values.get(key)) {
                 (Some(own), Some(theirs)) => {
-                    changed.push(format!("{key}{own}, elsewhere {theirs}"))
+                    changed.push(format!("{key}{own}, elsewhere {theirs}"));
                 }
                 // Only the nodes with data have its paths.
                 _ if key.ends_with("owner and mode ") => {}

@@ -7,12 +7,12 @@ use crate::{
     engine::status::{Health, MemberStatus, Status},
 };
 
-/// Facts from outside etcd. `None`: unknown, or there is no backup.
+/// Times in Unix seconds. `None`: unknown, or there is no backup.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timing {
-    pub now_unix: i64,
-    pub certificate_end_unix: Option<i64>,
-    pub last_backup_unix: Option<i64>,
+    pub now: i64,
+    pub certificate_end: Option<i64>,
+    pub last_backup: Option<i64>,
 }
 
 /// A value that is unknown has no sample, so that it never reads as 0.
@@ -37,9 +37,9 @@ pub(super) fn format(cluster: &ClusterName, status: &Status, timing: Timing) -> 
     };
     let writable = known.map(|_| u8::from(health != Health::NoWrites));
     let up = known.map(|status| status.members.iter().filter(|member| member.is_up()).count());
-    let Timing { now_unix, certificate_end_unix, last_backup_unix } = timing;
+    let Timing { now, certificate_end, last_backup } = timing;
 
-    gauge("status_timestamp_seconds", "When the members were asked.", single(Some(now_unix)));
+    gauge("status_timestamp_seconds", "When the members were asked.", single(Some(now)));
     gauge(
         "status_known",
         "Whether the cluster's health could be determined.",
@@ -71,12 +71,12 @@ pub(super) fn format(cluster: &ClusterName, status: &Status, timing: Timing) -> 
     gauge(
         "certificate_remaining_seconds",
         "The time until the first of the members' certificates expires.",
-        single(certificate_end_unix.map(|end| end - now_unix)),
+        single(certificate_end.map(|end| end - now)),
     );
     gauge(
         "backup_age_seconds",
         "The age of the last good backup.",
-        single(last_backup_unix.map(|taken| now_unix.saturating_sub(taken))),
+        single(last_backup.map(|taken| now.saturating_sub(taken))),
     );
     out
 }
@@ -91,8 +91,7 @@ mod tests {
     use crate::engine::{etcd::RequestError, status::tests::status};
 
     fn samples(responses: &[Result<bool, RequestError>], backup: Option<i64>) -> Vec<String> {
-        let timing =
-            Timing { now_unix: 1000, certificate_end_unix: Some(87_400), last_backup_unix: backup };
+        let timing = Timing { now: 1000, certificate_end: Some(87_400), last_backup: backup };
         let text = format(&"prod".parse().unwrap(), &status(responses), timing);
         let samples = text.lines().filter_map(|line| line.strip_prefix("quorate_"));
         samples.map(|line| line.replace("{cluster=\"prod\"}", "")).collect()
