@@ -270,7 +270,11 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
 fn a_poll_that_returns_during_a_replay_reaches_the_live_page() {
     let mut lab = Lab::new(HEALTHY);
     let status = status(&lab.model, &[4]);
-    let loaded = LoadedReplay { state: replay::State::default(), run: lab.model.run.clone() };
+    let loaded = LoadedReplay {
+        state: replay::State::default(),
+        run: lab.model.run.clone(),
+        changes: lab.model.changes.clone(),
+    };
     lab.send(Msg::ReplayLoaded(Ok(Box::new(loaded))));
     lab.send(Msg::Refreshed(Box::new(status)));
     lab.assert_shows(&["REPLAY"], &["is down"]);
