@@ -45,7 +45,7 @@ struct CatalogFile {
 }
 
 /// Log lines are matched in this order, so specific entries come before general ones.
-const FILES: [&str; 8] = [
+const FILES: [&str; 9] = [
     include_str!("../../assets/findings/backup.toml"),
     include_str!("../../assets/findings/etcd.toml"),
     include_str!("../../assets/findings/tls.toml"),
@@ -54,6 +54,7 @@ const FILES: [&str; 8] = [
     include_str!("../../assets/findings/seen.toml"),
     include_str!("../../assets/findings/existing.toml"),
     include_str!("../../assets/findings/change.toml"),
+    include_str!("../../assets/findings/diagnosis.toml"),
 ];
 
 static ENTRIES: LazyLock<Vec<Explanation>> = LazyLock::new(|| {

@@ -1,0 +1,74 @@
+//! The route on which a node sends its traffic to another member.
+
+use std::net::IpAddr;
+
+/// Defines the shell function `route OWN_ADDRESS PEER`, whose line [`Route::parse`] reads.
+pub const FUNCTION: &str = include_str!("route.sh");
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Route {
+    /// The interface that has the member's address.
+    own_device: String,
+    /// The output of `ip route get`.
+    pub line: String,
+}
+
+impl Route {
+    /// Parses `PEER DEVICE OUTPUT`.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<(IpAddr, Self)> {
+        let mut fields = text.splitn(3, ' ');
+        let (peer, own_device) = (fields.next()?.parse().ok()?, fields.next()?.to_owned());
+        Some((peer, Self { own_device, line: fields.next()?.trim().to_owned() }))
+    }
+
+    fn field(&self, name: &str) -> Option<&str> {
+        self.line.split(' ').skip_while(|word| *word != name).nth(1)
+    }
+
+    /// Why the route may keep a connection from opening, as a predicate for the node's name.
+    #[must_use]
+    pub fn dead_end(&self, peer: &str) -> Option<String> {
+        let own = &self.own_device;
+        match self.field("dev") {
+            None => Some(format!("has no route to {peer}")),
+            // Routed networks put the address on the loopback interface.
+            Some(device) => (device != own && own != "lo").then(|| {
+                format!("sends traffic for {peer} to {device}, but its address is on {own}")
+            }),
+        }
+    }
+
+    /// Why a peer may reject an open connection: etcd checks its source against the certificate.
+    #[must_use]
+    pub fn other_source(&self, own: IpAddr, peer: &str) -> Option<String> {
+        let source = self.field("src").filter(|source| source.parse() != Ok(own))?;
+        Some(format!("sends traffic for {peer} from {source}, not from {own}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_route_another_interface_and_another_source_are_unusual() {
+        for (line, expected) in [
+            ("10.0.0.2 dev eth0 src 10.0.0.1 uid 0", None),
+            ("10.0.0.2 via 10.0.0.254 dev eth0 src 10.0.0.1 uid 0", None),
+            ("RTNETLINK answers: No route to host", Some("has no route to n2")),
+            (
+                "10.0.0.2 dev docker0 src 10.0.0.1",
+                Some("sends traffic for n2 to docker0, but its address is on eth0"),
+            ),
+            (
+                "10.0.0.2 dev eth0 src 10.0.0.9",
+                Some("sends traffic for n2 from 10.0.0.9, not from 10.0.0.1"),
+            ),
+        ] {
+            let (_, route) = Route::parse(&format!("10.0.0.2 eth0 {line}")).unwrap();
+            let anomaly = route.dead_end("n2").or(route.other_source([10, 0, 0, 1].into(), "n2"));
+            assert_eq!(anomaly.as_deref(), expected);
+        }
+    }
+}
