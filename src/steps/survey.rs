@@ -29,13 +29,13 @@ pub fn survey(cluster: &Cluster, member: &Member) -> Script {
         .filter(|other| other.name != member.name)
         .map(|other| other.address.to_string())
         .collect();
-    script(&peers, &cluster.data_dir.to_string_lossy())
+    script(&member.address.to_string(), &peers, &cluster.data_dir.to_string_lossy())
 }
 
 /// Builds the survey script for a node without a cluster file.
 #[must_use]
 pub fn survey_alone() -> Script {
-    script(&[], DATA_DIR)
+    script("", &[], DATA_DIR)
 }
 
 /// Prints the PEM blocks whose label ends in `label`. The path is resolved as the process `pid` sees
@@ -49,13 +49,14 @@ pub fn read_pem(pid: u32, path: &str, label: &str) -> Script {
     ))
 }
 
-fn script(peers: &[String], data_dir: &str) -> Script {
+/// `own` is the address from which the node has to reach `peers`.
+fn script(own: &str, peers: &[String], data_dir: &str) -> Script {
     let dir = quote(data_dir).into_owned();
     let text = fill(
         TEMPLATE,
         &[
             ("PEERS", &peers.join(" ")),
-            ("OWN", &member.address),
+            ("OWN", &own),
             ("ROUTE", &route::FUNCTION.trim_end()),
             ("NOBODYS", &wal::no_data_condition(&dir)),
             ("DATA", &dir),
