@@ -16,6 +16,8 @@ const NAME_WIDTH: usize = 13;
 /// The maximum width of a step, and the minimum for the last one, in cells.
 const MAX_STEP_WIDTH: usize = 14;
 const MIN_LAST_WIDTH: usize = 11;
+/// Below 80 columns, the other steps need the space to show `✓ by you`.
+const NARROW_LAST_WIDTH: usize = 8;
 /// The longest progress bar, in cells.
 const MAX_BAR_WIDTH: usize = 7;
 
@@ -76,7 +78,8 @@ impl Columns {
         let name = (names.max().unwrap_or_default() + 2).clamp(NAME_WIDTH, widest);
         let planned = cx.run.started.as_ref().map(|s| s.steps.as_slice()).unwrap_or_default();
         let steps: Vec<_> = planned.iter().copied().filter(|s| *s != Step::Preflight).collect();
-        let available = width.saturating_sub(3 + name + MIN_LAST_WIDTH);
+        let last = if width < 80 { NARROW_LAST_WIDTH } else { MIN_LAST_WIDTH };
+        let available = width.saturating_sub(3 + name + last);
         let step_width = (available / steps.len().saturating_sub(1).max(1)).min(MAX_STEP_WIDTH);
         Self { name, steps, step_width }
     }
