@@ -273,7 +273,7 @@ impl Authenticator<'_> {
                         s.userauth_pubkey_memory(user, certificate, pem, None)
                     })
                 };
-                if let Some(certificate) = file.certificate() {
+                for certificate in file.certificates(&settings.certificates) {
                     let name = format!("the certificate of {name}");
                     match self.classify_key_result(name, sign(Some(&certificate)))? {
                         AuthResult::Refused => {}

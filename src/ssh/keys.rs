@@ -7,7 +7,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use openssl::pkey::PKey;
+use openssl::{base64::decode_block, pkey::PKey};
 use ssh_key::LineEnding;
 use zeroize::Zeroizing;
 
@@ -55,11 +55,29 @@ impl KeyFile {
         Ok(Self { path: path.to_owned(), encrypted, public, text })
     }
 
-    /// The certificate that ssh would offer with this key: the content of `KEY-cert.pub`.
-    pub(super) fn certificate(&self) -> Option<String> {
-        let mut name = self.path.as_os_str().to_owned();
-        name.push("-cert.pub");
-        fs::read_to_string(name).ok()
+    /// The certificates to offer with this key: those of the `configured` files that are for it,
+    /// and `KEY-cert.pub`.
+    pub(super) fn certificates(&self, configured: &[PathBuf]) -> Vec<String> {
+        let mut beside = self.path.as_os_str().to_owned();
+        beside.push("-cert.pub");
+        let configured = configured.iter().filter_map(|path| fs::read_to_string(path).ok());
+        let mut certificates: Vec<_> = configured.filter(|text| self.may_own(text)).collect();
+        certificates.extend(fs::read_to_string(beside).ok());
+        certificates.dedup();
+        certificates
+    }
+
+    /// Whether a certificate can be for this key. It repeats the fields that follow the key's type
+    /// (OpenSSH's `PROTOCOL.certkeys`).
+    fn may_own(&self, certificate: &str) -> bool {
+        let Some(public) = &self.public else { return true };
+        let contains_key = || {
+            let (length, rest) = public.split_first_chunk()?;
+            let fields = rest.get(usize::try_from(u32::from_be_bytes(*length)).ok()?..)?;
+            let blob = decode_block(certificate.split_whitespace().nth(1)?).ok()?;
+            Some(blob.windows(fields.len().max(1)).any(|window| window == fields))
+        };
+        contains_key() == Some(true)
     }
 
     /// Whether the private key is on a FIDO token. Its wire format begins with a length and a type.

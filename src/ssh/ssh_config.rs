@@ -28,6 +28,8 @@ pub struct Settings {
     pub user_source: UserSource,
     /// Private key files, some of which may not exist.
     pub identities: Vec<PathBuf>,
+    /// Certificates for those keys (`CertificateFile`).
+    pub certificates: Vec<PathBuf>,
     /// Use only the agent's keys that are also in `identities`.
     pub identities_only: bool,
     /// The agent's socket; `None` disables the agent.
@@ -64,11 +66,12 @@ pub struct ConfigError {
 }
 
 /// The supported options. `ssh -G` runs only if a configuration file uses one of them.
-const KEYWORDS: [&str; 13] = [
+const KEYWORDS: [&str; 14] = [
     "hostname",
     "port",
     "user",
     "identityfile",
+    "certificatefile",
     "identityagent",
     "identitiesonly",
     "hostkeyalias",
@@ -91,6 +94,7 @@ impl Settings {
             user: local_user(),
             user_source: UserSource::LocalUser,
             identities: ["id_rsa", "id_ecdsa", "id_ed25519"].iter().map(|f| ssh.join(f)).collect(),
+            certificates: Vec::new(),
             identities_only: false,
             agent: agent_from_env(),
             alias: None,
@@ -238,6 +242,7 @@ fn parse(original_host: &str, output: &str) -> Settings {
         };
         match keyword {
             "identityfile" => settings.identities.push(path()),
+            "certificatefile" => settings.certificates.push(path()),
             "identitiesonly" => settings.identities_only = value == "yes",
             "identityagent" => {
                 settings.agent = match value {
@@ -383,7 +388,7 @@ mod tests {
             "user etcd\nhostname n1.lab\nport 2201\nidentityfile ~/.ssh/%r@%h\nidentityfile /k%%1\n\
              identitiesonly yes\nidentityagent none\nhostkeyalias lab\nproxyjump a@j1:22,j2\n\
              proxycommand none\nuserknownhostsfile /kh1 ~/kh2\nglobalknownhostsfile /g\n\
-             stricthostkeychecking no\nnonsense\n",
+             certificatefile /%r.pub\nstricthostkeychecking no\nnonsense\n",
         );
         let want = Settings {
             host: "n1.lab".to_owned(),
@@ -391,6 +396,7 @@ mod tests {
             user: "etcd".to_owned(),
             user_source: UserSource::LocalUser,
             identities: vec![home().join(".ssh/etcd@n1.lab"), "/k%1".into()],
+            certificates: vec!["/etcd.pub".into()],
             identities_only: true,
             agent: None,
             alias: Some("lab".to_owned()),

@@ -269,3 +269,34 @@ fn the_certificate_beside_a_key_is_offered_without_an_agent() {
     let mut ssh = connect(&spec, &FakePrompter::default()).unwrap();
     assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");
 }
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
+fn a_certificate_file_is_offered_only_with_its_own_key() {
+    let folder = tempfile::tempdir().unwrap();
+    let [ca, key, other] = ["ca", "key", "other"].map(|name| folder.path().join(name));
+    for path in [&ca, &key, &other] {
+        keygen(path, "ed25519", "");
+    }
+    let mut config = format!("Host *\nIdentityAgent none\nIdentityFile {}\n", key.display());
+    // Only one attempt is allowed, and the other key's certificate comes first.
+    for path in [other, key] {
+        let mut sign = std::process::Command::new("ssh-keygen");
+        sign.args(["-q", "-I", "test", "-n", "root", "-s"])
+            .args([&ca, &path.with_extension("pub")]);
+        assert!(sign.status().unwrap().success());
+        let certificate = path.with_extension("signed");
+        std::fs::rename(format!("{}-cert.pub", path.display()), &certificate).unwrap();
+        config = format!("{config}CertificateFile {}\n", certificate.display());
+    }
+    let server =
+        Server::with_config(&format!("TrustedUserCAKeys {}.pub\nMaxAuthTries 1", ca.display()));
+    subprocess::with_config("ssh::login::subprocess_with_a_certificate_file", &server, &config);
+}
+
+#[test]
+#[ignore = "run by the test above, with a configuration of its own"]
+fn subprocess_with_a_certificate_file() {
+    let mut ssh = connect(&subprocess::spec("root"), &FakePrompter::default()).unwrap();
+    assert_eq!(run(&mut ssh, "id -un").unwrap().stdout, "root\n");
+}
