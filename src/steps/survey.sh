@@ -94,6 +94,13 @@ held=$(stat -c %i /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/li
 pid=$(awk -v held="$held" 'BEGIN { n = split(held, a); for (i = 1; i <= n; i++) want[a[i]] = 1 }
   { split($6, id, ":"); if (id[3] in want) { print $5; exit } }' /proc/locks)
 [ -n "$pid" ] && echo "lock $pid $(cat "/proc/$pid/comm" 2>/dev/null)"
+if [ -x /usr/bin/unattended-upgrade ]; then
+  reboots='' when=''
+  eval "$(apt-config shell reboots Unattended-Upgrade::Automatic-Reboot/b \
+    when Unattended-Upgrade::Automatic-Reboot-Time 2>/dev/null)"
+  # Without a time of day, the reboot follows the update, whose timer has a random delay.
+  case "$reboots $when" in 'true '[0-9]*:*) echo "reboots $(date -u -d "@$(date -d "$when" +%s)" +%H:%M)" ;; esac
+fi
 
 # Configuration that should be the same on all nodes.
 grep -lsi proxy /etc/apt/apt.conf /etc/apt/apt.conf.d/* | while read -r f; do

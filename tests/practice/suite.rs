@@ -230,6 +230,7 @@ fn health() -> Vec<Test> {
         diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3),
         diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),
         diagnosis::a_setup_names_what_blocks_it => bare(3),
+        diagnosis::an_old_unit_a_linked_folder_and_automatic_reboots_are_handled => bare(3),
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(5),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),

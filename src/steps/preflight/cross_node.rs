@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cluster::{Cluster, EtcdVersion, MemberName},
-    event::{Finding, Severity},
+    cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
+    event::{Finding, Severity, words},
     findings,
     steps::{Facts, SurveyedNode},
 };
@@ -14,7 +14,7 @@ const SKEW_WARNING_MS: i64 = 1_000;
 /// Beyond this skew, new certificates may not be valid yet, and leases expire at the wrong time.
 const MAX_SKEW_MS: i64 = 30_000;
 
-/// Checks for clock skew, shared or cloned machines, and mixed etcd versions.
+/// Checks for clock skew, shared or cloned machines, mixed etcd versions and simultaneous reboots.
 #[must_use]
 pub fn check_across_nodes(
     cluster: &Cluster,
@@ -23,6 +23,7 @@ pub fn check_across_nodes(
     let mut found = check_clocks(nodes);
     found.extend(check_duplicates(cluster, nodes));
     found.extend(check_versions(nodes));
+    found.extend(check_reboots(cluster, nodes));
     found
 }
 
@@ -107,6 +108,21 @@ fn check_versions(nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
     vec![findings::found("mixed-versions", None, &[("versions", &groups.join("; "))])]
 }
 
+/// Finds more nodes with the same time for automatic reboots than the cluster can lose.
+fn check_reboots(cluster: &Cluster, nodes: &BTreeMap<MemberName, SurveyedNode>) -> Option<Finding> {
+    // With one or two members, another time would not help.
+    let tolerated = Some(fault_tolerance(cluster.members.len())).filter(|count| *count > 0)?;
+    let mut by_time: BTreeMap<&str, Vec<&MemberName>> = BTreeMap::new();
+    for (name, node) in nodes {
+        if let Some(time) = &node.facts.obstacles.reboot_time {
+            by_time.entry(time).or_default().push(name);
+        }
+    }
+    let (time, names) = by_time.into_iter().find(|(_, names)| names.len() > tolerated)?;
+    let names = words::list(&names);
+    Some(findings::found("same-reboot-time", None, &[("nodes", &names), ("time", &time)]))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -134,6 +150,19 @@ mod tests {
         assert_eq!(found(|_, _| ()), []);
         // This computer's own clock may be wrong: only differences between nodes count.
         assert_eq!(found(|_, f| f.ahead_ms = 86_400_000), []);
+    }
+
+    #[test]
+    fn simultaneous_reboots_are_a_warning_only_if_they_cost_the_quorum() {
+        let early_until = |last: &'static str| {
+            found(move |name, f| {
+                let time = if name <= last { "02:00" } else { name };
+                f.obstacles.reboot_time = Some(time.to_owned());
+            })
+        };
+        assert_eq!(early_until("icc-etcd-2"), []);
+        let says = "icc-etcd-1, icc-etcd-2 and icc-etcd-3 reboot for updates at 02:00 UTC.";
+        assert_eq!(early_until("icc-etcd-3"), [(says.to_owned(), Severity::Look)]);
     }
 
     #[test]

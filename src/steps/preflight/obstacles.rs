@@ -26,6 +26,8 @@ pub struct Obstacles {
     pub read_only_release: Option<String>,
     /// Entries in the data directory that do not belong to etcd.
     pub unrelated_files: Vec<String>,
+    /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs it.
+    pub reboot_time: Option<String>,
 }
 
 /// A setting that takes precedence over `/etc/default/etcd`.
@@ -71,6 +73,7 @@ impl Obstacles {
             ("pinned", [path]) => self.pinned.push((*path).to_owned()),
             ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
             ("readonly_release", [path]) => self.read_only_release = Some((*path).to_owned()),
+            ("reboots", [time]) => self.reboot_time = Some((*time).to_owned()),
             ("others", name) => self.unrelated_files.push(name.join(" ")),
             _ => {}
         }

@@ -74,6 +74,13 @@ pub(crate) fn promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works(lab
     lab.run_on(N3, &format!("rm {DROP_IN}; {RESTART}"));
     await_healthy(&cluster);
 
+    // The error of an earlier start does not explain this stop.
+    lab.run_on(N3, "systemctl stop etcd\n");
+    let status = cluster.run(&["status"]);
+    assert!(!status.assert_prints("etcd is stopped").output().contains("heartbeat"));
+    lab.run_on(N3, "systemctl start etcd\n");
+    await_healthy(&cluster);
+
     let routes = [N1, N2].map(|node| format!("ip route add {} dev docker0", lab.address(node)));
     lab.run_on(N3, &format!("{}{}\n", ADD_BRIDGE, routes.join("; ")));
     only_problem(&cluster, "icc-etcd-3 sends traffic for icc-etcd-1 and icc-etcd-2 to docker0");
@@ -149,4 +156,37 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     drop(firewalls);
     lab.run_on_all(&format!("rm {DROP_IN}; systemctl daemon-reload\n"));
     cluster.run(&["up"]).assert_exit(0);
+}
+
+pub(crate) fn an_old_unit_a_linked_folder_and_automatic_reboots_are_handled(lab: &Lab) {
+    let cluster = Scenario::file_only(lab, 3);
+    let unit = "/etc/systemd/system/etcd.service";
+    lab.run_on(N2, &format!("printf '[Service]\\nExecStart=/opt/old/etcd\\n' >{unit}\n"));
+    lab.run_on(N3, "mkdir /srv/etcd; ln -s /srv/etcd /var/lib/etcd\n");
+    // The survey only checks that the program exists. Both times are 02:00 in UTC.
+    let reboot_at = |time: &str| {
+        format!(
+            "ln -sf /bin/true /usr/bin/unattended-upgrade\n\
+             echo 'Unattended-Upgrade {{ Automatic-Reboot yes; Automatic-Reboot-Time \"{time}\"; }};' \
+             >/etc/apt/apt.conf.d/52reboot\n"
+        )
+    };
+    lab.run_on(
+        N1,
+        &format!("ln -sf /usr/share/zoneinfo/Etc/GMT-3 /etc/localtime\n{}", reboot_at("05:00")),
+    );
+    lab.run_on(
+        N2,
+        &format!("ln -sf /usr/share/zoneinfo/Etc/UTC /etc/localtime\n{}", reboot_at("2:00")),
+    );
+
+    cluster.refuses(&["up"]).assert_prints("has an etcd.service that is not from the package");
+    let warning = format!("{N1} and {N2} reboot for updates at 02:00 UTC");
+    cluster.run(&["up", "--move-aside", N2]).assert_exit(0).assert_prints(&warning);
+    lab.run_on(N3, "test -L /var/lib/etcd && test -s /srv/etcd/member/snap/db\n");
+    cluster.run(&["check"]).assert_exit(4).assert_prints(&warning);
+
+    lab.run_on(N2, &reboot_at("02:30"));
+    let up = cluster.run_sparing(&cluster.nodes, &["up"]);
+    assert!(!up.assert_exit(0).output().contains("reboot"), "{}", up.output());
 }
