@@ -32,7 +32,8 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
         None => tarball::program(cluster, facts, inputs, "etcdctl"),
     };
     // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.
-    let is_v3 = facts.installed.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));
+    let version = inputs.release(cluster, facts).or(facts.installed).or(facts.offered);
+    let is_v3 = version.is_some_and(|version| version >= EtcdVersion::new(3, 4, 0));
     let api = if is_v3 { "env -u ETCDCTL_API" } else { "ETCDCTL_API=3" };
     let command = |[cert, key]: [&str; 2]| {
         format!(
@@ -47,4 +48,23 @@ pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -
         include_str!("quorum_check.sh"),
         &[("ETCDCTL", &command(client)), ("FALLBACK", &fallback), ("LISTENS", &URL_IS_LISTENING)],
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::file::tests::lab;
+
+    #[test]
+    fn the_api_version_is_set_only_before_3_4() {
+        for (minor, is_set) in [(3, true), (4, false), (6, false)] {
+            let facts =
+                Facts { installed: Some(EtcdVersion::new(3, minor, 0)), ..Facts::default() };
+            let script = functions(&lab(), &facts, &NodeInputs::default());
+            assert_eq!(script.contains("ETCDCTL_API=3"), is_set, "{script}");
+            // An exported script is written before the installation.
+            let bare = Facts { offered: facts.installed, ..Facts::default() };
+            assert_eq!(functions(&lab(), &bare, &NodeInputs::default()), script);
+        }
+    }
 }
