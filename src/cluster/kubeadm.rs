@@ -104,6 +104,7 @@ mod tests {
         assert!(accepts(OLDEST) && !accepts(EtcdVersion::new(3, 5, 23)));
         assert!(!Release::ALL.into_iter().any(|release| accepts(release.etcd())));
         assert!(refusal().ends_with("external etcd version >= 3.5.24-0"));
+        assert!(verdict(Release::Trixie.etcd()).ends_with("(kubeadm 1.37)"));
     }
 
     #[test]

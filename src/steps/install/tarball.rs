@@ -309,3 +309,31 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
         Task::new(Step::Reset, "upstream", title, Script::new(probe), Script::new(change));
     vec![unit::reset(node.cluster), release]
 }
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn installing_the_ca_bundle_waits_for_the_lock_of_apts_lists() {
+        let folder = tempfile::tempdir().unwrap();
+        // The lists are missing, and locked during the first update.
+        let apt = r#"cat >apt-get <<'END'
+#!/bin/sh
+[ "$1" = update ] || exec test -e lists
+[ ! -e tried ] || exec touch lists
+touch tried
+echo 'E: Could not get lock. It is held by process 7'
+exit 100
+END
+chmod +x apt-get
+PATH=$PWD:$PATH"#;
+        let script = install_ca_bundle(EtcdVersion::new(3, 6, 17)).change.text;
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("{apt}\n{script}")]).current_dir(&folder);
+        let output = shell.output().unwrap();
+        assert!(output.status.success() && folder.path().join("lists").exists(), "{output:?}");
+    }
+}

@@ -86,6 +86,17 @@ fn each_fault_produces_exactly_its_finding() {
     }
 }
 
+#[test]
+fn a_public_address_behind_nat_is_sent_to_ssh_host() {
+    let cluster = lab();
+    let facts = Facts { addresses: vec!["10.0.0.1".parse().unwrap()], ..Facts::default() };
+    let files = NodeFiles::placeholder(PathBuf::from("/lab/kubernetes-key.pem"), Arc::default());
+    let (member, inputs) = (&cluster.members[0], &NodeInputs::default());
+    let node = NodeContext { cluster: &cluster, member, files: &files, facts: &facts, inputs };
+    let remedy = check_address(&node).unwrap().remedy;
+    assert!(remedy.contains("behind NAT goes in ssh_host"), "{remedy}");
+}
+
 /// Returns the env file lines of a member that has joined the cluster.
 fn joined_settings() -> Vec<String> {
     let cluster = lab();
