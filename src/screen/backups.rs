@@ -51,11 +51,11 @@ struct Listing {
     epoch_unix: i64,
 }
 
-/// Starts a poll if the Cluster page is open and one is due.
+/// Starts a poll if the Cluster page is open and one is due. A replay shows only the past.
 pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     let is_visible = cx.capabilities.backups && cx.page == PageId::Cluster && cx.succeeded();
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
-    (is_visible && is_due).then(|| {
+    (is_visible && is_due && cx.replay.is_none()).then(|| {
         cx.backups.polled_at = Some(cx.now);
         Effect::Backup(BackupJob::Poll)
     })

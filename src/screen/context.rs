@@ -88,7 +88,15 @@ impl Capabilities {
     #[must_use]
     pub fn for_intent(intent: Intent) -> Self {
         let drill = matches!(intent, Intent::Up | Intent::Check);
-        Self { rerun: true, drill, shell: true, save: true, archive: true, ..Self::default() }
+        Self {
+            rerun: true,
+            drill,
+            shell: true,
+            save: true,
+            archive: true,
+            backups: true,
+            ..Self::default()
+        }
     }
 }
 

@@ -18,7 +18,7 @@ use super::{Script, Task, configure::etcdctl_profile::PROFILE};
 use crate::{cluster::EtcdVersion, event::Step};
 
 pub use self::{
-    findings::{findings, has_key_access, may_drill},
+    findings::{findings, has_key_access, has_slow_disk, may_drill},
     paths::PathFault,
     query::{Query, pad_beyond_mtu},
 };

@@ -218,3 +218,16 @@ fn a_difference_that_a_check_has_found_stays_although_all_members_are_up() {
     let body = |screen: &str| screen.lines().skip(2).map(str::to_owned).collect::<Vec<_>>();
     assert_eq!(body(&draw(&model, 80, 24).backend().to_string()), body(&before));
 }
+
+#[test]
+fn a_disk_is_marked_only_if_it_is_provably_slow() {
+    // The bucket that ends at 16 ms begins below etcd's limit.
+    for (fsync, is_marked) in
+        [((16_000, 5_000), false), ((64_000, 9), false), ((32_000, 100), true)]
+    {
+        let mut model = result();
+        model.run.nodes[0].fsync = Some(fsync);
+        let screen = draw(&model, 80, 24).backend().to_string();
+        assert_eq!(screen.contains("ms ! (goal: 10 ms"), is_marked, "{screen}");
+    }
+}

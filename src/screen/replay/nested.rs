@@ -51,6 +51,7 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
         Msg::Run(_)
         | Msg::EngineExited
         | Msg::Refreshed(_)
+        | Msg::Backup(_)
         | Msg::FaultInjected(_)
         | Msg::Shell(_)
         | Msg::ShellEnded(_)

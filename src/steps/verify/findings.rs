@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{AUTH_ENABLED, NO_GATEWAY, OLD_CA, membership, paths};
 use crate::{
     cluster::{MemberId, MemberName},
-    event::{Finding, RunState, Severity, observation::MemberSeen},
+    event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
     findings,
 };
 
@@ -143,16 +143,22 @@ fn alarm_finding(cluster: &str, nodes: &BTreeSet<&MemberName>, kind: &str) -> Fi
     findings::found(key, node, &[("members", &members), ("alarm", &kind), ("name", &cluster)])
 }
 
+/// Whether the node's fsync latency is provably above etcd's limit.
+#[must_use]
+pub fn has_slow_disk(node: &NodeState) -> bool {
+    // Bucket bounds double, so only half the upper bound is certain.
+    node.fsync
+        .is_some_and(|(us, samples)| us / 2 >= MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
+}
+
 /// Reports all slow disks in one finding, because practice machines share a disk.
 fn slow_disks(state: &RunState) -> Option<Finding> {
     let slow: Vec<_> = state
         .nodes
         .iter()
         .filter_map(|n| {
-            // Bucket bounds double, so only half the upper bound is certain.
-            let (us, samples) = n.fsync?;
-            (us / 2 >= MAX_FSYNC_P99_US && samples >= MIN_FSYNC_SAMPLES)
-                .then_some((n.plan.name.as_str(), us))
+            let (us, _) = n.fsync?;
+            has_slow_disk(n).then_some((n.plan.name.as_str(), us))
         })
         .collect();
     let worst = slow.iter().map(|(_, us)| us / 1000).max()?;

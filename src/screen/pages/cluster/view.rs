@@ -23,6 +23,7 @@ use crate::{
             theme::Theme, warnings,
         },
     },
+    steps::verify,
 };
 
 pub(crate) fn draw(page: &Cluster, cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
@@ -199,16 +200,17 @@ fn draw_facts(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let total = run.nodes.len();
     draw_version(cx, theme, writer);
     let listing = backups::listing(cx);
-    if let Some((status, now)) = listing {
-        let last = status.last_good().map(|backup| backup.describe(now));
-        writer.line(format!("   Last backup   {}", last.as_deref().unwrap_or("none found")));
+    // Without a backup, the page stays as its recording will show it.
+    let last = listing.and_then(|(status, now)| Some(status.last_good()?.describe(now)));
+    if let Some(last) = &last {
+        writer.line(format!("   Last backup   {last}"));
     }
     let paths: Vec<_> = run.nodes.iter().flat_map(|n| &n.paths).collect();
     let fault = paths.iter().find(|p| p.fault.is_some());
     match fault {
         _ if paths.is_empty() => {}
         // Good news gives way to the backup and to warnings.
-        None if listing.is_some() && writer.rows_left() < choice_rows(cx) + 5 => {}
+        None if last.is_some() && writer.rows_left() < choice_rows(cx) + 5 => {}
         None => writer.line(format!(
             "   Connections   all {} work: every member can reach the other {}",
             paths.len(),
@@ -290,7 +292,7 @@ fn draw_expiry_and_disk(
         }
         line.push_span(if line.spans.is_empty() { "   Disk          " } else { "Disk  " });
         line.push_span(format!("99% of writes within {}", text::millis(us)));
-        if us > 10_000 {
+        if cx.run.nodes.iter().any(verify::has_slow_disk) {
             line.push_span(Span::styled(" !", theme.warn));
             if separate_rows {
                 let practice_note = if cx.practice() { "; fine for practice" } else { "" };
