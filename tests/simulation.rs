@@ -75,6 +75,11 @@ fn a_restore_finishes_from_any_state_and_after_any_interruption() {
 }
 
 #[test]
+fn a_restore_never_replaces_a_disk_of_another_cluster_unasked() {
+    assert_histories_pass(&["is not mounted", "another cluster"], Ending::Restore, sample(0..400));
+}
+
+#[test]
 fn a_defragmentation_frees_a_full_database_and_keeps_the_quorum() {
     assert_histories_pass(&[], Ending::Defragment, sample(0..300));
 }

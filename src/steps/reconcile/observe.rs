@@ -209,9 +209,11 @@ impl<'a> Observer<'a> {
             env_file::value(facts, "ETCD_INITIAL_CLUSTER_TOKEN")
                 == Some(self.inputs.cluster.token.as_str())
         };
-        self.lock().is_none()
-            && !expected.contains(&self.cluster())
-            && !self.nodes().any(|(_, facts)| has_token(facts))
+        // The settings may have stayed while the disk changed. A restore replaces that data, so it
+        // does not trust the token against `cluster.lock`.
+        let trusts_token = self.inputs.request.restore.is_none() || self.inputs.known.is_none();
+        let is_ours = trusts_token && self.nodes().any(|(_, facts)| has_token(facts));
+        self.lock().is_none() && !expected.contains(&self.cluster()) && !is_ours
     }
 
     /// Classifies the NOSPACE alarm. A database just below the new quota still counts as full.
