@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use quorate::steps::diagnose::LAST_START_LOG;
+
 use crate::practice::support::{
     firewall::Firewall,
     lab::{Lab, wait_until},
@@ -74,10 +76,10 @@ pub(crate) fn promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works(lab
     lab.run_on(N3, &format!("rm {DROP_IN}; {RESTART}"));
     await_healthy(&cluster);
 
-    // The error of an earlier start does not explain this stop.
+    // The log that explains a stop has systemd's own lines, and none from an earlier start.
     lab.run_on(N3, "systemctl stop etcd\n");
-    let status = cluster.run(&["status"]);
-    assert!(!status.assert_prints("etcd is stopped").output().contains("heartbeat"));
+    let log = lab.run_on(N3, LAST_START_LOG);
+    assert!(log.contains("Stopped etcd") && !log.contains("at least as 5 times"), "{log}");
     lab.run_on(N3, "systemctl start etcd\n");
     await_healthy(&cluster);
 
