@@ -11,7 +11,7 @@ pub(super) const CHECKSUM_BYTES: usize = 32;
 #[derive(Default)]
 pub(super) struct Verifier {
     hash: Sha256,
-    /// The last bytes so far, which are the checksum if no more follow.
+    /// The trailing bytes. At the end of the stream, they are the checksum.
     tail: Vec<u8>,
 }
 

@@ -31,7 +31,7 @@ use crate::{
         start::READ_UNIT,
         verify::{
             self, Query,
-            measurement::{Measurement, Unanswered},
+            measurement::{FailedRequest, Measurement},
             response::RangeResponse,
         },
     },
@@ -258,15 +258,15 @@ impl Verifier {
         }
     }
 
-    fn classify(&self, error: &RequestError) -> Unanswered {
+    fn classify(&self, error: &RequestError) -> FailedRequest {
         match error {
             _ if error.has_expired() => {
-                Unanswered::Expired { local_copy_too: self.local_certificate_expired() }
+                FailedRequest::Expired { local_copy_too: self.local_certificate_expired() }
             }
             RequestError::Certificate { fault: TlsFault::OtherAddress, .. } => {
-                Unanswered::OtherAddress
+                FailedRequest::OtherAddress
             }
-            _ => Unanswered::Other(error.to_string()),
+            _ => FailedRequest::Other(error.to_string()),
         }
     }
 }

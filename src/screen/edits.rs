@@ -56,7 +56,7 @@ pub struct ClusterFile {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EditJob {
     Read,
-    /// Replace the file's text, unless it is no longer `before`.
+    /// Replace the file's text, but only if it still equals `before`.
     Write {
         before: String,
         after: String,

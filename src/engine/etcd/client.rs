@@ -138,6 +138,7 @@ pub(crate) fn revision_without_quorum(
 
 /// Unlike the gateway, the peer port has the same path in all versions, and needs no role.
 pub(crate) fn hash_request(revision: Option<u64>) -> Request {
+    // etcd reads 0 as "the current revision".
     let body = format!(r#"{{"revision":{}}}"#, revision.unwrap_or(0));
     Request { body: Some(body), ..get("/members/hashkv") }
 }

@@ -22,7 +22,7 @@ const START: &str = "Start etcd.";
 
 /// The events that bring the log up to date with `status`.
 pub(super) fn changes(run: &RunState, status: &Status) -> Vec<RunEvent> {
-    // etcd's log grows with every attempt to start, which is no reason to record it again.
+    // etcd's log grows with every start attempt. That alone does not need a new record.
     let summary = |f: &Finding| (f.id.clone(), f.says.clone(), f.cause.clone());
     let mut events = Vec::new();
     for (node, member) in run.nodes.iter().zip(&status.members) {

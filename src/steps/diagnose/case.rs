@@ -19,7 +19,7 @@ use crate::{
     steps::{
         Facts,
         start::{READY_TASK, START_TASK},
-        verify::measurement::{Measurements, Unanswered},
+        verify::measurement::{FailedRequest, Measurements},
     },
 };
 
@@ -131,7 +131,7 @@ impl<'a> Case<'a> {
         found.into_iter().map(add_evidence).collect()
     }
 
-    fn failure(self, node: &MemberName) -> Option<&'a Unanswered> {
+    fn failure(self, node: &MemberName) -> Option<&'a FailedRequest> {
         self.measurements.get(node)?.failure.as_ref()
     }
 
@@ -144,7 +144,7 @@ impl<'a> Case<'a> {
     fn wrong_certificates(self) -> Option<Finding> {
         let names = self.state.nodes.iter().map(|node| &node.plan.name);
         let names: Vec<_> =
-            names.filter(|name| self.failure(name) == Some(&Unanswered::OtherAddress)).collect();
+            names.filter(|name| self.failure(name) == Some(&FailedRequest::OtherAddress)).collect();
         let first = *names.first()?;
         let key = if self.plans_change(first) {
             "no-answer/other-address/repairable"

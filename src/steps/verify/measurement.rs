@@ -23,7 +23,7 @@ const FIRST_TERM: u64 = 2;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Measurement {
-    pub failure: Option<Unanswered>,
+    pub failure: Option<FailedRequest>,
     pub quota_bytes: Option<u64>,
     /// When etcd started, in Unix milliseconds on this computer.
     pub started_ms: Option<i64>,
@@ -35,7 +35,7 @@ pub type Measurements = BTreeMap<MemberName, Measurement>;
 
 /// A request that a member did not answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unanswered {
+pub enum FailedRequest {
     Expired {
         local_copy_too: bool,
     },

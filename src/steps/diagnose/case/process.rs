@@ -8,7 +8,7 @@ use crate::{
     plan::ChangeKind,
     steps::{
         diagnose::evidence::{Evidence, UnitState},
-        verify::measurement::Unanswered,
+        verify::measurement::FailedRequest,
     },
 };
 
@@ -29,15 +29,15 @@ impl Case<'_> {
     pub(super) fn explain_member(self, node: &NodeState) -> Option<Finding> {
         let name = &node.plan.name;
         let reason = match self.failure(name) {
-            Some(Unanswered::Expired { local_copy_too: true }) => {
+            Some(FailedRequest::Expired { local_copy_too: true }) => {
                 return Some(found("no-answer/expired/renew", Some(name), &[]));
             }
-            Some(Unanswered::Expired { .. }) => {
+            Some(FailedRequest::Expired { .. }) => {
                 return Some(found("no-answer/expired", Some(name), &[]));
             }
-            Some(Unanswered::Other(reason)) => Some(reason),
+            Some(FailedRequest::Other(reason)) => Some(reason),
             None if failed_to_start(node) => None,
-            Some(Unanswered::OtherAddress) | None => return None,
+            Some(FailedRequest::OtherAddress) | None => return None,
         };
         let mut earlier = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(name));
         if earlier.any(|f| EXPLAINS_OUTAGE.contains(&f.id.as_str())) {

@@ -58,7 +58,7 @@ impl Scene {
             );
             evidence.insert(member.name.clone(), Evidence::parse(member, &own));
             if id == 3 && !answers {
-                let failure = Some(Unanswered::Other("no answer".to_owned()));
+                let failure = Some(FailedRequest::Other("no answer".to_owned()));
                 let measurement = Measurement { failure, ..Measurement::default() };
                 measurements.insert(member.name.clone(), measurement);
                 continue;
