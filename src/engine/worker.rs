@@ -444,7 +444,7 @@ impl Worker {
         if task.id.step == Step::Start {
             // A stack trace can push the fatal error out of the journal's tail.
             let journal = Script::new(format!(
-                "{}{LAST_START_LOG}[ -z \"$id\" ] || why_ended \"$id\"\n",
+                "{}{LAST_START_LOG}[ -z \"$id\" ] || why_ended etcd \"$id\"\n",
                 inspect::FATAL,
             ));
             if let Ok(answers) = self.run(&[&journal], &mut |_, _, _| {}) {

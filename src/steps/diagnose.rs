@@ -8,8 +8,9 @@ mod properties;
 pub mod route;
 pub mod why_down;
 
-/// Prints the journal of etcd's last start only, and sets `$id`. systemd's own messages carry the
-/// invocation ID in a different field (`systemd.journal-fields(7)`).
-pub const LAST_START_LOG: &str = "id=$(systemctl show etcd -p InvocationID --value)\n\
-     [ -z \"$id\" ] || journalctl _SYSTEMD_INVOCATION_ID=\"$id\" + INVOCATION_ID=\"$id\" \
-     -n 60 --no-pager -o cat 2>/dev/null\n";
+/// Prints the journal of etcd's last start only, and sets `$id`.
+pub const LAST_START_LOG: &str = concat!(
+    include_str!("survey/start_log.sh"),
+    "id=$(systemctl show etcd -p InvocationID --value)\n\
+     [ -z \"$id\" ] || start_log etcd \"$id\" -n 60\n"
+);

@@ -11,12 +11,11 @@ if [ "$pid" != 0 ] && [ "$(property NRestarts)" != 0 ] && [ $((${now%.*} - began
   # SD_MESSAGE_UNIT_PROCESS_EXIT in sd-messages.h.
   previous=$(journalctl -b UNIT=etcd.service MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 -n 1 -o export |
     sed -n 's/^INVOCATION_ID=//p')
-  [ -z "$previous" ] || [ -z "$(why_ended "$previous")" ] || id=$previous
+  [ -z "$previous" ] || [ -z "$(why_ended etcd "$previous")" ] || id=$previous
 fi
 if [ -n "$id" ]; then
-  why_ended "$id" | sed 's/^/fatal /'
-  journalctl "_SYSTEMD_INVOCATION_ID=$id" + "INVOCATION_ID=$id" -n 60 --quiet --no-pager -o cat |
-    cut -c -3000 | sed 's/^/log /'
+  why_ended etcd "$id" | sed 's/^/fatal /'
+  start_log etcd "$id" -n 60 | cut -c -3000 | sed 's/^/log /'
 fi
 [ "$pid" = 0 ] || sed -n 's/^State:[[:space:]]*/process /p' "/proc/$pid/status"
 

@@ -18,8 +18,7 @@ start() {
       "active running $invocation") serves "$2" && return ;;
       "activating start"*" $invocation") ;;
       *)
-        journalctl --sync
-        reason=$(why_ended "$invocation")
+        reason=$(why_ended "$1" "$invocation")
         reason=${reason:-$(journalctl INVOCATION_ID="$invocation" --no-pager -o cat | grep -m 1 -i 'exited\|failed')}
         return 1 ;;
     esac

@@ -10,8 +10,8 @@ fatal() {
     END { if (line) print prefix substr(line, 1, 3000) }'
 }
 
-# why_ended INVOCATION_ID: the same for one start of a unit. Before 3.5, only its priority marks the line.
+# why_ended UNIT INVOCATION_ID: the same for one start. Before 3.5, only its priority marks the line.
 why_ended() {
-  set -- "_SYSTEMD_INVOCATION_ID=$1" -n 2000 --quiet --no-pager -o cat
-  journalctl "$@" | fatal | grep . || journalctl "$@" -p crit | tail -n 1
+  timeout 3 journalctl --sync 2>/dev/null
+  start_log "$@" -n 2000 | fatal | grep . || start_log "$@" -p crit -n 1
 }

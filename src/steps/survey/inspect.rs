@@ -15,8 +15,8 @@ use crate::{
     },
 };
 
-/// Defines the shell functions `fatal` and `why_ended`.
-pub const FATAL: &str = include_str!("fatal.sh");
+/// Defines the shell functions `start_log`, `fatal` and `why_ended`.
+pub const FATAL: &str = concat!(include_str!("start_log.sh"), include_str!("fatal.sh"));
 
 /// The certificate files that are read: the setting that names each, and where quorate puts it.
 pub const PEER_CA: (&str, &str) = ("ETCD_PEER_TRUSTED_CA_FILE", CA);

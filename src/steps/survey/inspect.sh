@@ -29,7 +29,7 @@ last_failure() {
   [ -n "$ended" ] && ended=$(date -d "$ended" +%s) || return 0
   [ -z "$(find "$1/member" -newerct "@$((ended + 1))" -print -quit)" ] || return 0
   id=$(systemctl show etcd -p InvocationID --value)
-  [ -z "$id" ] || why_ended "$id" | sed 's/^/failure /'
+  [ -z "$id" ] || why_ended etcd "$id" | sed 's/^/failure /'
 }
 
 v2_keys() {

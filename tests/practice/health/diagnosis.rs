@@ -1,6 +1,9 @@
 //! Each fault is one finding with its cause, and the printed remedy leads to a healthy cluster.
 
-use std::fs;
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
 
 use quorate::steps::diagnose::LAST_START_LOG;
 
@@ -19,9 +22,14 @@ const RESTART: &str = "systemctl daemon-reload; systemctl restart --no-block etc
 /// Repeats `check` until it prints `text`, and asserts that it then reports only one problem.
 #[track_caller]
 fn only_problem(cluster: &Scenario<'_>, text: &str) -> RunOutput {
-    let mut last = None;
-    wait_until(text, || last.insert(cluster.run(&["check"])).output().contains(text));
-    let check = last.expect("a run");
+    let deadline = Instant::now() + Duration::from_mins(1);
+    let check = loop {
+        let check = cluster.run(&["check"]);
+        if check.output().contains(text) || Instant::now() > deadline {
+            break check;
+        }
+    };
+    check.assert_prints(text);
     assert_eq!(problems(&check), 1, "{}", check.output());
     check.assert_exit(1);
     check
@@ -48,10 +56,13 @@ pub(crate) fn promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works(lab
     let client = cluster.client();
     let member = "/var/lib/etcd/member";
     let read_only = format!("mount --bind {member} {member}; mount -o remount,bind,ro {member}");
+    // On a busy machine, etcd can exit before journald has read its lines.
+    let start_unobserved = "systemctl kill --signal STOP systemd-journald; systemctl start etcd\n\
+                            systemctl kill --signal CONT systemd-journald\n";
     for (fault, finding) in [
         ("systemctl kill --signal STOP etcd\n".to_owned(), "is suspended"),
         (format!("chmod 700 /etc/etcd; {RESTART}"), "has no access to /etc/etcd."),
-        (format!("systemctl stop etcd; {read_only}; {RESTART}"), "member is mounted ro"),
+        (format!("systemctl stop etcd; {read_only}; {start_unobserved}"), "member is mounted ro"),
     ] {
         lab.run_on(N3, &fault);
         follow_remedy(lab, &only_problem(&cluster, finding));
