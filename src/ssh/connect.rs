@@ -143,7 +143,12 @@ pub enum ConnectError {
         reason: String,
     },
     /// The host is unknown, and its key was not accepted.
-    #[error("the host key of {host} is new ({key_type} {fingerprint}) and was not accepted")]
+    #[error(
+        "the host key of {host} is new ({key_type} {fingerprint}) and was not accepted{}",
+        authority.as_ref().map_or_else(String::new, |at| {
+            format!("; quorate does not support the @cert-authority line in {at}")
+        })
+    )]
     HostKeyUnknown {
         /// The host name in `known_hosts` format.
         host: String,
@@ -151,6 +156,8 @@ pub enum ConnectError {
         key_type: String,
         /// As `ssh-keygen -l` prints it.
         fingerprint: String,
+        /// The entry with which ssh would trust the host's certificate.
+        authority: Option<EntryLocation>,
     },
     /// `known_hosts` has a different key for the host.
     #[error(

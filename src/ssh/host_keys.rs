@@ -153,6 +153,13 @@ impl KnownHosts {
         }
     }
 
+    /// The first `@cert-authority` entry for the host, with which ssh would accept its certificate.
+    #[must_use]
+    pub fn authority(&self, name: &str) -> Option<&EntryLocation> {
+        let mut host_entries = self.0.iter().filter(|(_, e)| matches(e.host_patterns(), name));
+        host_entries.find(|(_, e)| e.marker() == Some(&Marker::CertAuthority)).map(|(at, _)| at)
+    }
+
     fn key_types(&self, name: &str) -> impl Iterator<Item = String> {
         let host_entries = self.0.iter().filter(move |(_, e)| matches(e.host_patterns(), name));
         host_entries

@@ -366,7 +366,13 @@ impl SshRoute<'_> {
                 replaces: replaces.clone(),
             };
             if !matches!(self.prompter.ask(&prompt), Some(Reply::Yes)) {
-                return Err(ConnectError::HostKeyUnknown { host, key_type, fingerprint });
+                let authority = known.authority(name).cloned();
+                return Err(ConnectError::HostKeyUnknown {
+                    host,
+                    key_type,
+                    fingerprint,
+                    authority,
+                });
             }
         }
         let Some(file) = settings.known_hosts.first() else { return Ok(()) };

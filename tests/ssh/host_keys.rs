@@ -21,6 +21,17 @@ fn other_key(server: &Server, kind: &str) -> String {
 
 #[test]
 #[ignore = "needs root and sshd: run scripts/test"]
+fn a_certificate_authority_is_named_as_unsupported() {
+    let server = Server::start();
+    let spec = server.spec("root");
+    let line = format!("@cert-authority {}", other_key(&server, "ed25519"));
+    fs::write(server.file("known_hosts"), line).unwrap();
+    let error = connect(&spec, &FakePrompter::default()).err().unwrap().to_string();
+    assert!(error.contains("does not support the @cert-authority line in "), "{error}");
+}
+
+#[test]
+#[ignore = "needs root and sshd: run scripts/test"]
 fn an_unknown_key_is_asked_about_once_and_remembered() {
     let server = Server::start();
     let spec = server.spec("root");
