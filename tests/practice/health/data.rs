@@ -1,5 +1,10 @@
 //! "Agree" includes the data.
 
+use std::{
+    io::{Seek, Write},
+    process::Command,
+};
+
 use crate::practice::support::{
     lab::{Lab, wait_until},
     scenario::{N1, N2, N3, Scenario},
@@ -73,7 +78,16 @@ pub(crate) fn a_nearly_full_database_is_a_warning_and_a_metric(lab: &Lab) {
     let metrics = cluster.run(&["status", "--prometheus"]);
     metrics.assert_exit(0).assert_prints("quorate_failures_tolerated{cluster=\"practice\"} 1\n");
     metrics.assert_prints("_quota_bytes{cluster=\"practice\",member=\"icc-etcd-3\"} 16777216\n");
+    assert_promtool_accepts(&metrics.stdout);
 
     cluster.run(&["defrag", "--compact"]).assert_exit(0);
     cluster.run(&["status"]).assert_exit(0);
+}
+
+fn assert_promtool_accepts(metrics: &str) {
+    let mut input = tempfile::tempfile().expect("a file");
+    input.write_all(metrics.as_bytes()).and_then(|()| input.rewind()).expect("the metrics");
+    let mut promtool = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/promtool"));
+    let output = promtool.args(["check", "metrics"]).stdin(input).output().expect("promtool");
+    assert!(output.status.success(), "{output:?}");
 }
