@@ -4,7 +4,8 @@
 //! `assets/findings/*.toml`:
 //!
 //! - `says`, `cause`, `means` and `remedy` describe the problem. `quorate explain` prints them, and
-//!   they are reported when a log line matches one of the `patterns`.
+//!   they are reported when a log line matches one of the `patterns`, and contains nothing from
+//!   the optional list `unless`.
 //! - `[finding.report]` optionally overrides `says`, `cause` or `remedy` for [`found`], usually to
 //!   add details that only the caller knows.
 //! - `[finding.variants.NAME]` overrides them again for a special case, selected as `ID/NAME`.

@@ -18,6 +18,9 @@ pub struct Explanation {
     pub severity: Severity,
     /// Log messages that indicate this finding: literal text and `{captures}`.
     pub patterns: Vec<String>,
+    /// A message that contains one of these texts has another cause, even if a pattern matches.
+    #[serde(default)]
+    pub unless: Vec<String>,
     /// The headline, without the final period.
     pub says: String,
     pub cause: String,

@@ -20,7 +20,8 @@ pub fn journal(node: &MemberName, lines: &[&str]) -> Vec<Finding> {
         let text = message(line);
         let first = entries().iter().enumerate().find_map(|(rank, entry)| {
             let captures = entry.patterns.iter().find_map(|p| pattern::find(p, &text))?;
-            Some((rank, finding(node, entry, captures, &text)))
+            let is_exempt = entry.unless.iter().any(|exception| text.contains(exception));
+            (!is_exempt).then(|| (rank, finding(node, entry, captures, &text)))
         });
         let Some((rank, new)) = first else { continue };
         match found.iter_mut().find(|(_, old)| old.id == new.id && old.says == new.says) {
@@ -123,6 +124,15 @@ mod tests {
             "proto: illegal wireType 7",
         ] {
             assert_eq!(journal(&"n1".parse().unwrap(), &[line])[0].id, "damaged-data", "{line}");
+        }
+    }
+
+    #[test]
+    fn data_that_the_system_keeps_etcd_from_using_is_not_damaged() {
+        for error in ["file too large", "permission denied", "too many open files"] {
+            let found =
+                journal(&node(), &[&format!("read wal error ({error}) and cannot be repaired")]);
+            assert!(found.iter().all(|finding| finding.id != "damaged-data"), "{error}");
         }
     }
 
