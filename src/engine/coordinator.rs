@@ -31,10 +31,10 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
-    event::{Ended, Intent, RunEvent, RunState, Severity, Stamped, Step},
+    event::{Ended, Finding, Intent, RunEvent, RunState, Severity, Stamped, Step},
     plan::{Change, ChangeKind, Reconciler},
     ssh::{Cancel, frame},
-    steps::Facts,
+    steps::{Facts, diagnose::case::may_be_a_cause},
 };
 
 /// The receive timeout when no timer is pending.
@@ -74,6 +74,8 @@ pub(super) struct Coordinator {
     overview: Option<super::evaluate::Overview>,
     /// When the first survey of all nodes was complete, or the first one after the last change.
     surveyed_at: Option<Instant>,
+    /// Findings that `check` reports with its verdict, because they may explain a failure.
+    deferred: Vec<Finding>,
     drill: Option<drill::Drill>,
     /// Kept for starting the drill's clients.
     connector: Option<Arc<dyn Connector>>,
@@ -101,6 +103,7 @@ impl Coordinator {
             reviewed: Vec::new(),
             overview: None,
             surveyed_at: None,
+            deferred: Vec::new(),
             drill: None,
             connector: None,
             inbox: None,
@@ -324,6 +327,10 @@ impl Coordinator {
         let mut stop = findings.iter().any(|f| f.severity == Severity::Stop);
         for finding in findings {
             let node = finding.node.clone().filter(|_| finding.severity == Severity::Stop);
+            if self.config.intent == Intent::Check && may_be_a_cause(&finding) {
+                self.deferred.push(finding);
+                continue;
+            }
             self.emit(RunEvent::Found { finding });
             if let Some(node) = node {
                 self.report_differences(node, Vec::new());

@@ -47,7 +47,10 @@ pub enum Job {
     /// Verify a member. Read-only, except for [`VerifyCheck::Write`].
     Verify(VerifyCheck),
     /// Collect what could explain a failure, on this node or another one. Read-only.
-    CollectEvidence,
+    CollectEvidence {
+        /// The output of the node's failed task, if any.
+        errors: Vec<String>,
+    },
 }
 
 impl Job {

@@ -41,6 +41,9 @@ use crate::{
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
+/// An etcd that has just started, and that systemd has restarted this often, is in a restart loop.
+const MIN_LOOP_RESTARTS: u32 = 3;
+
 /// The resolution of process start times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 
@@ -153,6 +156,7 @@ impl Verifier {
                     let unit = output.map(|answer| answer.stdout).unwrap_or_default();
                     let uptime_ms = uptime(&unit).and_then(|up| i64::try_from(up.as_millis()).ok());
                     measurement.started_ms = uptime_ms.map(|ms| unix_ms() - ms);
+                    measurement.recent_restarts = recent_restarts(&unit);
                     if !ran_for(&unit, elapsed) {
                         let finding = failures::restarted(&self.member.name, &unit);
                         emit(RunEvent::Found { finding });
@@ -282,6 +286,12 @@ fn uptime(unit: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(age?.parse().ok()?).ok()
 }
 
+/// How often systemd has restarted etcd by itself, if it did so repeatedly and just now.
+fn recent_restarts(unit: &str) -> Option<u32> {
+    let count = unit.lines().find_map(|line| line.strip_prefix("NRestarts=")?.parse().ok())?;
+    (count >= MIN_LOOP_RESTARTS).then_some(count)
+}
+
 fn ran_for(unit: &str, time: Duration) -> bool {
     uptime(unit).is_some_and(|age| age + CLOCK_TICK >= time)
 }
@@ -289,6 +299,11 @@ fn ran_for(unit: &str, time: Duration) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_single_restart_is_no_loop() {
+        assert_eq!(["NRestarts=3", "NRestarts=1", ""].map(recent_restarts), [Some(3), None, None]);
+    }
 
     #[test]
     fn a_short_uptime_reveals_a_restart() {

@@ -189,7 +189,7 @@ impl Worker {
             Job::FindCopy { to, missing } => self.find_copy(to, missing),
             Job::Fetch { to, debs } => self.fetch(to, &debs),
             Job::Verify(check) => self.verify(&check),
-            Job::CollectEvidence => Ok(self.collect_evidence()),
+            Job::CollectEvidence { errors } => Ok(self.collect_evidence(&errors)),
         };
         result.unwrap_or_else(|error| match error {
             HostError::Cancelled => JobResult::Cancelled,
@@ -556,12 +556,11 @@ impl Worker {
     }
 
     /// The verdict does not depend on evidence, so a node that does not answer is just left out.
-    fn collect_evidence(&mut self) -> JobResult {
-        let script = evidence::script(&self.config.cluster, &self.member);
+    fn collect_evidence(&mut self, errors: &[String]) -> JobResult {
+        let script = evidence::script(&self.config.cluster, &self.member, errors);
         let output = self.run(&[&script], &mut |_, _, _| {}).ok().and_then(|mut all| all.pop());
-        JobResult::Evidence(
-            output.map(|output| Evidence::parse(&self.member, &output.stdout).into()),
-        )
+        let parse = |output: &str| Evidence::parse(&self.config.cluster, &self.member, output);
+        JobResult::Evidence(output.map(|output| parse(&output.stdout).into()))
     }
 
     fn run(

@@ -76,6 +76,8 @@ pub enum TlsFault {
     UnknownCa,
     /// The server's certificate is for other addresses.
     OtherAddress,
+    /// The server answers in another protocol, such as plain HTTP.
+    NotTls,
     /// Anything else. Older releases of Go, and so of etcd, give no better reason.
     Other,
 }
@@ -107,6 +109,7 @@ impl TlsFault {
         match self {
             // OpenSSL's reason would only repeat the message.
             Self::Expired | Self::NotYetValid if !from_peer => message.to_owned(),
+            Self::NotTls => message.to_owned(),
             _ => format!("{message} ({reason})"),
         }
     }
@@ -119,8 +122,9 @@ impl TlsFault {
             (Self::UnknownCa, true) => "it does not trust the CA of this certificate",
             (Self::UnknownCa, false) => "its certificate is from another CA",
             (Self::OtherAddress, _) => "its certificate is for other addresses",
+            (Self::NotTls, _) => "it answers without TLS",
             (Self::Other, true) => "it refuses the TLS connection",
-            (Self::Other, false) => "its TLS certificate is not accepted",
+            (Self::Other, false) => "the TLS handshake fails",
         }
     }
 }
@@ -417,8 +421,13 @@ fn map_ssl_error(error: &openssl::ssl::Error) -> HttpsError {
     if let Some(errors) = error.ssl_error() {
         // ssl(7): an alert that was received has the reason SSL_AD_REASON_OFFSET + its number.
         let alert = errors.errors().iter().map(|e| e.reason_code() - 1000).find(|n| *n >= 0);
-        let fault = alert.map_or(TlsFault::Other, TlsFault::from_alert);
-        return HttpsError::Tls { reason: root_cause(errors), from_peer: alert.is_some(), fault };
+        let reason = root_cause(errors);
+        let fault = match reason.as_str() {
+            // OpenSSL has tried to read another protocol as a record header.
+            "wrong version number" | "packet length too long" => TlsFault::NotTls,
+            _ => alert.map_or(TlsFault::Other, TlsFault::from_alert),
+        };
+        return HttpsError::Tls { reason, from_peer: alert.is_some(), fault };
     }
     error.io_error().map_or(HttpsError::Closed, map_io_error)
 }

@@ -4,7 +4,6 @@ pub mod case;
 pub mod common_mistakes;
 pub mod compare_nodes;
 pub mod evidence;
-mod properties;
 pub mod route;
 pub mod why_down;
 

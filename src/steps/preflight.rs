@@ -165,7 +165,14 @@ fn check_peer_ports(node: &NodeContext<'_>) -> Option<Finding> {
             )
         },
         None if is_dropped => node_finding(node, "peer-port-blocked", &[("peers", &peers)]),
-        None => node_finding(node, "peer-port-blocked/rejected", &[("peers", &peers)]),
+        None => match node.facts.peer_error.as_ref().filter(|error| *error != "no route to host") {
+            Some(error) => node_finding(
+                node,
+                "peer-port-blocked/failed",
+                &[("peers", &peers), ("error", error)],
+            ),
+            None => node_finding(node, "peer-port-blocked/rejected", &[("peers", &peers)]),
+        },
     };
     // In an existing cluster, a peer that does not answer may just be powered off.
     Some(if node.inputs.existing.is_some() { finding.look() } else { finding })

@@ -22,7 +22,7 @@ if [ "$state" != active ]; then
     @ROUTE@
     say=$(timeout 2 bash -c 'for to; do (
         why=$( (exec 3<>"/dev/tcp/$to/2380") 2>&1 ) && echo "reach $to open" && exit
-        case $why in *refused*) echo "reach $to refused" ;; *) echo "reach $to unreachable" ;; esac
+        case $why in *refused*) echo "reach $to refused" ;; *) echo "reach $to unreachable ${why##*: }" ;; esac
       ) & done; wait' bash @PEERS@ 2>/dev/null)
     echo "$say"
     for to in @PEERS@; do
@@ -122,8 +122,10 @@ if [ $# -gt 0 ]; then
     $NF in want { print pid }' | sort -u); do
     comm=
     read -r comm <"/proc/$pid/comm"
+    # systemd itself listens for a socket unit.
+    [ "$pid" != 1 ] || comm=$(systemctl list-sockets --no-legend | awk '$1 ~ /:23(79|80)$/ { print $2; exit }')
     # systemd may have restarted etcd since it was asked.
-    grep -qs '/etcd\.service$' "/proc/$pid/cgroup" || [ ! -e "/proc/$pid/exe" ] || echo "port $pid $comm"
+    grep -qs '/etcd\.service$' "/proc/$pid/cgroup" || [ ! -e "/proc/$pid/exe" ] || echo "port $pid ${comm:-systemd}"
     # Another unit may have started it.
     [ "$comm" != etcd ] || main=$pid
   done
@@ -164,6 +166,10 @@ if [ -d @DATA@/member ] && ! { @NOBODYS@; }; then
     active*) ;;
     *' 0000000000000000-'*) head -c 32768 "$1" | base64 -w 3000 | sed 's/^/log /' ;;
   esac
+elif mount=$(findmnt -no TARGET -T "$at" | tail -n 1) && [ "$mount" != / ]; then
+  # Only a private mount namespace sees what is underneath.
+  ! unshare --mount sh -c 'umount -l "$0" && ls "$1"/member/wal/*.wal' "$mount" @DATA@ >/dev/null 2>&1 ||
+    echo "hidden $mount"
 fi
 [ ! -e @DATA@/member/snap/db ] || echo "db $(stat -c %s @DATA@/member/snap/db)"
 [ ! -r /etc/fstab ] || while read -r device target _ || [ -n "$device" ]; do

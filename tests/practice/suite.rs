@@ -199,6 +199,7 @@ fn safety() -> Vec<Test> {
         locking::two_runs_of_up_in_the_same_second_make_one_cluster => installed(3),
         locking::two_different_clusters_never_share_the_nodes => installed(5),
         locking::whoever_comes_second_hears_who_is_at_work_and_may_look => installed(3),
+        locking::the_program_that_a_stopped_run_left_behind_is_named => bare(3),
         locking::a_killed_run_keeps_nobody_out => installed(3),
         node::a_cluster_of_release_0_1_is_fine_and_gets_what_is_new_without_a_restart => cluster(3),
         node::a_persons_own_settings_survive_and_restart_nothing => cluster(3),
@@ -228,12 +229,14 @@ fn health() -> Vec<Test> {
         data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3),
         data::a_nearly_full_database_is_a_warning_and_a_metric => cluster(3),
         diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3),
+        diagnosis::what_surrounds_etcd_is_inspected_too => cluster(3),
         diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),
         diagnosis::a_setup_names_what_blocks_it => bare(3),
         diagnosis::an_old_unit_a_linked_folder_and_automatic_reboots_are_handled => bare(3),
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(5),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
+        status::a_learner_and_a_restart_of_all_members_are_named => cluster(3),
     }
 }
 

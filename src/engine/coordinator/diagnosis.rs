@@ -4,7 +4,7 @@ use super::Coordinator;
 use crate::{
     engine::job::Job,
     event::{Finding, Intent},
-    steps::diagnose::case::{Case, needs_evidence},
+    steps::diagnose::case::{Case, failed_task, needs_evidence},
 };
 
 impl Coordinator {
@@ -20,8 +20,11 @@ impl Coordinator {
         self.run.evidence = Some([].into());
         let mut is_collecting = false;
         for (name, progress) in self.run.nodes.iter_mut().filter(|(_, node)| !node.given_up) {
-            let worker = self.workers.get(name);
-            progress.busy = worker.is_some_and(|(jobs, _)| jobs.send(Job::CollectEvidence).is_ok());
+            let task = self.state.node(name).and_then(failed_task);
+            let job = Job::CollectEvidence {
+                errors: task.map(|(.., tail)| tail.to_vec()).unwrap_or_default(),
+            };
+            progress.busy = self.workers.get(name).is_some_and(|(jobs, _)| jobs.send(job).is_ok());
             is_collecting |= progress.busy;
         }
         is_collecting
@@ -30,6 +33,7 @@ impl Coordinator {
     /// Adds the causes of the run's failures to the verdict's findings.
     pub(super) fn explain(&mut self, verdict: Vec<Finding>) -> Vec<Finding> {
         let evidence = self.run.evidence.take().unwrap_or_default();
+        let deferred = std::mem::take(&mut self.deferred);
         let untried = self.overview.as_ref().filter(|_| self.config.intent != Intent::Up);
         let case = Case {
             cluster: &self.config.cluster,
@@ -38,6 +42,7 @@ impl Coordinator {
             evidence: &evidence,
             facts: &self.surveyed,
             plan: untried.map(|overview| &overview.plan),
+            deferred: &deferred,
         };
         case.explain(verdict)
     }

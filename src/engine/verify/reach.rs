@@ -18,7 +18,7 @@ use crate::{
             client::{data_hash, hash_request},
             connection::{EtcdConnection, get},
         },
-        exec::elapsed_micros,
+        exec::{elapsed_micros, run_all},
         scheduler::HashRequest,
     },
     event::{Observation, RunEvent, observation::PathSeen},
@@ -31,6 +31,8 @@ use crate::{
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// The timeout for hashing a database of 10 MB.
 const QUICK_HASH_TIMEOUT: Duration = Duration::from_secs(20);
+/// The exit status of timeout(1).
+const TIMED_OUT: i32 = 124;
 /// Exceeds any MTU, including jumbo frames, as Raft messages can.
 const PADDING_BYTES: usize = 10_000;
 
@@ -119,7 +121,7 @@ impl Verifier {
                 *node.host = (node.reconnect)().ok_or(HostError::Lost { reason })?;
                 PathFault::Timeout(port)
             }
-            RequestError::NotListening(_) => PathFault::Refused(port),
+            RequestError::NotListening(_) => connection_fault(node.host.as_mut(), to)?,
             RequestError::TimedOut if answers_a_small_packet(node.host.as_mut(), to) => {
                 PathFault::LargePackets(port)
             }
@@ -166,6 +168,21 @@ impl Verifier {
         });
         (answers.collect(), hash)
     }
+}
+
+/// Asks the node why it cannot connect, because sshd reports every error in the same way.
+fn connection_fault(host: &mut dyn Host, to: SocketAddr) -> Result<PathFault, HostError> {
+    let (ip, port, seconds) = (to.ip(), to.port(), TIMEOUT.as_secs());
+    let script =
+        format!("LC_ALL=C timeout {seconds} bash -c 'exec 3<>/dev/tcp/{ip}/{port}' 2>&1\n");
+    let output = run_all(host, &[&script])?.pop();
+    let error =
+        output.as_ref().and_then(|output| output.stdout.lines().next()?.split_once("connect: "));
+    Ok(match error.map(|(_, error)| error.to_lowercase()) {
+        Some(error) if error != "connection refused" => PathFault::Unopened(port, error),
+        _ if output.is_some_and(|output| output.status == TIMED_OUT) => PathFault::Timeout(port),
+        _ => PathFault::Refused(port),
+    })
 }
 
 /// Whether a small packet gets through. A TLS server either responds to it or closes the

@@ -1,5 +1,8 @@
 # shellcheck disable=SC2154 # the unit's properties are read before this file
 echo "ActiveState=$ActiveState"
-awk '{ sub(/.*\) /, ""); start[NR] = $20 }
+uptime=$(awk '{ sub(/.*\) /, ""); start[NR] = $20 }
   END { if (NR == 2) print "running for", (start[2] - start[1]) / 100, "s" }' \
-  "/proc/$MainPID/stat" /proc/self/stat 2>/dev/null
+  "/proc/$MainPID/stat" /proc/self/stat 2>/dev/null)
+[ -z "$uptime" ] || echo "$uptime"
+# Only an etcd that is younger than 10 s can be in a restart loop.
+case $uptime in 'running for '[0-9][.\ ]*) systemctl show etcd -p NRestarts ;; esac

@@ -24,7 +24,7 @@ pub(crate) fn members(run: &RunState) -> (Vec<KnownMember>, bool) {
     (predicted(&planned), true)
 }
 
-/// The table as etcdctl prints it, or the narrow one if that is wider than `columns`.
+/// The table with etcdctl's columns, or the narrow one if that is wider than `columns`.
 #[must_use]
 pub fn lines(run: &RunState, columns: usize) -> Vec<String> {
     let (mut members, learners) = members(run);

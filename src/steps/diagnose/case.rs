@@ -4,13 +4,14 @@
 //! and leads with how the node differs from the healthy ones.
 
 mod network;
+mod paths;
 mod process;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Display};
 
-use super::evidence::{Evidence, excerpt};
+use super::evidence::{Evidence, Scope, UnitState, excerpt};
 use crate::{
     cluster::{Cluster, MemberName},
     event::{Finding, RunState, Severity, Step, TaskOutcome, state::NodeState, words::list},
@@ -35,6 +36,9 @@ const SYMPTOMS: [&str; 6] = [
 /// More would bury the decisive line.
 const MAX_DIFFERENCES: usize = 4;
 
+/// A hardened unit has dozens of directives.
+const MAX_DIFFERENCE_CHARS: usize = 600;
+
 /// A command's error is at the end of its output, but often not on the last line.
 const MAX_QUOTED_LINES: usize = 5;
 
@@ -48,6 +52,8 @@ pub struct Case<'a> {
     pub facts: &'a BTreeMap<MemberName, Facts>,
     /// What `up` would do now. `None` if `up` has just been tried.
     pub plan: Option<&'a Plan>,
+    /// The survey's findings that [`may_be_a_cause`] has kept for this moment.
+    pub deferred: &'a [Finding],
 }
 
 /// The most specific cause that etcd's log names.
@@ -57,16 +63,45 @@ pub fn cause_in_log(node: &MemberName, lines: &[&str]) -> Option<Finding> {
     crate::findings::journal(node, lines).into_iter().find(is_cause)
 }
 
+/// Whether a finding of the survey may turn out to be the cause of a failure, so that `check` should
+/// report the two as one.
+#[must_use]
+pub fn may_be_a_cause(finding: &Finding) -> bool {
+    matches!(finding.id.as_str(), "file-in-the-way" | "peer-port-blocked")
+}
+
 /// Whether anything has failed that evidence from the nodes could explain.
 #[must_use]
 pub fn needs_evidence(state: &RunState, measurements: &Measurements) -> bool {
     let answers = |name| state.node(name).is_some_and(|node| node.member.is_some());
-    measurements.values().any(|measurement| measurement.failure.is_some())
+    measurements.values().any(|own| own.failure.is_some() || own.recent_restarts.is_some())
         || state.nodes.iter().any(|node| {
             failed_to_start(node)
+                || failed_task(node).is_some() && !has_problem(&state.findings, node)
                 || node.member.as_ref().is_some_and(|seen| !seen.reads)
                 || node.paths.iter().any(|path| path.fault.is_some() && answers(&path.to))
         })
+}
+
+/// The title, error and last output of the node's failed task.
+#[must_use]
+pub fn failed_task(node: &NodeState) -> Option<(&str, &str, &[String])> {
+    node.tasks.iter().find_map(|task| match &task.outcome {
+        Some((TaskOutcome::Failed { error, tail }, _)) => {
+            Some((task.plan.title.as_str(), error.as_str(), tail.as_slice()))
+        }
+        _ => None,
+    })
+}
+
+fn has_problem(findings: &[Finding], node: &NodeState) -> bool {
+    let name = Some(&node.plan.name);
+    findings.iter().any(|f| f.severity == Severity::Stop && f.node.as_ref() == name)
+}
+
+/// Formats differences as further evidence.
+fn also(name: &MemberName, differences: &[String]) -> Vec<String> {
+    differences.iter().map(|line| format!("also on {name}: {line}")).collect()
 }
 
 fn failed_to_start(node: &NodeState) -> bool {
@@ -93,12 +128,63 @@ impl<'a> Case<'a> {
         }
         let (network, others): (Vec<_>, Vec<_>) = verdict.into_iter().partition(|f| f.id == "path");
         causes.extend(members);
-        causes.extend(self.explain_network(network));
+        for finding in self.explain_network(network) {
+            // One difference can both keep a member out and break its connections.
+            let is_repeated =
+                |f: &Finding| self.leading_difference(f).is_some() && f.cause == finding.cause;
+            if !causes.iter().any(is_repeated) {
+                causes.push(finding);
+            }
+        }
         if causes.is_empty() && !self.state.nodes.iter().any(|n| self.has_earlier_cause(n)) {
             causes = waiting;
         }
         let others = self.without_consequences(others, !causes.is_empty());
-        causes.into_iter().chain(others).collect()
+        let unrelated = self.merge_deferred(&mut causes);
+        causes.into_iter().chain(unrelated).chain(others).collect()
+    }
+
+    /// Returns the deferred findings that no cause covers. If a failure's leading difference is in an
+    /// edited file, the remedy for that file repairs the failure too.
+    fn merge_deferred(self, causes: &mut [Finding]) -> Vec<Finding> {
+        let mut unrelated = Vec::new();
+        let (edited, blocked): (Vec<_>, Vec<_>) =
+            self.deferred.iter().partition(|finding| finding.id == "file-in-the-way");
+        for blocked in blocked {
+            let mut differing = causes.iter().filter_map(|cause| self.leading_difference(cause));
+            if !differing.any(|(node, _)| blocked.node.as_ref() == Some(node)) {
+                unrelated.push(blocked.clone());
+            }
+        }
+        for edited in edited {
+            let is_about_file = |cause: &&mut Finding| {
+                self.leading_difference(cause).is_some_and(|(node, difference)| {
+                    let mut words = difference.trim_start_matches("only elsewhere, ").split(' ');
+                    let file = words.next().filter(|source| source.starts_with('/'));
+                    edited.node.as_ref() == Some(node)
+                        && file.is_some_and(|file| edited.says.contains(file))
+                })
+            };
+            match causes.iter_mut().find(is_about_file) {
+                Some(cause) => {
+                    let values: [(_, &dyn Display); 2] =
+                        [("difference", &""), ("name", &self.cluster.name)];
+                    cause.remedy =
+                        found("node-differs/edited", edited.node.as_ref(), &values).remedy;
+                }
+                None => unrelated.push(edited.clone()),
+            }
+        }
+        unrelated
+    }
+
+    /// The node and the difference that [`Self::lead_with_difference`] has made the finding's cause.
+    fn leading_difference(self, finding: &Finding) -> Option<(&'a MemberName, String)> {
+        self.state.nodes.iter().map(|node| &node.plan.name).find_map(|name| {
+            let lead = self.lead_with_difference(name, finding.clone());
+            let first = self.differences(name).into_iter().next()?;
+            (lead.cause == finding.cause).then_some((name, first))
+        })
     }
 
     fn without_consequences(self, mut found: Vec<Finding>, has_cause: bool) -> Vec<Finding> {
@@ -119,11 +205,13 @@ impl<'a> Case<'a> {
             _ => true,
         });
         let add_evidence = |finding: Finding| match finding.node.clone() {
-            Some(node) if matches!(finding.id.as_str(), "no-read" | "restarted") => {
+            Some(node) if matches!(finding.id.as_str(), "no-read" | "restart-loop") => {
                 let mut finding = self.lead_with_difference(&node, finding);
-                finding
-                    .evidence
-                    .extend(self.evidence.get(&node).and_then(Evidence::last_complaint));
+                let line = self.evidence.get(&node).and_then(|own| match own.state() {
+                    UnitState::Failed => own.decisive_line(),
+                    _ => own.last_complaint(),
+                });
+                finding.evidence.extend(line);
                 finding
             }
             _ => finding,
@@ -137,8 +225,7 @@ impl<'a> Case<'a> {
 
     /// Whether the run has already reported a problem that stops this node.
     fn has_earlier_cause(self, node: &NodeState) -> bool {
-        let name = Some(&node.plan.name);
-        self.state.findings.iter().any(|f| f.severity == Severity::Stop && f.node.as_ref() == name)
+        has_problem(&self.state.findings, node) || has_problem(self.deferred, node)
     }
 
     fn wrong_certificates(self) -> Option<Finding> {
@@ -156,17 +243,17 @@ impl<'a> Case<'a> {
 
     /// Quotes the error of a failed task that has no finding yet.
     fn explain_task(self, node: &NodeState) -> Option<Finding> {
-        let (title, error, tail) = node.tasks.iter().find_map(|task| match &task.outcome {
-            Some((TaskOutcome::Failed { error, tail }, _)) => Some((&task.plan.title, error, tail)),
-            _ => None,
-        })?;
+        let (title, error, tail) = failed_task(node)?;
         if self.has_earlier_cause(node) || failed_to_start(node) {
             return None;
+        }
+        if let Some(cause) = self.path_of_task(&node.plan.name, title, tail) {
+            return Some(cause);
         }
         let lines: Vec<_> = tail.iter().filter(|line| !line.trim().is_empty()).collect();
         let last = lines.iter().skip(lines.len().saturating_sub(MAX_QUOTED_LINES));
         let finding =
-            found("task-failed", Some(&node.plan.name), &[("task", title), ("error", error)]);
+            found("task-failed", Some(&node.plan.name), &[("task", &title), ("error", &error)]);
         Some(Finding { evidence: last.map(|line| excerpt(line)).collect(), ..finding })
     }
 
@@ -182,8 +269,14 @@ impl<'a> Case<'a> {
             && node.member.as_ref().map(|seen| seen.reads).or_else(surveyed) == Some(true)
     }
 
-    /// How `name` differs from the members that serve, or else from at least two other nodes.
+    /// The differences that could explain the state of etcd on `name`.
     fn differences(self, name: &MemberName) -> Vec<String> {
+        let scope = self.evidence.get(name).map(Evidence::scope);
+        scope.map(|scope| self.differences_in(name, scope)).unwrap_or_default()
+    }
+
+    /// How `name` differs from the members that serve, or else from at least two other nodes.
+    fn differences_in(self, name: &MemberName, scope: Scope) -> Vec<String> {
         let others = || self.state.nodes.iter().filter(|node| node.plan.name != *name);
         let has_healthy = others().any(|node| self.serves(node));
         let references: Vec<_> = others()
@@ -191,9 +284,11 @@ impl<'a> Case<'a> {
             .filter_map(|node| Some(&self.evidence.get(&node.plan.name)?.properties))
             .collect();
         let own = self.evidence.get(name).filter(|_| has_healthy || references.len() > 1);
-        let mut lines = own.map(|own| own.properties.differences(&references)).unwrap_or_default();
-        lines.truncate(MAX_DIFFERENCES);
-        lines
+        let Some(own) = own else { return Vec::new() };
+        let error = own.decisive_line().filter(|_| own.state() == UnitState::Failed);
+        let lines = own.properties.differences(&references, scope, &error.unwrap_or_default());
+        let shorten = |line: &String| line.chars().take(MAX_DIFFERENCE_CHARS).collect();
+        lines.iter().take(MAX_DIFFERENCES).map(shorten).collect()
     }
 
     /// Replaces a finding's presumed cause with an observed difference, if there is one.
@@ -205,7 +300,7 @@ impl<'a> Case<'a> {
             Some(name),
             &[("difference", first), ("remedy", &finding.remedy)],
         );
-        finding.evidence.extend(rest.iter().map(|line| format!("also on {name}: {line}")));
+        finding.evidence.extend(also(name, rest));
         Finding { cause: lead.cause, remedy: lead.remedy, ..finding }
     }
 

@@ -58,12 +58,26 @@ pub const NEW_HOST_KEYS: &str = "rm /etc/ssh/ssh_host_*; dpkg-reconfigure openss
 fn check_duplicates(cluster: &Cluster, nodes: &BTreeMap<MemberName, SurveyedNode>) -> Vec<Finding> {
     let mut found = Vec::new();
     let names: Vec<_> = nodes.iter().map(|(name, node)| (name, &node.facts)).collect();
+    let has_address_of = |f: &Facts, other: &MemberName| {
+        cluster.member(other).is_some_and(|m| f.addresses.contains(&m.address.ip()))
+    };
+    let are_distinct = |first: &Facts, second: &Facts| {
+        first.machine_id != second.machine_id || first.hostname != second.hostname
+    };
     for (index, (a, first)) in names.iter().enumerate() {
+        let others =
+            names.iter().filter(|(b, f)| are_distinct(first, f) && has_address_of(first, b));
+        let others: Vec<_> = others.map(|(b, _)| b).collect();
+        if !others.is_empty() {
+            found.push(findings::found(
+                "address-taken",
+                Some(a),
+                &[("others", &words::list(&others))],
+            ));
+        }
         for (b, second) in names.iter().skip(index + 1) {
-            let has_address_of = |f: &Facts, other: &MemberName| {
-                cluster.member(other).is_some_and(|m| f.addresses.contains(&m.address.ip()))
-            };
-            if has_address_of(first, b) || has_address_of(second, a) {
+            let shares_address = has_address_of(first, b) || has_address_of(second, a);
+            if shares_address && !are_distinct(first, second) {
                 found.push(findings::found("same-machine", None, &[("first", a), ("second", b)]));
                 continue;
             }
@@ -200,8 +214,19 @@ mod tests {
                 Severity::Look
             )
         );
+        let fifth = "141.22.30.36".parse().unwrap();
         assert_eq!(
-            with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
+            with_outlier(|f| f.addresses.push(fifth)),
+            one("icc-etcd-3 has the address of icc-etcd-5.", Severity::Stop)
+        );
+        let become_fifth = |f: &mut Facts| {
+            f.addresses.push(fifth);
+            (f.machine_id, f.hostname) = ("icc-etcd-5".to_owned(), "icc-etcd-5".to_owned());
+        };
+        assert_eq!(
+            found(|name, f| if ["icc-etcd-3", "icc-etcd-5"].contains(&name) {
+                become_fifth(f)
+            }),
             one(
                 "icc-etcd-3 and icc-etcd-5 are the same machine: it has both addresses.",
                 Severity::Stop

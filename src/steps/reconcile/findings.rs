@@ -198,11 +198,14 @@ fn member_finding(
         Role::Removed(id) => ("removed-member", Some(id)),
         // The planner reports a WAL that cannot be read.
         Role::Lost(_) if facts.data.is_some() => return None,
+        Role::Lost(id) if facts.hidden_by.is_some() => ("lost-data/hidden", Some(id)),
         Role::Lost(id) => ("lost-data", Some(id)),
         Role::NonMember => ("not-a-member", None),
     };
     let listed = listed.map(|id| id.to_string()).unwrap_or_default();
-    Some(found(id, Some(&member.name), &[("id", &listed), ("name", &cluster.name)]))
+    let mount = quote(facts.hidden_by.as_deref().unwrap_or_default());
+    let name = &cluster.name;
+    Some(found(id, Some(&member.name), &[("id", &listed), ("name", name), ("mount", &mount)]))
 }
 
 fn unlisted_member(cluster: &Cluster, other: &KnownMember, members: &[KnownMember]) -> Finding {

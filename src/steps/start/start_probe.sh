@@ -1,6 +1,7 @@
 @READ_UNIT@
 [ "$ActiveState" != failed ] || { echo 'etcd has failed'; exit 1; }
 case $ActiveState in active|activating) ;; *) echo "etcd is $ActiveState"; exit 1 ;; esac
+[ -e "/proc/$MainPID/environ" ] || { echo 'etcd is not running'; exit 1; }
 @CHECK_EXECUTABLE@
 tr '\0' '\n' <"/proc/$MainPID/environ" | @COMPARE_SETTINGS@
 [ $? -eq 0 ] || exit 1

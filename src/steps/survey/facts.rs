@@ -53,6 +53,8 @@ pub struct Facts {
     pub largest_dirs: Vec<(u64, String)>,
     /// The result of connecting from this node to each other member's peer port.
     pub peer_ports: BTreeMap<IpAddr, PortState>,
+    /// The error of a connection in [`Self::peer_ports`] that is [`PortState::Unreachable`].
+    pub peer_error: Option<String>,
     /// The routes to the peers whose port does not answer.
     pub routes: BTreeMap<IpAddr, Route>,
     /// Whether apt has package lists.
@@ -92,6 +94,8 @@ pub struct Facts {
     pub db_bytes: Option<u64>,
     /// A mount point at or above the data directory that is in fstab, but not mounted.
     pub unmounted: Option<String>,
+    /// A mount point whose file system has no data, and covers a data directory that has.
+    pub hidden_by: Option<String>,
     /// Whether the node has quorate's state directory, left by an earlier change.
     pub has_state_dir: bool,
     /// Whether a configuration switch began, but was neither verified nor rolled back.
@@ -146,7 +150,7 @@ pub enum PortState {
     Refused,
     /// A firewall drops the packets, or the machine is down.
     Timeout,
-    /// There is no route to the host.
+    /// Any other error, such as "no route to host".
     Unreachable,
 }
 
@@ -271,7 +275,10 @@ impl Facts {
             ("large", [kib, path @ ..]) => {
                 self.largest_dirs.extend(kib.parse().ok().map(|kib: u64| (kib, path.join(" "))));
             }
-            ("reach", [to, result]) => {
+            ("reach", [to, result, error @ ..]) => {
+                if !error.is_empty() {
+                    self.peer_error = Some(error.join(" ").to_lowercase());
+                }
                 let result = match *result {
                     "open" => PortState::Open,
                     "refused" => PortState::Refused,
@@ -315,6 +322,7 @@ impl Facts {
             ("data", _) => self.data = Some(Data::from_wal(rest)),
             ("db", [bytes]) => self.db_bytes = bytes.parse().ok(),
             ("unmounted", _) => self.unmounted = Some(rest.to_owned()),
+            ("hidden", _) => self.hidden_by = Some(rest.to_owned()),
             ("state", ["there"]) => self.has_state_dir = true,
             ("state", _) => self.interrupted = true,
             ("applied", _) => self.applied = FileVersion::parse(rest),

@@ -27,6 +27,8 @@ pub struct Measurement {
     pub quota_bytes: Option<u64>,
     /// When etcd started, in Unix milliseconds on this computer.
     pub started_ms: Option<i64>,
+    /// The number of automatic restarts, if etcd is in a restart loop.
+    pub recent_restarts: Option<u32>,
     /// The hash of another member, fetched while testing the path to it.
     pub peer_hash: Option<(MemberName, DataHash)>,
 }
@@ -68,7 +70,10 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
         .flatten();
     let data = check_data(&started.cluster, &members, measurements, is_complete);
     let space = check_space(&started.cluster, &members, measurements);
-    [data, space, restart].into_iter().flatten().collect()
+    let loops = measurements.iter().filter_map(|(name, own)| {
+        Some(found("restart-loop", Some(name), &[("count", &own.recent_restarts?)]))
+    });
+    [data, space, restart].into_iter().flatten().chain(loops).collect()
 }
 
 /// Unless the cluster `is_complete`, other findings explain why a hash is missing.

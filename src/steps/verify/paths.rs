@@ -17,6 +17,8 @@ pub enum PathFault {
     Timeout(u16),
     /// Small packets get through, large ones do not.
     LargePackets(u16),
+    /// The connection failed with another error of the operating system, such as "no route to host".
+    Unopened(u16, String),
     /// Any other error, as a lowercase clause.
     Other(String),
 }
@@ -26,9 +28,14 @@ impl PathFault {
     fn parse(text: &str) -> Self {
         let kinds = [Self::Refused, Self::Timeout, Self::LargePackets];
         let known = [PEER_PORT, CLIENT_PORT].into_iter().flat_map(|port| kinds.map(|k| k(port)));
+        let unopened = || {
+            let (port, error) = text.strip_prefix("port ")?.split_once(" cannot be opened: ")?;
+            Some(Self::Unopened(port.parse().ok()?, error.to_owned()))
+        };
         known
             .into_iter()
             .find(|fault| fault.to_string() == text)
+            .or_else(unopened)
             .unwrap_or_else(|| Self::Other(text.to_owned()))
     }
 
@@ -45,6 +52,7 @@ impl PathFault {
             Self::Refused(port) => ("refused", port),
             Self::Timeout(port) => ("timeout", port),
             Self::LargePackets(port) => ("mtu", port),
+            Self::Unopened(port, _) => ("unopened", port),
             Self::Other(_) => return findings::found(key, Some(node), &values),
         };
         values.push(("port", port));
@@ -60,6 +68,7 @@ impl fmt::Display for PathFault {
             Self::LargePackets(port) => {
                 write!(f, "on port {port}, small packets get through, large ones do not")
             }
+            Self::Unopened(port, error) => write!(f, "port {port} cannot be opened: {error}"),
             Self::Other(text) => f.write_str(text),
         }
     }

@@ -298,6 +298,7 @@ fn path_headlines(broken: impl Fn(usize, usize) -> Option<PathFault>) -> Vec<Str
 fn every_path_fault_has_a_finding() {
     let faults = [
         PathFault::Refused(2380),
+        PathFault::Unopened(2380, "no route to host".to_owned()),
         PathFault::Timeout(2380),
         PathFault::LargePackets(2380),
         PathFault::Other("bad certificate".to_owned()),

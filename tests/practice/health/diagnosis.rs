@@ -19,9 +19,9 @@ use crate::practice::support::{
 const DROP_IN: &str = "/etc/systemd/system/etcd.service.d/50-site.conf";
 const RESTART: &str = "systemctl daemon-reload; systemctl restart --no-block etcd\n";
 
-/// Repeats `check` until it prints `text`, and asserts that it then reports only one problem.
+/// Repeats `check` until it prints `text`.
 #[track_caller]
-fn only_problem(cluster: &Scenario<'_>, text: &str) -> RunOutput {
+fn await_output(cluster: &Scenario<'_>, text: &str) -> RunOutput {
     let deadline = Instant::now() + Duration::from_mins(1);
     let check = loop {
         let check = cluster.run(&["check"]);
@@ -30,6 +30,13 @@ fn only_problem(cluster: &Scenario<'_>, text: &str) -> RunOutput {
         }
     };
     check.assert_prints(text);
+    check
+}
+
+/// Like [`await_output`], and asserts that `check` then reports only one problem.
+#[track_caller]
+fn only_problem(cluster: &Scenario<'_>, text: &str) -> RunOutput {
+    let check = await_output(cluster, text);
     assert_eq!(problems(&check), 1, "{}", check.output());
     check.assert_exit(1);
     check
@@ -104,12 +111,88 @@ pub(crate) fn promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works(lab
 
 const ADD_BRIDGE: &str = "ip link add docker0 type bridge; ip link set docker0 up\n";
 
+pub(crate) fn what_surrounds_etcd_is_inspected_too(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    let restart = "systemctl reset-failed etcd; systemctl daemon-reload; systemctl restart etcd\n";
+    let cover = "systemctl stop etcd; mount -t tmpfs -o size=3G tmpfs /var/lib/etcd\n";
+    lab.run_on(N3, cover);
+    follow_remedy(lab, &only_problem(&cluster, "the file system at /var/lib/etcd hides its data"));
+    await_healthy(&cluster);
+
+    let socket = "systemd-run -q -u old --socket-property ListenStream=2379 sleep infinity";
+    lab.run_on(N3, &format!("systemctl stop etcd; {socket}\n"));
+    only_problem(&cluster, "If nobody needs that old.socket, stop it");
+    lab.run_on(N3, "systemctl stop old.socket old.service\n");
+    cluster.run(&["up"]).assert_exit(0);
+
+    let requires = format!("printf '[Unit]\\nRequires=disk.service\\n' >{DROP_IN}");
+    lab.run_on(N3, &format!("systemctl stop etcd; {requires}; systemctl daemon-reload\n"));
+    let check = only_problem(&cluster, "it requires disk.service, which does not exist");
+    assert!(!check.output().contains("To repair: quorate up"), "{}", check.output());
+    lab.run_on(N3, &format!("rm {DROP_IN}; systemctl daemon-reload\n"));
+    cluster.run(&["up"]).assert_exit(0);
+
+    lab.run_on(
+        N3,
+        "systemd-run -q -u copy -p Conflicts=etcd.service -p After=etcd.service sleep infinity\n",
+    );
+    only_problem(&cluster, "it conflicts with copy.service, which is active");
+    lab.run_on(N3, "systemctl stop copy\n");
+    cluster.run(&["up"]).assert_exit(0);
+
+    // etcd reports this limit in the words that it uses for a damaged log.
+    lab.run_on(N3, &format!("printf '[Service]\\nLimitFSIZE=1024\\n' >{DROP_IN}; {RESTART}"));
+    only_problem(&cluster, "has LimitFSIZE=1024");
+    lab.run_on(N3, &format!("rm {DROP_IN}; {restart}"));
+    await_healthy(&cluster);
+
+    // Between two restarts, the member answers.
+    lab.run_on(N3, &format!("printf '[Service]\\nWatchdogSec=3\\n' >{DROP_IN}; {RESTART}"));
+    let loops = "[ \"$(systemctl show etcd -p NRestarts --value)\" -ge 3 ]\n";
+    wait_until("etcd keeps restarting", || lab.try_run_on(N3, loops).status.success());
+    await_output(&cluster, "keeps restarting").assert_prints("has WatchdogSec=3");
+    lab.run_on(N3, &format!("rm {DROP_IN}; {restart}"));
+    await_healthy(&cluster);
+
+    let first = lab.address(N1);
+    lab.run_on(N3, &format!("ip address add {first}/32 dev lo\n"));
+    only_problem(&cluster, "icc-etcd-3 has the address of icc-etcd-1");
+    lab.run_on(N3, &format!("ip address delete {first}/32 dev lo\n"));
+    await_healthy(&cluster);
+
+    let gateway = first.replace(".32", ".253");
+    lab.run_on(N3, &format!("ip route add {first} via {gateway}\n"));
+    only_problem(&cluster, &format!("the route to another member has the gateway {gateway}"));
+    lab.run_on(N3, &format!("ip route delete {first}\n"));
+    await_healthy(&cluster);
+    cluster.assert_healthy(client);
+}
+
 pub(crate) fn up_is_recommended_where_it_repairs_the_fault(lab: &Lab) {
     let cluster = Scenario::prepared(lab);
     let repair = |finding: &str| {
         only_problem(&cluster, finding).assert_prints("To repair: quorate up");
         cluster.run(&["up"]).assert_exit(0);
     };
+
+    for (fault, finding) in [
+        ("systemctl mask etcd", "its unit is masked"),
+        (
+            "chown root: /var/lib/etcd/member/wal/*.wal",
+            "has no access to /var/lib/etcd/member/wal/",
+        ),
+        ("ln -sf /srv/gone /etc/etcd/ca.pem", "ca.pem is a broken symbolic link"),
+    ] {
+        lab.run_on(N3, &format!("systemctl stop etcd; {fault}; systemctl start etcd || :\n"));
+        repair(finding);
+    }
+
+    let edit = "sed -i '/^ETCD_LISTEN_PEER_URLS/s/https/http/' /etc/default/etcd";
+    lab.run_on(N3, &format!("{edit}; {RESTART}"));
+    let check = only_problem(&cluster, "it answers without TLS");
+    check.assert_prints(&format!("quorate up practice --move-aside {N3}"));
+    cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).assert_exit(0);
 
     let only_first = Members::first(lab, 1).issue(lab, &[]);
     let write = |name: &str| {
@@ -144,6 +227,14 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     cluster.run(&["plan", "--live"]).assert_exit(0);
     cluster.version = None;
 
+    // Behind NAT, the address in the file reaches a machine that does not have it.
+    let file = Members::first(lab, 3);
+    let (own, public) = (lab.address(N3), lab.address(N3).replace(".34", ".99"));
+    let text = fs::read_to_string(file.file()).expect("the file");
+    let behind_nat = format!("\"{public}\"\nssh_host = \"{own}\"");
+    fs::write(file.file(), text.replace(&format!("\"{own}\""), &behind_nat)).expect("a file");
+    file.up(lab, &[]).assert_exit(3).assert_prints("A public address behind NAT goes in ssh_host");
+
     lab.run_on(N1, &format!("{ADD_BRIDGE}ip route add {} dev docker0\n", lab.address(N2)));
     let misrouted = format!("{N1} sends traffic for {} to docker0", lab.address(N2));
     cluster.refuses(&["up"]).assert_prints(&misrouted);
@@ -152,6 +243,11 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     let prohibited = Firewall::new(lab, N3, &["tcp dport 2380 reject with icmp host-prohibited"]);
     cluster.refuses(&["up"]).assert_prints("a firewall rejects them");
     drop(prohibited);
+
+    // Preflight does not look at this folder, so the task's error leads to it.
+    lab.run_on(N3, "mkdir /etc/etcd; mount -t tmpfs -o ro tmpfs /etc/etcd\n");
+    let up = cluster.run(&["up"]);
+    follow_remedy(lab, up.assert_exit(1).assert_prints("on icc-etcd-3: /etc/etcd is mounted ro"));
 
     // One package source no longer exists. And until etcd listens, a plain REJECT looks normal.
     lab.run_on(

@@ -7,6 +7,7 @@ use crate::practice::support::{
     lab::{Lab, wait_until},
     members::Members,
     releases::{VERSION, releases},
+    scenario::{N1, N3, Scenario},
 };
 
 pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: &Lab) {
@@ -51,4 +52,37 @@ pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: 
     lab.run_on_all("systemctl stop etcd\n");
     status().assert_exit(1).assert_prints("none of three members is up");
     without_login().assert_exit(1).assert_prints("none of three members is up");
+}
+
+pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    // On a busy computer, the starts can be too far apart to count as one.
+    wait_until("all members have started together", || {
+        cluster.restart_all();
+        cluster.await_serving(&cluster.nodes);
+        let check = cluster.run(&["check"]);
+        check.assert_healthy();
+        check.output().contains("All three members started within ")
+    });
+
+    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    let remove =
+        format!("etcdctl member remove $(etcdctl member list | grep {N3} | cut -d, -f1)\n");
+    let url = format!("https://{}:2380", lab.address(N3));
+    wait_until(&remove, || lab.try_run_on(N1, &remove).status.success());
+    let (add, mut settings) =
+        (format!("etcdctl member add {N3} --learner --peer-urls {url}\n"), Vec::new());
+    wait_until(&add, || {
+        let output = lab.try_run_on(N1, &add);
+        settings = output.stdout;
+        output.status.success()
+    });
+    let settings = String::from_utf8_lossy(&settings);
+    lab.run_on(
+        N3,
+        &format!("grep ^ETCD_ >>/etc/default/etcd <<'EOF'\n{settings}EOF\nsystemctl start etcd\n"),
+    );
+    let status = cluster.run(&["status"]);
+    status.assert_exit(4).assert_prints("it is a learner, and has no vote yet");
+    assert!(!status.output().contains("no quorum"), "{}", status.output());
 }

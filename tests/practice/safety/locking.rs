@@ -6,8 +6,9 @@ use quorate::event::{RunEvent, Severity, Step, TaskOutcome};
 use tempfile::TempDir;
 
 use crate::practice::support::{
-    lab::{Lab, MANAGED_FILES},
+    lab::{Lab, MANAGED_FILES, wait_until},
     run::{UpProcess, is_task_end, task_outcomes},
+    scenario::Scenario,
 };
 
 /// Another computer: a state folder of its own, and what its person calls it.
@@ -131,4 +132,24 @@ pub(crate) fn a_killed_run_keeps_nobody_out(lab: &Lab) {
         assert_eq!(lab.run_on(node, left), "", "{node}");
         lab.run_on(node, &format!("ls {MANAGED_FILES}\n"));
     }
+}
+
+pub(crate) fn the_program_that_a_stopped_run_left_behind_is_named(lab: &Lab) {
+    let (cluster, node) = (Scenario::file_only(lab, 3), "icc-etcd-3");
+    // dpkg's hook holds the installation up until the file exists.
+    let hook =
+        "DPkg::Pre-Invoke { \"touch /run/held; until [ -e /run/go ]; do sleep 0.1; done\"; };";
+    lab.run_on(node, &format!("echo '{hook}' >/etc/apt/apt.conf.d/99hold\n"));
+    let state = TempDir::new().expect("a directory");
+    let mut first = lab.spawn_up_as(state.path(), "al", cluster.save());
+    wait_until("apt-get waits", || lab.try_run_on(node, "test -e /run/held\n").status.success());
+    first.signal("-TERM");
+    first.wait_for_exit();
+
+    let mut second = lab.spawn_up_as(state.path(), "al", cluster.save());
+    second.wait_for_event("the program", |event| {
+        matches!(event, RunEvent::Waiting { doing, .. } if doing.ends_with("its apt-get is still running"))
+    });
+    lab.run_on(node, "touch /run/go\n");
+    assert_eq!(second.wait_for_exit(), 0, "{:?}", second.recent_events());
 }

@@ -20,7 +20,9 @@ impl<'a> Case<'a> {
         for member in &self.cluster.members {
             let peers: Vec<_> =
                 self.cluster.members.iter().filter(|peer| is_broken(member, peer)).collect();
-            if let Some(finding) = self.wrong_route(member, &peers) {
+            if self.has_wrong_address(member) {
+                culprits.push(member);
+            } else if let Some(finding) = self.wrong_route(member, &peers) {
                 // The headline says what the fault means for the cluster.
                 let effect = paths.iter().find(|path| path.node == finding.node);
                 causes.push(match effect {
@@ -36,7 +38,7 @@ impl<'a> Case<'a> {
             .iter()
             .filter(|(from, to)| !culprits.contains(from) && !culprits.contains(to))
             .collect();
-        if unexplained.is_empty() && !causes.is_empty() {
+        if unexplained.is_empty() && !culprits.is_empty() {
             return causes;
         }
         if paths.is_empty() {
@@ -46,9 +48,10 @@ impl<'a> Case<'a> {
         let is_suspect = |member: &&Member| {
             !unexplained.is_empty()
                 && unexplained.iter().all(|(from, to)| from == member || to == member)
-                && !self.differences(&member.name).is_empty()
         };
-        if let Some(suspect) = self.cluster.members.iter().find(is_suspect) {
+        let suspects: Vec<_> = self.cluster.members.iter().filter(is_suspect).collect();
+        let differing = suspects.iter().find(|member| !self.differences(&member.name).is_empty());
+        if let Some(suspect) = differing.or(suspects.first().filter(|_| suspects.len() == 1)) {
             let mut paths = paths.into_iter();
             if let Some(mut first) = paths.next() {
                 first.evidence.extend(paths.map(|other| other.says));
@@ -57,6 +60,12 @@ impl<'a> Case<'a> {
             return causes;
         }
         causes.into_iter().chain(paths).collect()
+    }
+
+    /// Whether the survey has reported an address that is missing, or belongs to another member.
+    fn has_wrong_address(self, member: &Member) -> bool {
+        let mut own = self.state.findings.iter().filter(|f| f.node.as_ref() == Some(&member.name));
+        own.any(|f| matches!(f.id.as_str(), "address-not-there" | "address-taken"))
     }
 
     /// The connections that fail although their target listens.

@@ -1,13 +1,13 @@
 //! Explains a member that does not answer, or did not start.
 
-use super::{Case, cause_in_log, failed_to_start};
+use super::{Case, also, cause_in_log, failed_to_start};
 use crate::{
     cluster::MemberName,
     event::{Finding, Step, state::NodeState},
     findings::found,
     plan::ChangeKind,
     steps::{
-        diagnose::evidence::{Evidence, UnitState},
+        diagnose::evidence::{Evidence, Scope, UnitState},
         verify::measurement::FailedRequest,
     },
 };
@@ -64,14 +64,28 @@ impl Case<'_> {
             ..finding
         };
         let finding = match evidence.state() {
-            UnitState::Unknown => return Some(symptom("")),
-            UnitState::Stopped if evidence.was_skipped() && !self.differences(name).is_empty() => {
+            UnitState::Unknown => return Some(self.lead_with_difference(name, symptom(""))),
+            UnitState::Stopped if evidence.has_bad_unit() => {
+                return Some(self.lead_with_difference(name, symptom("/bad-unit")));
+            }
+            // systemd has skipped the start, or etcd has exited without an error.
+            UnitState::Stopped
+                if evidence.was_started
+                    && !evidence.is_masked()
+                    && !self.differences(name).is_empty() =>
+            {
                 return Some(self.lead_with_difference(name, symptom("/inactive")));
             }
-            UnitState::Stopped if reason.is_some() && self.plans_change(name) => {
-                return Some(symptom("/inactive/repairable"));
+            UnitState::Stopped => {
+                let state = if evidence.is_masked() { "/inactive/masked" } else { "/inactive" };
+                let is_repairable = reason.is_some() && self.plans_change(name);
+                let remedy = if is_repairable { "/repairable" } else { "" };
+                let finding = symptom(&format!("{state}{remedy}"));
+                // A masked unit lacks all directives.
+                let others = (!evidence.is_masked()).then(|| self.differences(name));
+                let others = also(name, &others.unwrap_or_default());
+                return Some(Finding { evidence: others, ..finding });
             }
-            UnitState::Stopped => return Some(symptom("/inactive")),
             UnitState::Failed => {
                 let line = evidence.decisive_line();
                 let known = line.as_deref().and_then(|line| cause_in_log(name, &[line]));
@@ -81,11 +95,21 @@ impl Case<'_> {
             UnitState::Starting => quoting(evidence.last_complaint(), symptom("/left-out")),
             UnitState::Active => quoting(evidence.last_complaint(), symptom("/active")),
         };
-        if self.up_helps(name, evidence, &finding) {
-            let repair = found("no-answer/repairable", Some(name), &[("reason", &"")]);
-            return Some(Finding { remedy: repair.remedy, ..finding });
+        Some(self.with_repair(name, evidence, self.lead_with_difference(name, finding)))
+    }
+
+    /// Replaces the remedy with `up`, if that would help.
+    pub(super) fn with_repair(
+        self,
+        name: &MemberName,
+        evidence: &Evidence,
+        finding: Finding,
+    ) -> Finding {
+        if !self.up_helps(name, evidence, &finding) {
+            return finding;
         }
-        Some(self.lead_with_difference(name, finding))
+        let repair = found("no-answer/repairable", Some(name), &[("reason", &"")]);
+        Finding { remedy: repair.remedy, ..finding }
     }
 
     /// Whether the member runs as the others do, and only lacks a quorum.
@@ -94,7 +118,7 @@ impl Case<'_> {
         self.evidence.get(name).is_some_and(|evidence| {
             evidence.state() == UnitState::Starting
                 && self.observed_cause(name, evidence).is_none()
-                && self.differences(name).is_empty()
+                && self.differences_in(name, Scope::Process).is_empty()
         })
     }
 
@@ -121,35 +145,11 @@ impl Case<'_> {
         {
             return Some(found("database-locked", node, &[("pid", pid), ("program", program)]));
         }
-        let line = evidence.decisive_line().filter(|_| evidence.state() == UnitState::Failed)?;
-        let error = line.to_lowercase();
-        let is_denied = error.contains("permission denied");
-        let confirms = |(option, _): &&(String, String)| {
-            if option == "ro" { error.contains("read-only file system") } else { is_denied }
-        };
-        let finding = if let Some((option, mount)) = evidence.mounts.iter().find(confirms) {
-            let allowed = if option == "ro" { "rw" } else { "exec" };
-            found(
-                "mount-forbids",
-                node,
-                &[("mount", mount), ("option", option), ("allowed", &allowed)],
-            )
-        } else if error.contains("operation not permitted") {
-            found("file-immutable", node, &[("path", evidence.immutable.first()?)])
-        } else {
-            let path = evidence.denied.iter().find(|path| is_denied && line.contains(*path))?;
-            let actual = evidence.properties.permissions(path)?;
-            let mut others = self.state.nodes.iter().filter(|node| self.serves(node));
-            let usual = others.find_map(|other| {
-                self.evidence.get(&other.plan.name)?.properties.permissions(path)?.split_once(' ')
-            });
-            let (owner, mode) = usual.unwrap_or_default();
-            found(
-                if usual.is_some() { "path-denied/compared" } else { "path-denied" },
-                node,
-                &[("path", path), ("actual", &actual), ("owner", &owner), ("mode", &mode)],
-            )
-        };
-        Some(Finding { evidence: vec![line], ..finding })
+        let is_down = matches!(evidence.state(), UnitState::Stopped | UnitState::Failed);
+        if let Some(dependency) = evidence.dependency.as_ref().filter(|_| is_down) {
+            return Some(found("unit-dependency", node, &[("dependency", dependency)]));
+        }
+        let error = evidence.decisive_line().filter(|_| evidence.state() == UnitState::Failed)?;
+        self.path_of_etcd(name, evidence, error)
     }
 }

@@ -1,0 +1,56 @@
+# The paths that etcd uses, and those that an error names. $data is the data directory, and $errors the
+# output of a failed task.
+# shellcheck disable=SC2154 # the variables are set before this file
+
+# describe PATH: what should be the same on all nodes, for PATH and its parents.
+describe() (
+  [ -e "$1" ] || exit 0
+  at=$1
+  while [ -n "$at" ]; do
+    echo "path $(stat -L -c '%a %U:%G' "$at") $at"
+    case $(ls -ldL "$at") in ??????????+*) echo "acl $at" ;; esac
+    at=${at%/*}
+  done
+)
+for file in "$program" /etc/etcd/ca.pem /etc/etcd/kubernetes.pem /etc/etcd/kubernetes-key.pem; do
+  describe "$file"
+  [ ! -f "$file" ] || echo "content $(stat -L -c %s "$file") $(sha256sum <"$file" | cut -c -8) $file"
+done
+for file in '' /member/wal /member/snap /member/snap/db; do describe "$data$file"; done
+
+as_etcd() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups -- "$@"; }
+# inspect PATH: prints "problem KIND PATH PLACE" for each thing that keeps PATH from being used.
+inspect() {
+  case $1 in "$program") access=-x ;; "$data" | "$data"/*) access=-w ;; *) access=-r ;; esac
+  at=$1
+  # A path that does not exist has to be created in the nearest folder that does.
+  until [ -e "$at" ] || [ -L "$at" ]; do at=${at%/*} access=-w; at=${at:-/}; done
+  [ -e "$at" ] || { echo "problem link $1 $at"; return; }
+  describe "$at"
+  findmnt -rno VFS-OPTIONS,TARGET -T "$at" | tail -n 1 | while read -r options mount; do
+    case ,$options, in *,ro,*) echo "problem ro $1 $mount" ;; esac
+    case $access,$options, in -x*,noexec,*) echo "problem noexec $1 $mount" ;; esac
+    # File systems without a fixed number of inodes report 0 of 0.
+    case $(stat -f -c '%d %c' "$at") in '0 '[1-9]*) echo "problem inodes $1 $mount" ;; esac
+  done
+  for place in "$at" "${at%/*}/"; do
+    case $(lsattr -d "$place" 2>/dev/null | cut -d ' ' -f 1) in *[ia]*) echo "problem immutable $1 ${place%/}" ;; esac
+  done
+  denied=
+  while [ -n "$at" ]; do
+    ! as_etcd test ! "$access" "$at" 2>/dev/null || denied=$at
+    at=${at%/*} access=-x
+  done
+  [ -z "$denied" ] || echo "problem denied $1 $denied"
+}
+printf '%s\n' "$log" "$errors" | grep -iE 'denied|not permitted|read-only|no space|no such file|many levels' |
+  grep -oE '/[A-Za-z0-9_.+@/-]+' | awk '!seen[$0]++' | head -n 12 | while read -r path; do inspect "$path"; done
+
+# Another process that has locked the database.
+if [ -e "$data/member/snap/db" ]; then
+  awk -v inode="$(stat -c %i "$data/member/snap/db")" '{ split($6, id, ":") } id[3] == inode { print $5 }' /proc/locks |
+    while read -r holder; do
+      [ ! -e "/proc/$holder/cgroup" ] || grep -qs '/etcd\.service$' "/proc/$holder/cgroup" ||
+        echo "locked $holder $(cat "/proc/$holder/comm")"
+    done
+fi

@@ -1,0 +1,207 @@
+//! The parts of a node's configuration that should be the same on all members.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
+
+use super::redact::{HIDDEN, directive, variable};
+use crate::cluster::{Cluster, Member};
+
+const PERMISSIONS: &str = "owner and mode ";
+const ROUTE: &str = "the route to another member";
+/// A shorter name or value occurs in an error by chance.
+const MIN_MENTION_CHARS: usize = 5;
+
+/// What a property belongs to. Differences are listed in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    /// A firewall rule, or anything else that stops or diverts packets.
+    Filter,
+    /// A directive of the unit, or a variable.
+    Setting,
+    /// Who etcd runs as, and its ACLs.
+    Access,
+    File,
+    /// An interface, a listening socket or a kernel parameter.
+    Network,
+    /// A resource limit of the running process.
+    Limit,
+}
+
+/// Which differences can explain a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    Process,
+    ProcessAndNetwork,
+}
+
+/// Reads as a sentence with its value: "SOURCE has NAME VALUE".
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Property {
+    source: String,
+    name: String,
+    value: String,
+    /// The value without what differs between the members on purpose.
+    comparable: String,
+}
+
+/// A property's kind, source and comparable name.
+type Key = (Kind, String, String);
+
+/// Unit directives, variables, files and network settings, each with the place it comes from.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Properties {
+    /// The member's own address and name.
+    identity: [String; 2],
+    members: Vec<IpAddr>,
+    values: BTreeMap<Key, Property>,
+}
+
+impl Properties {
+    pub(super) fn new(cluster: &Cluster, member: &Member) -> Self {
+        Self {
+            identity: [member.address.to_string(), member.name.to_string()],
+            members: cluster.members.iter().map(|member| member.address.ip()).collect(),
+            values: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn parse_line(&mut self, key: &str, rest: &str) {
+        let rest = rest.trim();
+        let (first, second) = rest.split_once(' ').unwrap_or((rest, ""));
+        let assignment = second.split_once('=').map(|(name, value)| (name.trim(), value.trim()));
+        let words: Vec<_> = rest.splitn(3, ' ').collect();
+        match (key, assignment, words.as_slice()) {
+            ("variable", Some((name, _)), _) if name.starts_with("ETCD_INITIAL_CLUSTER") => {}
+            ("variable", Some((name, value)), _) => {
+                self.insert(Kind::Setting, first, &format!("{name}="), &variable(name, value));
+            }
+            ("directive", Some((name, value)), _) => {
+                let (value, name) = (directive(name, value), format!("{name}="));
+                let earlier = self.values.get(&(Kind::Setting, first.to_owned(), name.clone()));
+                let earlier = earlier.map(|earlier| format!("{} ", earlier.value));
+                self.insert(Kind::Setting, first, &name, &(earlier.unwrap_or_default() + &value));
+            }
+            ("preload", ..) => self.insert(Kind::Setting, "/etc/ld.so.preload", "", rest),
+            ("groups", ..) => {
+                self.insert(Kind::Access, &format!("the user {first}"), "the groups ", second);
+            }
+            ("acl", ..) => self.insert(Kind::Access, rest, "an ACL", ""),
+            ("path", _, [mode, owner, path]) => {
+                self.insert(Kind::File, path, PERMISSIONS, &format!("{owner} {mode}"));
+            }
+            ("content", _, [bytes, digest, path]) => {
+                self.insert(Kind::File, path, "", &format!("{bytes} bytes (sha256 {digest}…)"));
+            }
+            ("limit", ..) => {
+                self.insert(Kind::Limit, "etcd", &format!("a limit on {second} of "), first);
+            }
+            ("listeners", ..) => {
+                self.insert(Kind::Network, &format!("port {first}"), "listeners on ", second);
+            }
+            ("localhost", ..) => self.insert(Kind::Network, "localhost", "the address ", rest),
+            ("link", ..) => self.insert(Kind::Network, first, "", second),
+            ("sysctl", ..) => self.insert(Kind::Network, "sysctl", &format!("{first}="), second),
+            ("routed", ..) => {
+                let name = if first == "via" { "the gateway " } else { "mtu " };
+                self.insert(Kind::Filter, ROUTE, name, second);
+            }
+            ("filter", ..) => {
+                let (source, noun) = match first {
+                    "firewall" => ("the firewall".to_owned(), "rule"),
+                    "neighbor" => ("`ip neighbor`".to_owned(), "static entry"),
+                    "qdisc" => ("`tc qdisc`".to_owned(), "entry"),
+                    "xfrm" => ("`ip xfrm policy`".to_owned(), "entry"),
+                    _ => (format!("`ip {first}`"), "entry"),
+                };
+                self.insert(Kind::Filter, &source, &format!("the {noun} `{second}`"), "");
+            }
+            _ => {}
+        }
+    }
+
+    fn insert(&mut self, kind: Kind, source: &str, name: &str, value: &str) {
+        let hide = |text: String, own: &String| text.replace(own, HIDDEN);
+        // Each network has its own gateway, so only its presence is compared.
+        let comparable = if source == ROUTE { "" } else { value }.replace(['"', '\''], "");
+        let comparable = self.identity.iter().fold(comparable, hide);
+        // Each node's rules name other members.
+        let is_member = |word: &str| {
+            let address = word.trim_matches(['`', ',']).split('/').next().unwrap_or(word);
+            address.parse().is_ok_and(|address| self.members.contains(&address))
+        };
+        let words = name.split(' ').map(|word| if is_member(word) { HIDDEN } else { word });
+        let key = (kind, source.to_owned(), words.collect::<Vec<_>>().join(" "));
+        let [source, name, value] = [source, name, value].map(str::to_owned);
+        self.values.insert(key, Property { source, name, value, comparable });
+    }
+
+    /// The owner and mode of a path: `root:root 700`.
+    #[must_use]
+    pub fn permissions(&self, path: &str) -> Option<&str> {
+        let key = (Kind::File, path.to_owned(), PERMISSIONS.to_owned());
+        self.values.get(&key).map(|property| property.value.as_str())
+    }
+
+    /// Describes where all of `others` agree and this node differs, one line for each source. What
+    /// `error` mentions comes first.
+    #[must_use]
+    pub fn differences(&self, others: &[&Self], scope: Scope, error: &str) -> Vec<String> {
+        let Some(first) = others.first().filter(|_| !self.values.is_empty()) else {
+            return Vec::new();
+        };
+        let keys: BTreeSet<_> = self.values.keys().chain(first.values.keys()).collect();
+        let mut differences = Vec::new();
+        for key in keys {
+            let (kind, usual) = (key.0, first.comparable(key));
+            if scope == Scope::Process && matches!(kind, Kind::Filter | Kind::Network)
+                || others.iter().any(|other| other.comparable(key) != usual)
+                || self.comparable(key) == usual
+            {
+                continue;
+            }
+            let (own, theirs) = (self.values.get(key), first.values.get(key));
+            let text = match (own, theirs) {
+                (Some(own), Some(theirs)) => format!("{own}, elsewhere {}", theirs.value),
+                // Only a node with data has its paths, and only a running etcd has limits and sockets.
+                _ if matches!(kind, Kind::File | Kind::Network | Kind::Limit) => continue,
+                (Some(only), None) | (None, Some(only)) => only.to_string(),
+                (None, None) => continue,
+            };
+            let Some(property) = own.or(theirs) else { continue };
+            let rank = (!property.is_mentioned_in(error), kind, own.is_none());
+            differences.push((rank, (own.is_none(), &property.source), text));
+        }
+        differences.sort_by_key(|(rank, ..)| *rank);
+        let mut lines: Vec<(_, Vec<String>)> = Vec::new();
+        for (_, source, text) in differences {
+            match lines.iter_mut().find(|(other, _)| *other == source) {
+                Some((_, texts)) => texts.push(text),
+                None => lines.push((source, vec![text])),
+            }
+        }
+        let describe = |((is_missing, source), texts): ((bool, &String), Vec<String>)| {
+            let prefix = if is_missing { "only elsewhere, " } else { "" };
+            format!("{prefix}{source} has {}", texts.join("; "))
+        };
+        lines.into_iter().map(describe).collect()
+    }
+
+    fn comparable(&self, key: &Key) -> Option<&str> {
+        self.values.get(key).map(|property| property.comparable.as_str())
+    }
+}
+
+impl Property {
+    fn is_mentioned_in(&self, error: &str) -> bool {
+        let parts = [&self.source, self.name.trim_end_matches('='), &self.value];
+        parts.iter().any(|part| part.len() >= MIN_MENTION_CHARS && error.contains(part))
+    }
+}
+
+impl std::fmt::Display for Property {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}{}", self.name, self.value)
+    }
+}
