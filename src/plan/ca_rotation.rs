@@ -78,7 +78,19 @@ pub(super) fn is_refused(
     let renewed = node.is_some_and(|node| {
         matches!(node.certificate, Certificate::Current | Certificate::Differs)
     });
-    renewed && !accepts_newcomers(situation, members)
+    renewed && !accepts_newcomers(situation, members) && leader_refuses_new_ca(situation, members)
+}
+
+/// A member needs only its connection to the leader. Unless that is known to fail, a silent member
+/// may be serving, and its answer late. If no leader is known, any healthy member could be it.
+fn leader_refuses_new_ca(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
+    let leads = |member: &MemberEntry| situation.report(member.id).is_some_and(|a| a.is_leader);
+    let healthy = || members.iter().filter(|member| situation.is_healthy(member.id));
+    let is_known = healthy().any(leads);
+    healthy().filter(|member| leads(member) || !is_known).all(|member| {
+        let node = situation.data_of(member).and_then(|(index, _)| situation.node(index));
+        node.is_some_and(|node| !node.runs_with_new_ca)
+    })
 }
 
 /// Plans the next step of a CA rotation. A member's CA file changes only during its restart.
