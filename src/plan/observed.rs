@@ -170,7 +170,8 @@ pub enum InitialState {
     New,
     /// etcd joins the cluster: `existing`, with all members in `INITIAL_CLUSTER`.
     Join,
-    /// etcd refuses to start: `existing`, with only itself in `INITIAL_CLUSTER`.
+    /// etcd refuses to start: `existing`, with only itself in `INITIAL_CLUSTER`. Or its peers have
+    /// rejected it, because it has joined before.
     Joined,
 }
 

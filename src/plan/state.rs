@@ -77,7 +77,7 @@ fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<S
     };
     let with_data = count(&|member| has_data(situation, member));
     let fresh = count(&|member| can_join(situation, member).is_some());
-    if with_data == 0 || with_data + fresh < needed {
+    if with_data == 0 || with_data + fresh < needed || has_only_blank_data(situation, members) {
         return None;
     }
     // Members with an empty log cannot elect a leader.
@@ -100,6 +100,20 @@ fn without_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Option<S
         return Some(State::Stopped);
     }
     Some(if fresh > 0 { State::Waiting } else { State::Disconnected })
+}
+
+/// Whether a member that had joined has lost its data, and all other data is blank. With settings
+/// that say `new`, etcd creates such data on any empty disk, so it does not show that nobody wrote.
+fn has_only_blank_data(situation: Situation<'_>, members: &[MemberEntry]) -> bool {
+    let is_blank = |member: &MemberEntry| {
+        situation.data_of(member).is_some_and(|(index, data)| {
+            let node = situation.node(index);
+            data.unused && node.is_some_and(|node| node.settings.initial == InitialState::New)
+        })
+    };
+    let has_joined = |node: &Node| node.settings.initial == InitialState::Joined;
+    situation.nodes().any(|(_, node)| node.data.is_none() && has_joined(node))
+        && members.iter().filter(|member| has_data(situation, member)).all(is_blank)
 }
 
 fn has_data(situation: Situation<'_>, member: &MemberEntry) -> bool {

@@ -291,6 +291,7 @@ impl World {
         if machine.is_running() || !machine.powered_on {
             return;
         }
+        self.machines[node].already_bootstrapped = false;
         let refuses = Self::is_invalid(machine.settings_version)
             || !machine.has_address(machine.listen_address)
             || machine.disk.as_ref().is_some_and(|log| log.damaged);
@@ -333,6 +334,7 @@ impl World {
         let own = FIRST_ID + u32::from(address);
         let peer = self.peer(node, urls).and_then(|peer| self.log(peer)).map(|log| log.members);
         if peer.is_some_and(|members| members.get(own).is_some_and(|member| member.started)) {
+            self.machines[node].already_bootstrapped = true;
             return None;
         }
         let members = initial_members(urls);

@@ -5,7 +5,7 @@ use quorate::plan::{Action, Reason};
 use super::{
     members::{Member, Members},
     operator::{Operator, RunOutcome},
-    world::{MachineIndex, Settings, World},
+    world::{Machine, MachineIndex, Settings, World},
 };
 
 /// Whether only the operator can help: a member that is not in the file lacks a valid certificate, or is not
@@ -21,6 +21,9 @@ pub(crate) fn needs_manual_repair(world: &World, operator: &Operator, ended: Run
         RunOutcome::Failed(Action::AddSecondAddress) => Reason::Disconnected,
         _ => return false,
     };
+    if reason == Reason::QuorumDataLost && may_be_recreated(world, operator) {
+        return true;
+    }
     let logs = || (0..world.machines.len()).filter_map(|node| Some((node, world.log(node)?)));
     let Some((_, newest)) = logs().max_by_key(|(_, log)| (log.term, log.index)) else {
         return false;
@@ -38,6 +41,19 @@ pub(crate) fn needs_manual_repair(world: &World, operator: &Operator, ended: Run
             && (world.machine(own.address).is_some() || world.is_expired(node))
     });
     stuck || reason == Reason::Disconnected && taken
+}
+
+/// A member that had joined has lost its disk, and the others have only what etcd creates on an empty
+/// one. Nothing tells that from a cluster whose writes are on disks that are not mounted.
+fn may_be_recreated(world: &World, operator: &Operator) -> bool {
+    let nodes = || world.machines.iter().filter(|m| operator.file.contains(&m.address));
+    let is_blank = |machine: &Machine| {
+        machine
+            .disk
+            .is_none_or(|log| log.revision == 1 && matches!(machine.settings, Settings::New(_)))
+    };
+    nodes().any(|machine| machine.disk.is_none() && machine.already_bootstrapped)
+        && nodes().all(is_blank)
 }
 
 /// Whether enough voters of the newest member list have their data, or have never had any, on machines

@@ -71,7 +71,13 @@ impl Operator {
 
     fn examine(&self, world: &World, node: MachineIndex, facts: &mut Facts) {
         let machine = &world.machines[node];
-        let Some(log) = &machine.disk else { return };
+        let Some(log) = &machine.disk else {
+            if machine.already_bootstrapped && machine.unit == Unit::Failed {
+                let line = "member 8e9e05c52164694d has already been bootstrapped";
+                facts.inspection.failures.push(line.to_owned());
+            }
+            return;
+        };
         facts.data = Some(Data::Member(member_id(log.member), cluster_id(log.cluster)));
         facts.never_written = !machine.is_active() && log.revision == 1;
         facts.tls = Some(self.tls(world, node));

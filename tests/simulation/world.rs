@@ -100,6 +100,8 @@ pub(crate) struct Machine {
     pub(crate) running_address: Address,
     /// etcd has found a quorum since it started.
     pub(crate) ready: bool,
+    /// At its last start, a peer told etcd that this member had joined before.
+    pub(crate) already_bootstrapped: bool,
     /// The files that an unfinished switch has replaced.
     pub(crate) replaced: Option<Files>,
     /// An index into [`World::file_versions`].

@@ -89,7 +89,9 @@ impl Examination<'_> {
         };
         if facts.data.is_some() {
             self.inspect(host, facts, inputs, probes, timeout)?;
-        } else if inspect::has_flags_to_check(facts, inputs) {
+        } else if inspect::has_flags_to_check(facts, inputs)
+            || inspect::has_failed_without_data(facts)
+        {
             let output =
                 run_one(host, &inspect::script(self.cluster, facts, inputs, timeout, false))?;
             facts.inspection = Inspection::parse(&output);

@@ -390,7 +390,7 @@ impl<'a> Observer<'a> {
             },
             data,
             settings: Settings {
-                initial: initial_state(facts),
+                initial: initial_state(&member.name, facts),
                 // During a CA rotation, the CA files are expected to differ.
                 up_to_date: facts.drift.as_ref().is_some_and(is_proved)
                     && facts
@@ -470,9 +470,13 @@ pub fn addresses_to_query(
 
 /// The finding with etcd's own line, if etcd cannot use the node's data.
 pub(super) fn damage(node: &MemberName, facts: &Facts) -> Option<Finding> {
-    let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
     // etcd takes some damage in its log for a torn last write, and drops everything after it.
-    let ids = ["damaged-data", "member-forgot-its-log"];
+    failure(node, facts, &["damaged-data", "member-forgot-its-log"])
+}
+
+/// The finding for etcd's last failure, if it has one of these IDs.
+fn failure(node: &MemberName, facts: &Facts, ids: &[&str]) -> Option<Finding> {
+    let lines: Vec<_> = facts.inspection.failures.iter().map(String::as_str).collect();
     findings::journal(node, &lines).into_iter().find(|finding| ids.contains(&finding.id.as_str()))
 }
 
@@ -496,14 +500,21 @@ fn lacks_disk(facts: &Facts) -> bool {
     facts.unmounted.is_some() && facts.data.is_none()
 }
 
-fn initial_state(facts: &Facts) -> InitialState {
+fn initial_state(node: &MemberName, facts: &Facts) -> InitialState {
     let members = env_file::value(facts, "ETCD_INITIAL_CLUSTER");
     match (env_file::value(facts, "ETCD_INITIAL_CLUSTER_STATE"), members) {
         (Some("existing"), Some(members)) if !members.contains(',') => InitialState::Joined,
         (Some("existing"), _) => InitialState::Join,
         (None, None) => InitialState::Unwritten,
+        _ if was_wiped(node, facts) => InitialState::Joined,
         _ => InitialState::New,
     }
+}
+
+/// Whether peers rejected the node's empty etcd because it had joined before. If a setup is
+/// interrupted, members can serve while their settings still say `new`.
+fn was_wiped(node: &MemberName, facts: &Facts) -> bool {
+    facts.data.is_none() && failure(node, facts, &["member-was-wiped"]).is_some()
 }
 
 /// Certificates that could not be compared will be replaced.

@@ -52,6 +52,12 @@ pub fn has_flags_to_check(facts: &Facts, inputs: &NodeInputs) -> bool {
     facts.installed.is_some() && !inputs.etcd.settings.is_empty()
 }
 
+/// The reason for such a failure may be the only sign that the node once had data.
+#[must_use]
+pub fn has_failed_without_data(facts: &Facts) -> bool {
+    facts.data.is_none() && facts.has_failed()
+}
+
 /// `timeout` is for each pass over the database.
 #[must_use]
 pub fn script(
@@ -71,6 +77,7 @@ pub fn script(
     };
     let mut calls: Vec<_> = files.take(if foreign.is_some() { 4 } else { 2 }).map(pem).collect();
     match &facts.process {
+        _ if has_failed_without_data(facts) => calls.push(format!("last_failure {dir}")),
         _ if facts.data.is_none() => {}
         Some(_) if foreign.is_some() => {}
         Some(process) => calls.push(format!("ca_changed {} {CA}", process.pid)),
