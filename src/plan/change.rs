@@ -61,6 +61,8 @@ pub enum ChangeKind {
     BackUp,
     /// Replace the data of all nodes with a snapshot, and start them as a new cluster.
     Restore,
+    /// Move aside the data of members that an interrupted restore has left serving.
+    StopOldCluster,
     /// Clear the alarms that came with the snapshot, and record that the restore is complete.
     FinishRestore,
     /// Discard all revisions but the current one.
@@ -240,6 +242,7 @@ impl ChangeKind {
             Self::Restore => &[&[InstallTools], &[Rehearse, StageRestore], &[ReplaceData], &[
                 WriteCaFiles, WriteCertificates, Install, SetPermissions, ConfigureEtcdctl, WriteMemberSettings, Start,
             ]],
+            Self::StopOldCluster => &[&[MoveAside]],
             Self::FinishRestore => &[&[FinishRestore]],
             Self::Compact => &[&[Compact]],
             Self::Defragment => &[&[Defragment]],

@@ -20,7 +20,8 @@ use crate::cluster::EtcdVersion;
 /// Each function proposes the changes that would resolve one kind of difference.
 type Difference = fn(Situation<'_>, &[MemberEntry], &mut NextChange);
 
-const DIFFERENCES: [Difference; 15] = [
+const DIFFERENCES: [Difference; 16] = [
+    old_cluster,
     stopped_members,
     unfinished_restore,
     foreign_members,
@@ -85,6 +86,12 @@ pub(super) fn next(
     }
     unsettled(situation, members, &mut next);
     next.obstacle.map_or(Ok(None), Err)
+}
+
+fn old_cluster(situation: Situation<'_>, _: &[MemberEntry], next: &mut NextChange) {
+    if let Some(change) = restore::stop_old_cluster(situation) {
+        next.offer(situation, change);
+    }
 }
 
 /// Starts members that are down, including those that peers reject for an expired certificate.

@@ -84,6 +84,7 @@ fn restores_service(change: &Change) -> bool {
         ChangeKind::ContinueAlone,
         ChangeKind::BringBackAddress,
         ChangeKind::RenewCertificates,
+        ChangeKind::StopOldCluster,
         ChangeKind::FinishRestore,
     ];
     change.kind.starts() || kinds.contains(&change.kind)
@@ -147,7 +148,14 @@ impl Forecast<'_> {
             Action::Defragment if self.observed.space == Space::Full => {
                 self.observed.space = Space::StaleAlarm;
             }
-            Action::FinishRestore => (self.observed.restore, self.observed.corrupt) = (None, false),
+            Action::MoveAside if change.kind == ChangeKind::StopOldCluster => {
+                self.observed.serving_old_data.clear();
+            }
+            Action::FinishRestore => {
+                // Alarms are cleared only until the first node has the final record.
+                self.observed.corrupt &= self.observed.restore.take().is_none();
+                self.observed.unrecorded_restore.retain(|index| !change.nodes.contains(index));
+            }
             Action::UpdateAddress | Action::UpdateToPlaceholder => {
                 if let Some(member) = self.entry(change.about) {
                     let own = change.nodes.first().copied();

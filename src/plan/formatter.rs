@@ -63,6 +63,9 @@ impl<'a> PlanFormatter<'a> {
             ChangeKind::Disarm => "Let clients write again, as there is space".to_owned(),
             ChangeKind::BackUp => format!("Save a backup on {nodes}"),
             ChangeKind::Restore => format!("Restore the snapshot on {nodes}"),
+            ChangeKind::StopOldCluster => {
+                format!("Stop the old cluster on {nodes}, and move its data aside")
+            }
             ChangeKind::FinishRestore => "Finish the restore".to_owned(),
             ChangeKind::Compact => "Compact the history, keeping only current values".to_owned(),
             ChangeKind::Defragment => format!("Defragment {nodes}"),

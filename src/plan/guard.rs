@@ -15,7 +15,7 @@ use crate::cluster::{MemberId, quorum};
 pub(super) fn check(situation: Situation<'_>, change: &Change) -> Result<(), Reason> {
     match change.kind {
         ChangeKind::Restore => return restore::check(situation),
-        ChangeKind::FinishRestore => return Ok(()),
+        ChangeKind::StopOldCluster | ChangeKind::FinishRestore => return Ok(()),
         _ => {}
     }
     if change.kind.joins() {

@@ -36,6 +36,10 @@ pub struct Observed {
     pub unmounted: Option<NodeIndex>,
     /// Set while a restore has begun to replace data, but is not finished.
     pub restore: Option<RestoreProgress>,
+    /// The nodes whose record says that the last restore is not finished. Others may have the final one.
+    pub unrecorded_restore: Vec<NodeIndex>,
+    /// The nodes that still serve data which an unfinished restore replaces.
+    pub serving_old_data: Vec<NodeIndex>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

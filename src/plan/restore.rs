@@ -53,11 +53,21 @@ fn check_versions(situation: Situation<'_>) -> Result<(), Reason> {
     Ok(())
 }
 
+/// Ends the replaced cluster, if it still has a quorum beside the restored one. Whatever clients
+/// write to it is lost.
+pub(super) fn stop_old_cluster(situation: Situation<'_>) -> Option<Change> {
+    let nodes = &situation.observed.serving_old_data;
+    (!nodes.is_empty()).then(|| Change::for_nodes(ChangeKind::StopOldCluster, nodes.clone()))
+}
+
 /// The change that completes a restore once the restored cluster serves.
 pub(super) fn finish(situation: Situation<'_>) -> Option<Change> {
-    situation.observed.restore?;
+    let observed = situation.observed;
     let serving = situation
         .nodes()
+        .filter(|(index, _)| {
+            observed.restore.is_some() || observed.unrecorded_restore.contains(index)
+        })
         .filter(|(_, node)| node.data.is_some_and(|data| situation.is_healthy(data.member)));
     let nodes: Vec<NodeIndex> = serving.map(|(index, _)| index).collect();
     (!nodes.is_empty()).then(|| Change::for_nodes(ChangeKind::FinishRestore, nodes))

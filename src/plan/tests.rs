@@ -68,6 +68,8 @@ fn healthy() -> Observed {
         space: Space::Enough,
         unmounted: None,
         restore: None,
+        unrecorded_restore: Vec::new(),
+        serving_old_data: Vec::new(),
     }
 }
 

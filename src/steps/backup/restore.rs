@@ -103,13 +103,18 @@ fn exchange(node: &NodeContext<'_>, record: &RestoreRecord) -> String {
 /// Clears the alarms that came with the snapshot. A database that is still full raises its alarm again.
 #[must_use]
 pub fn finish(node: &NodeContext<'_>, record: &RestoreRecord) -> Task {
+    // Once any node has the final record, an alarm is the cluster's own, not the snapshot's.
+    let (title, disarm) = if record.pending.is_some() {
+        (
+            "Clear the snapshot's alarms, and record the restore",
+            "! own_ctl alarm list 2>/dev/null | grep -q . || own_ctl alarm disarm\n",
+        )
+    } else {
+        ("Record the restore", "")
+    };
     let record = RestoreRecord { pending: None, ..record.clone() };
-    let change = format!(
-        "{}! own_ctl alarm list 2>/dev/null | grep -q . || own_ctl alarm disarm\nset -e\n{}",
-        shell::for_member(node, FAILURE),
-        record.write_script(),
-    );
-    let title = "Clear the snapshot's alarms, and record the restore";
+    let change =
+        format!("{}{disarm}set -e\n{}", shell::for_member(node, FAILURE), record.write_script());
     Task::new(
         Step::Start,
         "restored",

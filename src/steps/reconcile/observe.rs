@@ -9,13 +9,13 @@ use super::{
     request::Defragment,
 };
 use crate::{
-    cluster::{Address, Cluster, ClusterId, Identity, Member, MemberId, MemberName},
+    cluster::{Address, Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName},
     event::{Finding, Step, TaskId, observation::KnownMember},
     findings, plan,
     plan::{
         Certificate, InitialState, InstallSource, Lock, MemberEntry, MemberLocation, MemberReport,
-        Node, Observed, OldAddress, Request, RestoreProgress, RestoreRequest, Rule, Rules,
-        Settings, Space, Trust, Unit, placeholder_id,
+        Node, NodeIndex, Observed, OldAddress, Request, RestoreProgress, RestoreRequest, Rule,
+        Rules, Settings, Space, Trust, Unit, placeholder_id,
     },
     steps::{
         Facts, NodeInputs, SurveyedNode,
@@ -59,6 +59,8 @@ impl<'a> Observer<'a> {
             reports: self.reports(),
             unmounted: members.iter().position(is_unmounted),
             restore: self.restore_progress(),
+            unrecorded_restore: self.indexes(|member| self.pending_snapshot(member).is_some()),
+            serving_old_data: self.indexes(|member| self.serves_old_data(member)),
         }
     }
 
@@ -106,11 +108,35 @@ impl<'a> Observer<'a> {
         Some(if is_replaced { RestoreProgress::Replaced } else { RestoreProgress::Mixed })
     }
 
+    fn indexes(self, fits: impl Fn(&Member) -> bool) -> Vec<NodeIndex> {
+        let members = self.inputs.cluster.members.iter().enumerate();
+        members.filter(|(_, member)| fits(member)).map(|(index, _)| index).collect()
+    }
+
+    /// The snapshot of the last restore, if the node's own record calls that restore unfinished.
+    fn pending_snapshot(self, member: &Member) -> Option<&'a Digest> {
+        let (latest, own) = (self.restored()?, self.facts(member)?.restored.as_ref()?);
+        own.pending.as_ref().filter(|_| own.cluster == latest.cluster)
+    }
+
+    /// Whether the node serves a cluster that an unfinished restore replaces, and its data may move aside.
+    fn serves_old_data(self, member: &Member) -> bool {
+        let record = self.restored().filter(|record| record.pending.is_some());
+        record.zip(self.facts(member)).is_some_and(|(record, facts)| {
+            let is_old = |etcd: &RunningEtcd| record.replaces.contains(&etcd.cluster);
+            Some(record.cluster) == self.cluster()
+                && facts.running.as_ref().is_some_and(|etcd| etcd.quorum && is_old(etcd))
+                && facts.data.is_some()
+                && self.data(member, facts).is_none()
+        })
+    }
+
     /// An interrupted restore starts over, unless clients may already be using its result.
     fn restore_request(self) -> Option<RestoreRequest> {
         let snapshot = self.inputs.request.restore.as_ref()?;
         let is_in_use = self.restored().is_some_and(|record| {
-            record.pending.as_ref() == Some(&snapshot.file.digest)
+            let on_nodes = self.nodes().filter_map(|(member, _)| self.pending_snapshot(member));
+            record.pending.iter().chain(on_nodes).any(|digest| *digest == snapshot.file.digest)
                 && self.serves_restored_data(record)
         });
         (!is_in_use).then_some(RestoreRequest { version: snapshot.content.version })

@@ -23,7 +23,8 @@ fn fields(world: &mut World) -> Fields {
     let mut fields = Fields::new();
     let first = world.list()[0].id;
     add!(fields, world.assess().observed, Observed: cluster bootstrap_id unconfirmed lock older_file
-        has_member_list target_version corrupt access space unmounted restore; nodes reports);
+        has_member_list target_version corrupt access space unmounted restore
+        unrecorded_restore serving_old_data; nodes reports);
     if let Some(lock) = lock {
         add!(fields, lock, Lock: index members);
     }
@@ -67,7 +68,7 @@ fn drifts(w: &mut World, task: &str) {
 }
 
 /// Leaves the record of an unfinished restore, whose result has the ID `cluster`.
-fn interrupt_restore(w: &mut World, cluster: ClusterId) {
+pub(super) fn interrupt_restore(w: &mut World, cluster: ClusterId) {
     w.node(1).restored = Some(RestoreRecord {
         serial: 1,
         token: w.cluster.token.clone(),
@@ -77,6 +78,16 @@ fn interrupt_restore(w: &mut World, cluster: ClusterId) {
         pending: Some(Digest::of(b"")),
         superseded: [].into(),
     });
+}
+
+/// The first node has missed an unfinished restore, and serves the cluster from before it.
+pub(super) fn serve_old_data(w: &mut World) {
+    interrupt_restore(w, w.id);
+    let record = w.node(1).restored.take();
+    w.node(2).restored = record.map(|old| RestoreRecord { replaces: vec![ClusterId(9)], ..old });
+    w.node(1).data = Some(Data::Member(MemberId(9), ClusterId(9)));
+    (w.etcd(1).id, w.etcd(1).cluster) = (MemberId(9), ClusterId(9));
+    w.request.move_aside.insert(w.cluster.members[0].name.clone());
 }
 
 fn silent(w: &mut World) {
@@ -111,6 +122,8 @@ fn cases() -> Vec<Case> {
         case("Observed.unmounted", |w| w.unmount(2), Some(1)),
         case("Observed.restore", |w| interrupt_restore(w, w.id), Some(RestoreProgress::Replaced)),
         case("Observed.restore", |w| interrupt_restore(w, ClusterId(9)), Some(RestoreProgress::Mixed)),
+        case("Observed.unrecorded_restore", |w| interrupt_restore(w, w.id), [0]),
+        case("Observed.serving_old_data", serve_old_data, [0]),
         case("Observed.nodes", |w| w.unmount(2), 4),
         case("Observed.nodes", |w| w.power_off(2), 4),
         case("Observed.reports", |w| w.stop([2]), 4),
