@@ -5,6 +5,7 @@
 mod ca_rotation;
 mod change;
 mod differences;
+mod first_quorum;
 mod forecast;
 pub mod formatter;
 mod guard;

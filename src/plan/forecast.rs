@@ -113,6 +113,9 @@ impl Forecast<'_> {
             change.kind,
             ChangeKind::ProtectVotes | ChangeKind::Repair | ChangeKind::FreeAddress
         );
+        if change.kind == ChangeKind::BringBackAddress {
+            expected.end_waiting();
+        }
         let refused = refused_members(&expected.observed);
         let was_refused = refused_members(situation.observed);
         for answer in &mut expected.observed.reports {
@@ -126,6 +129,15 @@ impl Forecast<'_> {
             answer.members = Some(expected.members.clone());
         }
         expected.observed
+    }
+
+    /// Members that have waited for a quorum become ready.
+    fn end_waiting(&mut self) {
+        for node in self.observed.nodes.iter_mut().flatten() {
+            if node.unit == Unit::Starting && node.old_address.is_none() {
+                node.unit = Unit::Running;
+            }
+        }
     }
 
     fn member(&self, index: NodeIndex) -> Option<MemberId> {

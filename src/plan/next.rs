@@ -5,7 +5,9 @@ use std::cmp::Reverse;
 use super::{
     ca_rotation,
     change::{Change, ChangeKind},
-    differences, guard,
+    differences,
+    first_quorum::sort_newest_first,
+    guard,
     maintenance::back_up_first,
     observed::{Certificate, Data, MemberEntry, Node, NodeIndex, RestoreProgress, Unit},
     reason::Reason,
@@ -110,19 +112,22 @@ fn renew_instead(situation: Situation<'_>, change: Change) -> Change {
 fn start_quorum(situation: Situation<'_>, members: &[MemberEntry]) -> Change {
     let voters_only = members.iter().filter(|member| !member.learner);
     let up = voters_only.filter(|member| situation.is_up(member.id)).count();
-    let with_data = situation.nodes().filter_map(|(index, node)| Some((index, node.data?)));
-    let down = with_data
-        .filter(|(index, data)| !situation.is_running(*index) && situation.is_accepted(data));
-    let mut down: Vec<_> = down.collect();
+    let with_data = situation.nodes().filter_map(|(index, node)| Some((index, node, node.data?)));
+    let usable = with_data.filter(|(_, _, data)| situation.is_accepted(data));
+    let (mut running, mut down): (Vec<_>, Vec<_>) =
+        usable.partition(|(index, ..)| situation.is_running(*index));
     if situation.rules.has(Rule::HighestRevisionFirst) {
-        down.sort_by_key(|(_, data)| Reverse(data.revision));
-        // An unknown revision may be the highest, so those come right after the highest known one.
-        if let Some(rest) = down.get_mut(1..) {
-            rest.sort_by_key(|(_, data)| data.revision.is_some());
-        }
-        down.truncate(quorum(voters(members)).saturating_sub(up).max(1));
+        let entry = |data: &Data| members.iter().find(|member| member.id == data.member);
+        running.retain(|(_, _, data)| entry(data).is_some_and(|own| !own.learner));
+        // Of equal revisions, those at their listed addresses come first: the others need them.
+        down.sort_by_key(|(index, _, data)| {
+            entry(data).is_some_and(|own| own.node != Some(*index))
+        });
+        let needed = quorum(voters(members));
+        sort_newest_first(&mut down, &running, needed);
+        down.truncate(needed.saturating_sub(up).max(1));
     }
-    let nodes: Vec<NodeIndex> = down.into_iter().map(|(index, _)| index).collect();
+    let nodes: Vec<NodeIndex> = down.into_iter().map(|(index, ..)| index).collect();
     Change::for_nodes(ChangeKind::StartQuorum, nodes)
 }
 

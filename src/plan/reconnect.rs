@@ -4,14 +4,13 @@ use std::cmp::Reverse;
 
 use super::{
     change::{Change, ChangeKind},
-    observed::{Certificate, Data, MemberEntry, Node, NodeIndex, OldAddress, Unit},
+    first_quorum::{Voter, can_outvote, may_be_older, sort_newest_first},
+    observed::{Certificate, MemberEntry, NodeIndex, OldAddress, Unit},
     reason::Reason,
     rules::Rule,
     situation::{Situation, voters},
 };
 use crate::cluster::quorum;
-
-type Voter<'a> = (NodeIndex, &'a Node, Data);
 
 /// Returns `None` if enough members are still in place, or if no move can help.
 pub(super) fn change(
@@ -30,56 +29,85 @@ pub(super) fn change(
         node.old_address.is_none()
             && members.iter().any(|member| member.id == data.member && member.node == Some(*index))
     };
-    let can_meet = nodes.len() - moved().count() >= needed && nodes.iter().any(is_in_place);
+    let in_place = nodes.iter().filter(|voter| is_in_place(voter)).count();
+    // With too few such peers, only they can lead, and they may be behind. An old address that is
+    // still free is the better way then.
+    let is_enough = in_place + 1 >= needed || !moved().any(can_stay);
+    let can_meet = nodes.len() - moved().count() >= needed && in_place > 0 && is_enough;
     if can_meet || moved().count() == 0 || !situation.rules.has(Rule::BringBackAddress) {
         return Ok(None);
     }
-    // The member that gets its old address back keeps its certificate: a new one would lack that
-    // address.
-    let can_stay = moved().filter(|(_, node, _)| {
-        node.old_address == Some(OldAddress::Free) && node.certificate != Certificate::Unusable
-    });
     // The chosen member has to win the election, so it needs the newest log. If it loses, the next
     // run tries another. A member that stopped while others run may have been removed.
-    let stays = can_stay.max_by_key(|(_, node, data)| {
+    let stays = moved().filter(|voter| can_stay(voter)).max_by_key(|(_, node, data)| {
         (!node.second_address, node.unit.has_process(), data.revision)
     });
     let is_swap = moved().any(|(_, node, _)| node.old_address != Some(OldAddress::Free));
-    if (is_swap || stays.is_none()) && (needed == 1 || nodes.iter().any(is_in_place)) {
+    if (is_swap || stays.is_none()) && (needed == 1 || in_place > 0) {
         return Ok(after_swap(nodes, needed, situation));
     }
     // A restart at the new addresses would only lose track of the old ones.
-    let (stays, ..) = stays.ok_or(Reason::Disconnected)?;
-    let in_place = nodes.iter().filter(|voter| is_in_place(voter)).count();
-    let nodes = [*stays].into_iter().chain(to_restart(situation, &nodes, *stays, needed, in_place));
+    let stays = *stays.ok_or(Reason::Disconnected)?;
+    let nodes =
+        [stays.0].into_iter().chain(to_restart(situation, &nodes, stays, needed, is_in_place));
     Ok(Some(Change::for_nodes(ChangeKind::BringBackAddress, nodes.collect())))
+}
+
+/// The member that gets its old address back keeps its certificate: a new one would lack that address.
+fn can_stay((_, node, _): &Voter<'_>) -> bool {
+    node.old_address == Some(OldAddress::Free) && node.certificate != Certificate::Unusable
 }
 
 /// The members that restart at their new addresses, to find the one that gets its old address back.
 fn to_restart(
     situation: Situation<'_>,
     nodes: &[Voter<'_>],
-    stays: NodeIndex,
+    stays: Voter<'_>,
     needed: usize,
-    in_place: usize,
+    is_in_place: impl Fn(&Voter<'_>) -> bool,
 ) -> Vec<NodeIndex> {
-    let others = nodes.iter().filter(|(index, ..)| *index != stays);
-    let (up, mut down): (Vec<&Voter<'_>>, Vec<_>) = others.partition(|(index, node, _)| {
-        node.second_address && node.unit.has_process()
-            || situation.is_running(*index) && node.old_address.is_none()
+    // A member that waits for a quorum may only lack the old address. A restart would give it
+    // settings that no member has run with, and cannot be rolled back, so that is the second attempt.
+    let is_first_attempt = !stays.1.second_address;
+    let others = nodes.iter().copied().filter(|(index, ..)| *index != stays.0);
+    let (up, mut down): (Vec<_>, Vec<_>) = others.partition(|(index, node, _)| {
+        let can_answer = situation.is_running(*index)
+            || is_first_attempt && situation.has_accepted_process(*index);
+        node.second_address && node.unit.has_process() || can_answer && node.old_address.is_none()
     });
     // As after any full stop, older data must not outvote the last writes.
-    down.sort_by_key(|(_, _, data)| Reverse(data.revision));
+    down.sort_by_key(|(_, node, data)| (Reverse(data.revision), node.old_address.is_some()));
     let oldest = down.get(needed.saturating_sub(2)).and_then(|(_, _, data)| data.revision);
     down.retain(|(_, _, data)| data.revision.is_none() || data.revision >= oldest);
+    // Members start in any order, so each one beyond a quorum allows an election without the newest.
+    let chosen = [&[stays], up.as_slice()].concat();
+    let missing = needed.saturating_sub(chosen.len());
+    sort_newest_first(&mut down, &chosen, needed);
+    while down.len() > missing {
+        let active = [chosen.as_slice(), &down].concat();
+        // If only one member is at a listed address, every quorum includes it.
+        let is_hub =
+            !up.iter().chain(&down).any(|voter| is_in_place(voter) || voter.1.second_address);
+        let mut exposed = nodes.iter().filter(|member| !is_hub || may_be_older(&stays, member));
+        if !exposed.any(|member| can_outvote(&active, member, needed)) {
+            break;
+        }
+        down.pop();
+    }
     // The member at its old address may be too far behind to lead. Any other leader needs the rest
     // of its quorum at listed addresses, so that many stranded members keep their files for another
     // attempt.
+    let in_place = up.iter().chain(&down).filter(|voter| is_in_place(voter)).count();
     let listed = 1 + in_place + up.iter().filter(|(_, node, _)| node.second_address).count();
     for _ in listed + 1..needed {
-        down.pop_if(|(_, node, data)| data.revision.is_none() && node.old_address.is_some());
+        let last = down
+            .iter()
+            .rposition(|(_, node, data)| data.revision.is_none() && node.old_address.is_some());
+        if let Some(position) = last {
+            down.remove(position);
+        }
     }
-    down.into_iter().map(|(index, ..)| *index).collect()
+    down.into_iter().map(|(index, ..)| index).collect()
 }
 
 /// Handles swapped addresses, where no member can have its old one back. Members that restart at
@@ -89,7 +117,8 @@ fn after_swap(nodes: Vec<Voter<'_>>, needed: usize, situation: Situation<'_>) ->
     let is_up =
         |(_, node, data): &Voter<'_>| node.unit == Unit::Running && situation.is_up(data.member);
     let (up, mut down): (Vec<_>, Vec<_>) = nodes.into_iter().partition(is_up);
-    down.sort_by_key(|(_, node, data)| (node.old_address.is_some(), Reverse(data.revision)));
+    sort_newest_first(&mut down, &up, needed);
+    down.sort_by_key(|(_, node, _)| node.old_address.is_some());
     down.truncate(needed.saturating_sub(up.len()));
 
     let nodes: Vec<_> = down.into_iter().map(|(index, ..)| index).collect();

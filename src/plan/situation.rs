@@ -129,21 +129,22 @@ impl<'a> Situation<'a> {
         (expected && ours && self.is_accepted(&data)).then_some((index, data))
     }
 
-    /// Whether the node's etcd is running with a certificate that its peers accept. An etcd that
-    /// has outdated settings and never became ready counts as stopped.
+    /// Like [`Self::has_accepted_process`], but an etcd that has outdated settings and never became
+    /// ready counts as stopped.
     pub(super) fn is_running(self, index: NodeIndex) -> bool {
+        let works = |node: &Node| node.unit == Unit::Running || node.settings.up_to_date;
+        self.has_accepted_process(index) && self.node(index).is_some_and(works)
+    }
+
+    /// Whether the node's etcd is running with a certificate that its peers accept.
+    pub(super) fn has_accepted_process(self, index: NodeIndex) -> bool {
         let accepted = |node: &Node| match node.certificate {
             Certificate::Unusable => !self.rules.has(Rule::RenewFirst),
             // Without a quorum, all members can safely switch to the new CA at once.
             Certificate::OldCa => node.runs_with_new_ca || self.members().is_some(),
             Certificate::Current | Certificate::Differs => node.runs_with_new_ca,
         };
-        let runs = |node: &Node| match node.unit {
-            Unit::Running => true,
-            Unit::Starting => node.settings.up_to_date,
-            Unit::Stopped | Unit::Failed => false,
-        };
-        self.node(index).is_some_and(|node| runs(node) && accepted(node))
+        self.node(index).is_some_and(|node| node.unit.has_process() && accepted(node))
     }
 
     /// Whether the member answers and its peers accept its certificate.

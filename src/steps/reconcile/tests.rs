@@ -588,8 +588,10 @@ fn those_that_moved_find_each_other_through_one_old_address() {
     );
     let changes = move_away(3);
     assert_eq!(changes[0], (ChangeKind::BringBackAddress, 2), "it has the newest data");
-    assert_eq!(changes[3], (ChangeKind::MoveAddress, 2), "the others need it until then");
-    assert_eq!(changes.len(), 4, "only the three that moved get a new address");
+    let later = [1, 3].map(|number| (ChangeKind::Start, number));
+    assert_eq!(changes[1..3], later, "with the two in place, either could outvote it");
+    assert_eq!(changes[5], (ChangeKind::MoveAddress, 2), "the others need it until then");
+    assert_eq!(changes.len(), 6, "only the three that moved get a new address");
 }
 
 /// Every old address now belongs to another machine, so none can be restored.

@@ -1,0 +1,45 @@
+//! Chooses the members that start first while there is no quorum.
+//!
+//! Raft keeps every write as long as no disk goes back in time. One that comes from a backup can help
+//! to elect a leader that lacks the last writes, unless each possible quorum has the newest data.
+
+use std::cmp::Reverse;
+
+use super::observed::{Data, Node, NodeIndex, Unit};
+
+pub(super) type Voter<'a> = (NodeIndex, &'a Node, Data);
+
+/// Sorts the members by how much the quorum needs them. `chosen` are part of it anyway. An unknown
+/// revision may be the highest, so only a known one that is higher than all others comes before it.
+pub(super) fn sort_newest_first(candidates: &mut [Voter<'_>], chosen: &[Voter<'_>], needed: usize) {
+    candidates.sort_by_key(|(_, _, data)| Reverse(data.revision));
+    let covered = chosen.iter().filter_map(|(_, _, data)| data.revision).max();
+    let adds_writes = candidates.first().is_some_and(|(_, _, data)| data.revision > covered);
+    if let Some(rest) = candidates.get_mut(usize::from(adds_writes)..) {
+        rest.sort_by_key(|(_, _, data)| data.revision.is_some());
+    }
+    // Where revisions cannot be compared, a quorum of members that kept running has every write.
+    let is_unknown = chosen.iter().chain(&*candidates).any(|(_, _, data)| data.revision.is_none());
+    let intact = chosen.len() + candidates.iter().filter(|voter| has_kept_running(voter)).count();
+    if is_unknown && intact >= needed && chosen.iter().all(has_kept_running) {
+        candidates.sort_by_key(|voter| !has_kept_running(voter));
+    }
+}
+
+/// Whether `needed` of the `active` members could elect a leader without the writes of `member`.
+pub(super) fn can_outvote(active: &[Voter<'_>], member: &Voter<'_>, needed: usize) -> bool {
+    let older = || active.iter().filter(|voter| may_be_older(voter, member));
+    older().count() >= needed && !older().all(has_kept_running)
+}
+
+/// Whether `voter` may lack writes that `other` has.
+pub(super) fn may_be_older(voter: &Voter<'_>, other: &Voter<'_>) -> bool {
+    let ((index, _, data), (other_index, _, other_data)) = (voter, other);
+    index != other_index
+        && data.revision.zip(other_data.revision).is_none_or(|(own, theirs)| own < theirs)
+}
+
+/// An etcd that has been in a quorum since its start has not had its disk exchanged.
+fn has_kept_running((_, node, _): &Voter<'_>) -> bool {
+    node.unit == Unit::Running
+}
