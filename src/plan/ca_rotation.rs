@@ -47,7 +47,7 @@ pub(super) fn stage(situation: Situation<'_>, members: &[MemberEntry]) -> CaStag
         return CaStage::AcceptBoth;
     }
     let nodes = || members.iter().filter_map(|member| situation.node(situation.data_of(member)?.0));
-    if !nodes().all(|node| node.runs_with_new_ca) {
+    if !nodes().all(|node| node.runs_with_new_ca || situation.is_locked_out(node)) {
         CaStage::AcceptBoth
     } else if nodes().any(|node| node.certificate == Certificate::OldCa)
         || !members.iter().all(|m| can_have_it(&m))

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use super::{
     observed::{
         Certificate, Data, InitialState, MemberEntry, MemberReport, Node, NodeIndex, Observed,
-        OldAddress, Request, Unit,
+        OldAddress, Request, Trust, Unit,
     },
     rules::{Rule, Rules},
 };
@@ -140,11 +140,37 @@ impl<'a> Situation<'a> {
     pub(super) fn has_accepted_process(self, index: NodeIndex) -> bool {
         let accepted = |node: &Node| match node.certificate {
             Certificate::Unusable => !self.rules.has(Rule::RenewFirst),
+            Certificate::OldCa if self.refuses_serving_peers(node) || self.is_locked_out(node) => {
+                false
+            }
             // Without a quorum, all members can safely switch to the new CA at once.
             Certificate::OldCa => node.runs_with_new_ca || self.members().is_some(),
             Certificate::Current | Certificate::Differs => node.runs_with_new_ca,
         };
         self.node(index).is_some_and(|node| node.unit.has_process() && accepted(node))
+    }
+
+    /// Whether the node's etcd waits for serving members whose CA it does not trust.
+    fn refuses_serving_peers(self, node: &Node) -> bool {
+        (node.unit, node.trust) == (Unit::Starting, Trust::New)
+            && self.serving_nodes().any(|peer| peer.certificate == Certificate::OldCa)
+    }
+
+    /// Whether a member that does not serve has a certificate that serving members no longer trust.
+    /// A restore changes the CA on all nodes at once, so an interrupted one can leave them mixed.
+    pub(super) fn is_locked_out(self, node: &Node) -> bool {
+        let has_dropped_old_ca = |peer: &Node| {
+            peer.trust == Trust::New
+                && matches!(peer.certificate, Certificate::Current | Certificate::Differs)
+        };
+        node.unit != Unit::Running
+            && node.certificate == Certificate::OldCa
+            && self.serving_nodes().any(has_dropped_old_ca)
+    }
+
+    fn serving_nodes(self) -> impl Iterator<Item = &'a Node> {
+        let nodes = self.nodes().map(|(_, node)| node);
+        nodes.filter(move |node| node.data.is_some_and(|data| self.is_healthy(data.member)))
     }
 
     /// Whether the member answers and its peers accept its certificate.
