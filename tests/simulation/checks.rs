@@ -190,8 +190,11 @@ pub(crate) fn check_upgrade(world: &mut World, node: MachineIndex) {
 
 /// The voters that serve.
 pub(crate) fn serving_voters(world: &World) -> Vec<u32> {
-    // A single member leads even with an expired certificate, but no client accepts that.
-    let is_valid = world.leader().is_some_and(|node| !world.is_expired(node));
+    // A single member leads even with an expired certificate, or at an address that its machine has
+    // lost. No client accepts the one, or reaches the other.
+    let is_valid = world
+        .leader()
+        .is_some_and(|node| !world.is_expired(node) && world.machines[node].is_listening());
     healthy(world).filter(|_| is_valid).map(|(ids, _)| ids).unwrap_or_default()
 }
 
