@@ -106,6 +106,16 @@ fn difficult_histories_end_well() {
     }
 }
 
+/// Histories that once failed, and are too rare for the sample. The tests in
+/// `src/steps/reconcile/tests/` have their decisive states, which no change to the model affects.
+#[test]
+fn rare_histories_end_well() {
+    for seed in [4050, 4207, 6204, 8670, 12149, 12968, 18299, 19629] {
+        assert_histories_pass(&[], Ending::Restore, seed..seed + 1);
+    }
+    assert_histories_pass(&["new CA"], Ending::Restore, 1220..1221);
+}
+
 /// Events that show why a rule is needed, and a seed with which they do.
 fn counterexample(rule: Rule) -> (&'static [&'static str], u64) {
     match rule {
