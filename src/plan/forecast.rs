@@ -84,6 +84,7 @@ fn restores_service(change: &Change) -> bool {
         ChangeKind::ContinueAlone,
         ChangeKind::BringBackAddress,
         ChangeKind::RenewCertificates,
+        ChangeKind::StopOldCluster,
         ChangeKind::FinishRestore,
     ];
     change.kind.starts() || kinds.contains(&change.kind)
@@ -112,6 +113,9 @@ impl Forecast<'_> {
             change.kind,
             ChangeKind::ProtectVotes | ChangeKind::Repair | ChangeKind::FreeAddress
         );
+        if change.kind == ChangeKind::BringBackAddress {
+            expected.end_waiting();
+        }
         let refused = refused_members(&expected.observed);
         let was_refused = refused_members(situation.observed);
         for answer in &mut expected.observed.reports {
@@ -125,6 +129,15 @@ impl Forecast<'_> {
             answer.members = Some(expected.members.clone());
         }
         expected.observed
+    }
+
+    /// Members that have waited for a quorum become ready.
+    fn end_waiting(&mut self) {
+        for node in self.observed.nodes.iter_mut().flatten() {
+            if node.unit == Unit::Starting && node.old_address.is_none() {
+                node.unit = Unit::Running;
+            }
+        }
     }
 
     fn member(&self, index: NodeIndex) -> Option<MemberId> {
@@ -147,7 +160,14 @@ impl Forecast<'_> {
             Action::Defragment if self.observed.space == Space::Full => {
                 self.observed.space = Space::StaleAlarm;
             }
-            Action::FinishRestore => (self.observed.restore, self.observed.corrupt) = (None, false),
+            Action::MoveAside if change.kind == ChangeKind::StopOldCluster => {
+                self.observed.serving_old_data.clear();
+            }
+            Action::FinishRestore => {
+                // Alarms are cleared only until the first node has the final record.
+                self.observed.corrupt &= self.observed.restore.take().is_none();
+                self.observed.unrecorded_restore.retain(|index| !change.nodes.contains(index));
+            }
             Action::UpdateAddress | Action::UpdateToPlaceholder => {
                 if let Some(member) = self.entry(change.about) {
                     let own = change.nodes.first().copied();

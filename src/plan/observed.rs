@@ -36,6 +36,10 @@ pub struct Observed {
     pub unmounted: Option<NodeIndex>,
     /// Set while a restore has begun to replace data, but is not finished.
     pub restore: Option<RestoreProgress>,
+    /// The nodes whose record says that the last restore is not finished. Others may have the final one.
+    pub unrecorded_restore: Vec<NodeIndex>,
+    /// The nodes that still serve data which an unfinished restore replaces.
+    pub serving_old_data: Vec<NodeIndex>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -170,7 +174,8 @@ pub enum InitialState {
     New,
     /// etcd joins the cluster: `existing`, with all members in `INITIAL_CLUSTER`.
     Join,
-    /// etcd refuses to start: `existing`, with only itself in `INITIAL_CLUSTER`.
+    /// etcd refuses to start: `existing`, with only itself in `INITIAL_CLUSTER`. Or its peers have
+    /// rejected it, because it has joined before.
     Joined,
 }
 
