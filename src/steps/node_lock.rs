@@ -179,7 +179,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("lock").display().to_string();
         // The file names no login process, so the holder's connection counts as gone.
-        let script = format!("exec 9>{file}; flock 9; echo 1 >&9; echo locked; exec cat");
+        let script =
+            format!("exec 9>{file}; flock 9; echo 1 none $$ >&9; echo locked; (cat; :); :");
         let mut program = Command::new("sh");
         program.args(["-c", &script]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut program = program.spawn().unwrap();

@@ -15,12 +15,19 @@ if ! flock -n 9; then
   fi
   if ! flock -w "$wait" 9; then
     [ -d "/proc/${login:-none}" ] && state=works || state=ends
-    # The programs of an interrupted run have inherited its lock.
-    [ "$state" = works ] || for fd in /proc/[0-9]*/fd/9; do
-      [ "$(readlink "$fd")" = "$lock" ] || continue
-      read -r name <"${fd%/fd/9}/comm" || continue
-      case $name in sh | dash | bash | sleep | readlink) ;; *) echo "busy $name"; break ;; esac
-    done 2>/dev/null
+    # Name the outermost program that an interrupted run's shell still waits for.
+    [ "$state" = works ] || grep -shE '^(Name|P?Pid):' /proc/[0-9]*/status | awk -v shell="${shell:-none}" '
+      $1 == "Name:" { last = $2 }
+      $1 == "Pid:" { name[pid = $2] = last }
+      $1 == "PPid:" { parent[pid] = $2 }
+      END {
+        for (pid in name) {
+          program = ""
+          for (at = pid; at != shell && at in parent; at = parent[at])
+            if (name[at] !~ /^(sh|dash|bash|sleep)$/) program = name[at]
+          if (at == shell && program != "") { print "busy", program; exit }
+        }
+      }'
     echo "$state ${run:-0} $(($(date +%s) - ${began:-$(date +%s)})) $who"
     exit 1
   fi

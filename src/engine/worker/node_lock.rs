@@ -104,7 +104,7 @@ impl Worker {
     ) -> Result<Option<JobResult>, HostError> {
         let started_at = Instant::now();
         let mut output = first.clone();
-        let mut announced = false;
+        let mut announced = None;
         while output.status != 0 {
             let Some(holder) = parse_holder(&output.stdout) else {
                 let reason = output.stderr.lines().last().unwrap_or("it says nothing").to_owned();
@@ -117,12 +117,12 @@ impl Worker {
                 let finding = failures::node_locked(&self.member.name, &holder, &since);
                 return Ok(Some(JobResult::LockConflict(Box::new(finding))));
             }
-            if !std::mem::replace(&mut announced, true) {
-                let NodeLock { user, host, .. } = &holder.owner;
-                let activity = format!("waiting for the run that {user} began on {host}");
-                let program =
-                    holder.program.iter().map(|name| format!("; its {name} is still running"));
-                let activity = activity + &program.collect::<String>();
+            let NodeLock { user, host, .. } = &holder.owner;
+            let program =
+                holder.program.iter().map(|name| format!("; its {name} is still running"));
+            let activity = format!("waiting for the run that {user} began on {host}")
+                + &program.collect::<String>();
+            if announced.replace(activity.clone()).as_ref() != Some(&activity) {
                 self.emit(RunEvent::Waiting { node: self.member.name.clone(), doing: activity });
             }
             if self.cancel.sleep(RETRY_INTERVAL) {
