@@ -97,7 +97,10 @@ pub(crate) fn query_as_client(
         let mut client = EtcdClient { host, member, version, identity };
         let response: VersionResponse = client.open(CLIENT_PORT)?.call(&get("/version"))?;
         client.version = response.server.parse().unwrap_or(version);
-        client.query(with_quota).map(|details| (details.observation, details.metrics.quota_bytes))
+        match client.query(with_quota) {
+            Ok(details) => Ok((details.observation, details.metrics.quota_bytes)),
+            Err(error) => client.query_learner().map(|seen| (seen, None)).ok_or(error),
+        }
     })
 }
 
@@ -235,6 +238,14 @@ impl EtcdClient<'_> {
             }
             other => other,
         }
+    }
+
+    /// A learner has the member list only on its peer port, which refuses a client's address.
+    fn query_learner(&mut self) -> Option<MemberSeen> {
+        let (started_at, request) = (Instant::now(), post(Query::Status.request(self.version)));
+        let status: StatusResponse = self.open(CLIENT_PORT).ok()?.call(&request).ok()?;
+        let seen = status.observation(&self.member.name, status.list_of_learner()?)?;
+        Some(MemberSeen { took_us: elapsed_micros(started_at), ..seen })
     }
 
     /// Sends one request, through `etcdctl` if the gateway is unavailable.

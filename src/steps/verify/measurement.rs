@@ -70,10 +70,17 @@ pub fn findings(state: &RunState, measurements: &Measurements, now_unix: i64) ->
         .flatten();
     let data = check_data(&started.cluster, &members, measurements, is_complete);
     let space = check_space(&started.cluster, &members, measurements);
+    let learners = members
+        .iter()
+        .filter(|seen| {
+            started.intent == Intent::Check
+                && seen.knows.iter().any(|k| k.id == seen.id && k.learner)
+        })
+        .map(|seen| found("learner", Some(&seen.node), &[("name", &started.cluster)]));
     let loops = measurements.iter().filter_map(|(name, own)| {
         Some(found("restart-loop", Some(name), &[("count", &own.recent_restarts?)]))
     });
-    [data, space, restart].into_iter().flatten().chain(loops).collect()
+    [data, space, restart].into_iter().flatten().chain(loops).chain(learners).collect()
 }
 
 /// Unless the cluster `is_complete`, other findings explain why a hash is missing.

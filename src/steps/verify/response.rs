@@ -57,9 +57,16 @@ pub(crate) struct StatusResponse {
     pub(crate) raft_index: u64,
     /// Includes the active alarms. Added in etcd 3.4.
     errors: Option<Vec<String>>,
+    is_learner: bool,
 }
 
 impl StatusResponse {
+    /// If the member is a learner: a member list with nothing but its own entry.
+    pub(crate) fn list_of_learner(&self) -> Option<MemberListResponse> {
+        let own = ListedMember { id: self.header.member_id, is_learner: true, ..<_>::default() };
+        self.is_learner.then(|| MemberListResponse { members: Some(vec![own]) })
+    }
+
     pub(crate) fn leader(&self) -> Option<MemberId> {
         (self.leader != 0).then_some(MemberId(self.leader))
     }

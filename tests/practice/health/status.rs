@@ -83,6 +83,9 @@ pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
         &format!("grep ^ETCD_ >>/etc/default/etcd <<'EOF'\n{settings}EOF\nsystemctl start etcd\n"),
     );
     let status = cluster.run(&["status"]);
-    status.assert_exit(4).assert_prints("it is a learner, and has no vote yet");
+    status.assert_exit(4).assert_prints("icc-etcd-3 is a learner");
     assert!(!status.output().contains("no quorum"), "{}", status.output());
+    cluster.run(&["check"]).assert_exit(4).assert_prints("To promote it: quorate up");
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["status"]).assert_exit(0);
 }
