@@ -131,6 +131,12 @@ impl Evidence {
         }
     }
 
+    /// Whether systemd has given up waiting for etcd to become ready.
+    #[must_use]
+    pub fn has_timed_out(&self) -> bool {
+        self.fatal.is_none() && self.property("Result") == Some("timeout")
+    }
+
     #[must_use]
     pub fn is_masked(&self) -> bool {
         self.property("LoadState") == Some("masked")

@@ -2,6 +2,7 @@
 
 use std::{
     fs,
+    process::Command,
     time::{Duration, Instant},
 };
 
@@ -226,6 +227,20 @@ pub(crate) fn a_setup_names_what_blocks_it(lab: &Lab) {
     }
     cluster.run(&["plan", "--live"]).assert_exit(0);
     cluster.version = None;
+
+    // The CA comes before the member's certificate in its file.
+    let folder = Members::first(lab, 3).issue(lab, &[]);
+    let pem = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
+    let chain = folder.path().join("kubernetes.pem");
+    fs::write(&chain, pem("ca.pem") + &pem("kubernetes.pem")).expect("a file");
+    cluster.certificates = folder.path().into();
+    let up = cluster.refuses(&["up"]);
+    up.assert_prints("is second in the file, but must come first");
+    let command = up.stdout.lines().find_map(|line| line.get(line.find("sed -i")?..));
+    let command = command.expect("a command").trim_end_matches('.').replace("FILE", "\"$0\"");
+    assert!(Command::new("sh").args(["-c", &command]).arg(&chain).status().expect("sh").success());
+    cluster.run(&["plan", "--live"]).assert_exit(0);
+    cluster.certificates = lab.dir().into();
 
     // Behind NAT, the address in the file reaches a machine that does not have it.
     let file = Members::first(lab, 3);

@@ -69,7 +69,7 @@ impl<'a> Case<'a> {
     }
 
     /// The connections that fail although their target listens.
-    fn broken_pairs(self) -> Vec<(&'a Member, &'a Member)> {
+    pub(super) fn broken_pairs(self) -> Vec<(&'a Member, &'a Member)> {
         let is_broken = |from: &Member, to: &Member| {
             let answers = self.state.node(&to.name).is_some_and(|node| node.member.is_some());
             let paths = self.state.node(&from.name).into_iter().flat_map(|node| &node.paths);

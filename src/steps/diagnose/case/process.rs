@@ -112,14 +112,15 @@ impl Case<'_> {
         Finding { remedy: repair.remedy, ..finding }
     }
 
-    /// Whether the member runs as the others do, and only lacks a quorum.
+    /// Whether the member only lacks a quorum: it runs as the others do, or cannot connect to them.
     pub(super) fn is_waiting(self, node: &NodeState) -> bool {
         let name = &node.plan.name;
-        self.evidence.get(name).is_some_and(|evidence| {
-            evidence.state() == UnitState::Starting
-                && self.observed_cause(name, evidence).is_none()
-                && self.differences_in(name, Scope::Process).is_empty()
-        })
+        let Some(evidence) = self.evidence.get(name) else { return false };
+        let is_starting = evidence.state() == UnitState::Starting;
+        let is_cut_off = self.broken_pairs().iter().any(|(from, _)| from.name == *name);
+        self.observed_cause(name, evidence).is_none()
+            && (is_cut_off && (is_starting || evidence.has_timed_out())
+                || is_starting && self.differences_in(name, Scope::Process).is_empty())
     }
 
     /// A plain start helps only if etcd did not fail by itself, or if its files are corrected first.

@@ -232,6 +232,16 @@ fn only_relevant_differences_are_listed_and_the_one_in_the_error_leads() {
 }
 
 #[test]
+fn a_member_that_is_cut_off_is_one_finding_despite_other_differences() {
+    for state in ["activating", "failed\nunit Result=timeout"] {
+        let output = format!("unit ActiveState={state}\npath 1777 root:root /etc/etcd\n");
+        let mut scene = Scene::new(&format!("{output}filter firewall tcp drop\n"), false);
+        scene.break_path(2, 0);
+        assert!(scene.finding().contains("cannot reach icc-etcd-1"), "{}", scene.finding());
+    }
+}
+
+#[test]
 fn an_edited_file_that_stops_etcd_is_one_finding() {
     let output = format!("{FAILED}fatal odd\nvariable /etc/default/etcd ETCD_CERT_FILE=/a\n");
     let mut scene = Scene::new(&output, false);
