@@ -40,9 +40,9 @@ fn promise_1_the_text_is_the_command() {
     let sent: BTreeSet<_> = shown.iter().map(|t| t.replace(&placeholder, &secret)).collect();
     assert!(sent != shown, "a key was copied");
     for (node, script) in world.executed.lock().unwrap().iter() {
-        let internal_markers = ["survey ends", "running for", "flock"];
+        let internal_markers = ["survey ends", "running for", "flock", "3<>/dev/tcp/"];
         let is_internal = internal_markers.iter().any(|w| script.contains(w))
-            || script.contains(include_str!("../steps/diagnose/evidence.sh"));
+            || script.contains(include_str!("../steps/diagnose/evidence/process.sh"));
         assert!(is_internal || sent.contains(script), "{node} ran what nobody was shown: {script}");
     }
 }

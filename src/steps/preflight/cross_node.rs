@@ -214,18 +214,17 @@ mod tests {
                 Severity::Look
             )
         );
-        let fifth = "141.22.30.36".parse().unwrap();
         assert_eq!(
-            with_outlier(|f| f.addresses.push(fifth)),
+            with_outlier(|f| f.addresses.push("141.22.30.36".parse().unwrap())),
             one("icc-etcd-3 has the address of icc-etcd-5.", Severity::Stop)
         );
         let become_fifth = |f: &mut Facts| {
-            f.addresses.push(fifth);
+            f.addresses.push("141.22.30.36".parse().unwrap());
             (f.machine_id, f.hostname) = ("icc-etcd-5".to_owned(), "icc-etcd-5".to_owned());
         };
         assert_eq!(
             found(|name, f| if ["icc-etcd-3", "icc-etcd-5"].contains(&name) {
-                become_fifth(f)
+                become_fifth(f);
             }),
             one(
                 "icc-etcd-3 and icc-etcd-5 are the same machine: it has both addresses.",
