@@ -404,7 +404,7 @@ impl Worker {
         });
         let outcome = match answers.as_deref() {
             Ok([change, probe]) if change.status == 0 && probe.status == 0 => TaskOutcome::Changed,
-            Ok([change, probe]) => self.explain_failure(task, change, probe),
+            Ok([change, probe]) => self.explain_failure(task, change, probe, started_at.elapsed()),
             Ok(_) => return Ok(connection_lost("an answer is missing".to_owned())),
             Err(HostError::TimedOut { after }) => TaskOutcome::Failed {
                 error: format!("not finished after {} s", after.as_secs()),
@@ -427,8 +427,10 @@ impl Worker {
         task: &Task,
         change: &ScriptOutput,
         probe: &ScriptOutput,
+        took: Duration,
     ) -> TaskOutcome {
         let mut output = output_lines(change);
+        steps::install::apt::drop_outlasted_locks(&task.change, took, &mut output);
         let error = if change.status == 0 {
             output.extend(output_lines(probe));
             "the command succeeded, but the check still fails".to_owned()

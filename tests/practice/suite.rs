@@ -175,6 +175,7 @@ fn setup() -> Vec<Test> {
         kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
         puppet::the_manifest_sets_up_the_package_and_never_resets_a_member => with_puppet(3),
         puppet::the_manifest_sets_up_a_release => with_puppet(3),
+        release::the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it => bare(3),
         release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(5).on(Trixie),
         reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3),
         saved_plan::a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines => installed(3),

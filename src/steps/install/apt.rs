@@ -15,6 +15,8 @@ use crate::{
 
 /// How long apt waits for a lock, in seconds.
 const LOCK_TIMEOUT_SECS: u64 = 300;
+/// What apt prints while another process has a lock. `apt/install.sh` matches it too.
+pub(super) const LOCK_MESSAGE: &str = "held by process";
 /// apt's options: wait for locks, keep existing settings, and report the progress on fd 3.
 pub(super) const OPTIONS: &str = "-o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confdef \
                                   -o Dpkg::Options::=--force-confold -o APT::Status-Fd=3";
@@ -51,6 +53,13 @@ pub(super) fn retry_while_locked(command: &str, lock_message: &str) -> String {
     )
 }
 
+/// Removes the messages about a lock that `script` has waited out, as they do not explain its failure.
+pub fn drop_outlasted_locks(script: &Script, took: Duration, output: &mut Vec<String>) {
+    if script.text.contains(LOCK_MESSAGE) && took.as_secs() < LOCK_TIMEOUT_SECS {
+        output.retain(|line| !line.contains(LOCK_MESSAGE));
+    }
+}
+
 pub(super) fn repair_dpkg() -> Task {
     // Numbered files in `updates` are dpkg's unmerged journal, and make apt refuse to run.
     // Half-installed packages cannot be configured, so the install task reinstalls them instead.
@@ -76,7 +85,7 @@ pub(in crate::steps) fn update_lists() -> Task {
     let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
                  [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
     // apt-get update does not wait for the lock of its lists.
-    let update = retry_while_locked("apt-get update -q", "held by process");
+    let update = retry_while_locked("apt-get update -q", LOCK_MESSAGE);
     // A source that no longer works does no harm if the list with etcd has arrived.
     let change =
         format!("(\n{update}) || apt-cache show etcd-server >/dev/null 2>&1 || exit 100\n");

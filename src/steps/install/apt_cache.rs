@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::apt::retry_while_locked;
+use super::apt::{LOCK_MESSAGE, retry_while_locked};
 use crate::{
     event::Step,
     steps::{Facts, NodeContext, Script, Task, configure::data_dir, preflight::MIN_FREE_KIB},
@@ -26,7 +26,7 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
          \x20 {{ echo \"only $((free / 1024)) MB free for etcd's data\"; exit 1; }}\n",
         data_dir::quoted_path(node.cluster)
     );
-    let change = retry_while_locked("apt-get clean", "held by process");
+    let change = retry_while_locked("apt-get clean", LOCK_MESSAGE);
     let task = Task::new(
         Step::Install,
         "disk-space",

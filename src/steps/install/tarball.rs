@@ -180,7 +180,7 @@ fn install_ca_bundle(version: EtcdVersion) -> Task {
     // apt waits for dpkg's locks, but not for those of its lists and downloads.
     let change = super::apt::retry_while_locked(
         "{ install || { apt-get update -q; install; }; }",
-        "held by process",
+        super::apt::LOCK_MESSAGE,
     );
     let change = format!(
         "export DEBIAN_FRONTEND=noninteractive\n\

@@ -12,6 +12,7 @@ use tempfile::TempDir;
 
 use crate::practice::support::{
     lab::{Lab, NODES, wait_until},
+    members::Members,
     releases::{VERSION, releases},
 };
 
@@ -122,4 +123,22 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
     up().assert_exit(0).assert_prints(&format!("etcd {VERSION}"));
     check().assert_healthy();
     reset().assert_exit(0);
+}
+
+pub(crate) fn the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it(lab: &Lab) {
+    let file = Members::first(lab, 3);
+    file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"https://127.0.0.1:9\"\n"));
+    // Another `apt-get update` holds the lock on the lists until quorate has run into it.
+    lab.run_on(
+        NODES[2],
+        "rm -rf /var/lib/apt/lists/*\n\
+         echo 'touch /run/held; until grep -qsa ca-certificate[s] /proc/*/cmdline; do :; done; sleep 2' >/run/hook\n\
+         systemd-run -q apt-get -o 'APT::Update::Pre-Invoke::=sh /run/hook' update\n\
+         until [ -e /run/held ]; do sleep 0.1; done\n",
+    );
+    // The machines' package source lacks the bundle, so the task fails after the wait.
+    let up = file.up(lab, &[]);
+    up.assert_exit(1).assert_prints("for the download\" failed on icc-etcd-3");
+    assert!(!up.output().contains("is busy"), "{}", up.output());
+    lab.run_on(NODES[2], "ls /var/lib/apt/lists/*_Packages*\n");
 }
