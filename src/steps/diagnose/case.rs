@@ -3,15 +3,16 @@
 //! A cause is named only if the evidence shows it. Otherwise, the finding quotes the decisive line,
 //! and leads with how the node differs from the healthy ones.
 
+mod comparison;
 mod network;
 mod paths;
 mod process;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::collections::BTreeMap;
 
-use super::evidence::{Evidence, Scope, UnitState, excerpt};
+use super::evidence::{Evidence, UnitState, excerpt};
 use crate::{
     cluster::{Cluster, MemberName},
     event::{Finding, RunState, Severity, Step, TaskOutcome, state::NodeState, words::list},
@@ -33,12 +34,6 @@ const SYMPTOMS: [&str; 6] = [
     "start-timeout",
     "waiting-for-quorum",
 ];
-/// More would bury the decisive line.
-const MAX_DIFFERENCES: usize = 4;
-
-/// A hardened unit has dozens of directives.
-const MAX_DIFFERENCE_CHARS: usize = 600;
-
 /// A command's error is at the end of its output, but often not on the last line.
 const MAX_QUOTED_LINES: usize = 5;
 
@@ -99,11 +94,6 @@ fn has_problem(findings: &[Finding], node: &NodeState) -> bool {
     findings.iter().any(|f| f.severity == Severity::Stop && f.node.as_ref() == name)
 }
 
-/// Formats differences as further evidence.
-fn also(name: &MemberName, differences: &[String]) -> Vec<String> {
-    differences.iter().map(|line| format!("also on {name}: {line}")).collect()
-}
-
 fn failed_to_start(node: &NodeState) -> bool {
     node.tasks.iter().any(|task| {
         task.plan.id.step == Step::Start
@@ -142,49 +132,6 @@ impl<'a> Case<'a> {
         let others = self.without_consequences(others, !causes.is_empty());
         let unrelated = self.merge_deferred(&mut causes);
         causes.into_iter().chain(unrelated).chain(others).collect()
-    }
-
-    /// Returns the deferred findings that no cause covers. If a failure's leading difference is in an
-    /// edited file, the remedy for that file repairs the failure too.
-    fn merge_deferred(self, causes: &mut [Finding]) -> Vec<Finding> {
-        let mut unrelated = Vec::new();
-        let (edited, blocked): (Vec<_>, Vec<_>) =
-            self.deferred.iter().partition(|finding| finding.id == "file-in-the-way");
-        for blocked in blocked {
-            let mut differing = causes.iter().filter_map(|cause| self.leading_difference(cause));
-            if !differing.any(|(node, _)| blocked.node.as_ref() == Some(node)) {
-                unrelated.push(blocked.clone());
-            }
-        }
-        for edited in edited {
-            let is_about_file = |cause: &&mut Finding| {
-                self.leading_difference(cause).is_some_and(|(node, difference)| {
-                    let mut words = difference.trim_start_matches("only elsewhere, ").split(' ');
-                    let file = words.next().filter(|source| source.starts_with('/'));
-                    edited.node.as_ref() == Some(node)
-                        && file.is_some_and(|file| edited.says.contains(file))
-                })
-            };
-            match causes.iter_mut().find(is_about_file) {
-                Some(cause) => {
-                    let values: [(_, &dyn Display); 2] =
-                        [("difference", &""), ("name", &self.cluster.name)];
-                    cause.remedy =
-                        found("node-differs/edited", edited.node.as_ref(), &values).remedy;
-                }
-                None => unrelated.push(edited.clone()),
-            }
-        }
-        unrelated
-    }
-
-    /// The node and the difference that [`Self::lead_with_difference`] has made the finding's cause.
-    fn leading_difference(self, finding: &Finding) -> Option<(&'a MemberName, String)> {
-        self.state.nodes.iter().map(|node| &node.plan.name).find_map(|name| {
-            let lead = self.lead_with_difference(name, finding.clone());
-            let first = self.differences(name).into_iter().next()?;
-            (lead.cause == finding.cause).then_some((name, first))
-        })
     }
 
     fn without_consequences(self, mut found: Vec<Finding>, has_cause: bool) -> Vec<Finding> {
@@ -267,41 +214,6 @@ impl<'a> Case<'a> {
         let surveyed = || self.facts.get(name)?.running.as_ref().map(|etcd| etcd.quorum);
         self.failure(name).is_none()
             && node.member.as_ref().map(|seen| seen.reads).or_else(surveyed) == Some(true)
-    }
-
-    /// The differences that could explain the state of etcd on `name`.
-    fn differences(self, name: &MemberName) -> Vec<String> {
-        let scope = self.evidence.get(name).map(Evidence::scope);
-        scope.map(|scope| self.differences_in(name, scope)).unwrap_or_default()
-    }
-
-    /// How `name` differs from the members that serve, or else from at least two other nodes.
-    fn differences_in(self, name: &MemberName, scope: Scope) -> Vec<String> {
-        let others = || self.state.nodes.iter().filter(|node| node.plan.name != *name);
-        let has_healthy = others().any(|node| self.serves(node));
-        let references: Vec<_> = others()
-            .filter(|node| !has_healthy || self.serves(node))
-            .filter_map(|node| Some(&self.evidence.get(&node.plan.name)?.properties))
-            .collect();
-        let own = self.evidence.get(name).filter(|_| has_healthy || references.len() > 1);
-        let Some(own) = own else { return Vec::new() };
-        let error = own.decisive_line().filter(|_| own.state() == UnitState::Failed);
-        let lines = own.properties.differences(&references, scope, &error.unwrap_or_default());
-        let shorten = |line: &String| line.chars().take(MAX_DIFFERENCE_CHARS).collect();
-        lines.iter().take(MAX_DIFFERENCES).map(shorten).collect()
-    }
-
-    /// Replaces a finding's presumed cause with an observed difference, if there is one.
-    fn lead_with_difference(self, name: &MemberName, mut finding: Finding) -> Finding {
-        let differences = self.differences(name);
-        let Some((first, rest)) = differences.split_first() else { return finding };
-        let lead = found(
-            "node-differs",
-            Some(name),
-            &[("difference", first), ("remedy", &finding.remedy)],
-        );
-        finding.evidence.extend(also(name, rest));
-        Finding { cause: lead.cause, remedy: lead.remedy, ..finding }
     }
 
     fn plans_change(self, name: &MemberName) -> bool {

@@ -1,6 +1,6 @@
 //! Explains a member that does not answer, or did not start.
 
-use super::{Case, also, cause_in_log, failed_to_start};
+use super::{Case, cause_in_log, comparison::also, failed_to_start};
 use crate::{
     cluster::MemberName,
     event::{Finding, Step, state::NodeState},
