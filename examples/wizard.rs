@@ -26,7 +26,7 @@ use quorate::{
 };
 
 /// The survey output of a fresh machine.
-const SURVEY: &str = include_str!("../src/steps/samples/survey-fresh.txt");
+const SURVEY: &str = include_str!("../src/survey/samples/survey-fresh.txt");
 
 struct FakeConnector;
 

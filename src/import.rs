@@ -18,7 +18,7 @@ pub use self::{
 use crate::{
     cluster::{Cluster, Etcd, Member},
     event::observation::KnownMember,
-    steps::{Facts, survey::facts::RunningEtcd},
+    survey::{Facts, facts::RunningEtcd},
 };
 
 /// A running cluster, described as its cluster file.

@@ -16,6 +16,7 @@ pub mod backup;
 #[expect(clippy::disallowed_methods, reason = "uses files, the environment and stdio")]
 pub mod cli;
 pub mod cluster;
+pub mod diagnose;
 #[expect(clippy::disallowed_methods, reason = "spawns threads and times their work")]
 pub mod engine;
 pub mod event;
@@ -31,10 +32,15 @@ pub mod plain;
 pub mod plan;
 #[expect(clippy::disallowed_methods, reason = "manages local containers")]
 pub mod practice;
+pub mod reconcile;
+pub mod render;
 pub mod sanitize;
 pub mod screen;
+pub mod script;
 #[expect(clippy::disallowed_methods, reason = "opens network connections")]
 pub mod ssh;
 pub mod steps;
+pub mod survey;
+pub mod training;
 #[expect(clippy::disallowed_methods, reason = "uses the terminal, the clock and threads")]
 pub mod tui;

@@ -1,39 +1,63 @@
-//! Builds a node's tasks from its facts. This module does no I/O.
-//!
-//! [`survey()`] returns a read-only script whose output is parsed into [`Facts`]. [`tasks`] turns
-//! the facts and the [`NodeInputs`] into the tasks of a step, and [`check_across_nodes()`] finds
-//! conflicts between nodes.
+//! Builds the tasks of each step from a node's facts and [`NodeInputs`]. This module does no I/O.
 
+pub mod assignment;
 pub mod backup;
 pub mod certificates;
 pub mod configure;
-pub mod diagnose;
+mod context;
+pub mod defragment;
+mod existing;
+mod inputs;
 pub mod install;
 pub mod members;
+mod node_files;
 pub mod node_lock;
 pub mod preflight;
-pub mod reconcile;
-pub mod render;
+pub mod request;
 pub mod reset;
+pub(crate) mod shortcuts;
 pub mod start;
-pub mod survey;
-pub mod task;
-pub mod training;
+pub(crate) mod switch;
+#[cfg(test)]
+mod tests;
 pub mod verify;
 
 pub use self::{
+    assignment::Assignment,
+    context::NodeContext,
+    existing::{ExistingCluster, Role},
+    inputs::{NodeInputs, SurveyedNode},
+    node_files::{ClientFiles, NodeFiles},
     preflight::cross_node::check_across_nodes,
-    reconcile::request::Request,
-    survey::{
-        facts::{Facts, ParseFactsError},
-        survey,
-    },
-    task::{
-        ClientFiles, NodeFiles, Task,
-        context::NodeContext,
-        inputs::{NodeInputs, SurveyedNode},
-        manual_tasks,
-        script::{LocalFile, Script, Upload},
-        tasks,
-    },
+    request::Request,
 };
+use self::{backup::schedule, install::drop_in};
+use crate::{event::Step, script::Task};
+
+/// Returns the tasks for a user who performs the step by hand, in order.
+#[must_use]
+pub fn manual_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+    if step == Step::Verify {
+        return vec![verify::manual_task()];
+    }
+    // No lesson asks for these; the next `up` adds them.
+    let skipped = [drop_in::TASK_NAME, schedule::TASK_NAME];
+    setup_tasks(step, node)
+        .into_iter()
+        .filter(|task| !skipped.contains(&task.id.name.as_str()))
+        .collect()
+}
+
+/// Returns a step's tasks for a node of a new cluster, in order. Preflight and verify have none.
+#[must_use]
+pub fn setup_tasks(step: Step, node: &NodeContext<'_>) -> Vec<Task> {
+    match step {
+        // The engine schedules membership and drill tasks individually.
+        Step::Preflight | Step::Members | Step::Verify | Step::Drill => Vec::new(),
+        Step::Certificates => certificates::tasks(node),
+        Step::Install => install::tasks(node),
+        Step::Configure => configure::tasks(node),
+        Step::Start => start::tasks(node),
+        Step::Reset => reset::tasks(node),
+    }
+}

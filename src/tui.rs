@@ -48,7 +48,8 @@ use crate::{
         view,
         widgets::exit_summary,
     },
-    steps::{Request, training::faults::InjectedFault},
+    steps::Request,
+    training::faults::InjectedFault,
 };
 
 /// Saves an artifact to disk, and returns its path. The error is a lower-case clause.

@@ -304,7 +304,7 @@ fn code(file: &Path, folder: &Path) -> String {
     all.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
 }
 
-/// After `crate::`, `crate::steps::Task` and `use crate::{steps::Task, event}` both know `lab`.
+/// After `crate::`, `crate::steps::Task` and `use crate::{script::Task, event}` both know `lab`.
 fn known(code: &str, after: &str) -> BTreeSet<String> {
     let word = |text: &str| text.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
     let mut known = BTreeSet::new();
@@ -341,7 +341,14 @@ fn no_module_knows_another_than_the_map_says() {
         let knows: BTreeSet<_> = knows.split('`').skip(1).step_by(2).map(str::to_owned).collect();
         Some((name.to_owned(), knows))
     };
-    let rows: BTreeMap<_, _> = map.lines().filter_map(row).collect();
+    let mut rows = BTreeMap::new();
+    for (module, knows) in map.lines().filter_map(row) {
+        // This rules out cycles.
+        let below: Vec<_> = knows.iter().filter(|other| !rows.contains_key(*other)).collect();
+        let is_module = root().join("src").join(&module).with_extension("rs").exists();
+        assert!(!is_module || below.is_empty(), "{module} uses {below:?}, which are below it");
+        rows.insert(module, knows);
+    }
     let modules = modules();
     assert!(modules.len() > 8);
     for (module, code) in &modules {

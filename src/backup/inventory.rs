@@ -9,8 +9,9 @@ use crate::{
     steps::backup::{
         save, schedule,
         snapshot::Alarm,
-        status::{BackupEntry, BackupStatus, TimerState},
+        status::{BackupEntry, BackupStatus},
     },
+    survey::records::TimerState,
 };
 
 /// Lists the backups in `dir` and on all nodes.

@@ -6,8 +6,9 @@ use super::error::BackupError;
 use crate::{
     cluster::{Cluster, ClusterId, Etcd, Member},
     engine::{Connector, exec::root_call, observe},
+    script::Script,
     ssh::{Cancel, Host, HostError, ScriptOutput},
-    steps::{Facts, Script, verify::is_denial},
+    survey::{Facts, response::is_denial},
 };
 
 /// etcd words a denied stream differently from a denied request: `auth: user not found`.

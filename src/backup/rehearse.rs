@@ -7,10 +7,8 @@ use crate::{
     cluster::{EtcdVersion, MemberName},
     event::words::count,
     ssh::{Cancel, Upload},
-    steps::{
-        Facts,
-        backup::{restore, snapshot::Snapshot},
-    },
+    steps::backup::{restore, snapshot::Snapshot},
+    survey::Facts,
 };
 
 /// What the scratch etcd served.

@@ -18,10 +18,8 @@ use super::{
 use crate::{
     cluster::{Digest, MemberId},
     sanitize,
-    steps::{
-        LocalFile,
-        backup::snapshot::{Alarm, Snapshot, SnapshotContent, SnapshotMember},
-    },
+    script::LocalFile,
+    steps::backup::snapshot::{Alarm, Snapshot, SnapshotContent, SnapshotMember},
 };
 
 /// The first bytes of files that users pass instead of a snapshot, with advice.

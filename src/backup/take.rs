@@ -18,11 +18,12 @@ use super::{
 use crate::{
     cluster::{ClusterId, Member},
     engine::exec::root_call,
+    script::Script,
     steps::{
-        Facts, Script,
+        ExistingCluster,
         backup::{save, snapshot::Alarm, status::BackupEntry},
-        reconcile::ExistingCluster,
     },
+    survey::Facts,
 };
 
 /// How much a database can grow between the survey and the snapshot. More is a flood.

@@ -6,7 +6,8 @@ use super::vault::Vault;
 use crate::{
     cluster::{Cluster, Identity},
     event::{FORMAT, Intent, MemberPlan, RunStarted, Step},
-    steps::{Request, reconcile::KnownCluster},
+    reconcile::KnownCluster,
+    steps::Request,
 };
 
 #[derive(Clone)]

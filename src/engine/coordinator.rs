@@ -26,15 +26,20 @@ use super::{
     etcd::quorum_monitor,
     job::{Job, JobResult},
     message::Message,
-    scheduler::{NextAction, manual_step, progress, progress::RunProgress, schedule},
+    scheduler::{
+        NextAction, manual_step,
+        progress::{self, RunProgress},
+        schedule,
+    },
     worker::Worker,
 };
 use crate::{
     cluster::MemberName,
+    diagnose::case::may_be_a_cause,
     event::{Ended, Finding, Intent, RunEvent, RunState, Severity, Stamped, Step},
     plan::{Change, ChangeKind, Reconciler},
     ssh::{Cancel, frame},
-    steps::{Facts, diagnose::case::may_be_a_cause},
+    survey::Facts,
 };
 
 /// The receive timeout when no timer is pending.

@@ -17,7 +17,7 @@ use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     event::drill::Drilled,
     ssh::{Cancel, Host, HostError, https::TlsClient},
-    steps::training::drill,
+    training::drill,
 };
 
 /// A client's main loop. Returns when the connection is lost or the drill ends.

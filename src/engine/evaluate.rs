@@ -16,13 +16,10 @@ use crate::{
     },
     findings,
     plan::{ChangeKind, Plan, Reason, Rules},
-    steps,
-    steps::{
-        NodeContext, SurveyedNode, preflight, reconcile,
-        reconcile::{Assessment, FileVersion, Inputs, KnownCluster},
-        render::plan_text::{Basis, PlanText, review::differences},
-        verify,
-    },
+    reconcile::{self, Assessment, Inputs, KnownCluster},
+    render::plan_text::{Basis, PlanText, review::differences},
+    steps::{self, NodeContext, SurveyedNode, preflight, verify},
+    survey::records::FileVersion,
 };
 
 /// Findings that do not change the exit code.

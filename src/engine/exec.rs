@@ -3,8 +3,9 @@
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use crate::{
+    script::Script,
     ssh::{Call, Host, HostError, ScriptOutput},
-    steps::{self, Script},
+    steps,
 };
 
 const SCRIPT_TIMEOUT: Duration = Duration::from_secs(10);

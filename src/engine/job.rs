@@ -5,10 +5,11 @@ use std::time::Duration;
 use super::scheduler::HashRequest;
 use crate::{
     cluster::MemberName,
+    diagnose::evidence::Evidence,
     event::{Finding, Remedy, Step, TaskId, TaskOutcome},
+    script::Task,
     steps::{
-        SurveyedNode, Task,
-        diagnose::evidence::Evidence,
+        SurveyedNode,
         install::peer_copy::{Deb, MissingItem, PeerCopy},
     },
 };

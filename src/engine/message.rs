@@ -4,7 +4,8 @@ use super::{command::RunCommand, job::JobResult};
 use crate::{
     cluster::MemberName,
     event::{RunEvent, TaskId},
-    steps::{Facts, verify::measurement::Measurement},
+    steps::verify::measurement::Measurement,
+    survey::Facts,
 };
 
 #[derive(Debug)]

@@ -16,13 +16,13 @@ use super::{
 };
 use crate::{
     cluster::{Cluster, Etcd, Member, MemberName},
+    diagnose::common_mistakes,
     event::{Finding, Intent, Step},
+    reconcile::{KnownCluster, tasks},
+    script::{Script, Task, task::probe_passed},
     ssh::{Cancel, Host, HostError, ScriptOutput},
-    steps,
-    steps::{
-        Facts, NodeContext, NodeFiles, ParseFactsError, Script, SurveyedNode, Task,
-        diagnose::common_mistakes, reconcile::KnownCluster, task::probe_passed, tasks,
-    },
+    steps::{self, NodeContext, NodeFiles, SurveyedNode},
+    survey::{self, Facts, ParseFactsError},
 };
 
 /// Surveys a node and queries its etcd. Returns `Ok(Err(_))` if the survey's output is malformed.
@@ -45,8 +45,7 @@ pub fn survey(
 
 /// Surveys a node that is in no cluster file. The error is a clause.
 pub(crate) fn survey_alone(host: &mut dyn Host) -> Result<Facts, String> {
-    let output =
-        run_one(host, &steps::survey::survey_alone()).map_err(|error| error.to_string())?;
+    let output = run_one(host, &survey::script_alone()).map_err(|error| error.to_string())?;
     Facts::parse(&output, unix_ms()).map_err(|error| format!("the survey {error}"))
 }
 
@@ -58,7 +57,7 @@ pub(super) fn survey_after(
     member: &Member,
     etcd: &Arc<Etcd>,
 ) -> Result<(Option<ScriptOutput>, Result<SurveyedNode, ParseFactsError>), HostError> {
-    let script = steps::survey(cluster, member);
+    let script = survey::script(cluster, member);
     let mut clock_received_ms = 0;
     let calls: Vec<_> = first.into_iter().chain([&script]).map(root_call).collect();
     let mut answers = host.run(&calls, &mut |_, _, line| {

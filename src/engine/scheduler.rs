@@ -21,7 +21,7 @@ use super::{
 use crate::{
     cluster::MemberName,
     event::{Intent, Step, StepOutcome},
-    steps::Task,
+    script::Task,
 };
 
 /// Returns the next action for each idle node. Empty if all nodes are waiting or done.

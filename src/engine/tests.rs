@@ -18,8 +18,8 @@ use super::*;
 use crate::{
     cluster::MemberName,
     event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, TaskOutcome},
+    render::plan_text::{Basis, PlanText},
     ssh::HostError,
-    steps::render::plan_text::{Basis, PlanText},
 };
 
 #[test]
@@ -42,7 +42,7 @@ fn promise_1_the_text_is_the_command() {
     for (node, script) in world.executed.lock().unwrap().iter() {
         let internal_markers = ["survey ends", "running for", "flock", "3<>/dev/tcp/"];
         let is_internal = internal_markers.iter().any(|w| script.contains(w))
-            || script.contains(include_str!("../steps/diagnose/evidence/process.sh"));
+            || script.contains(include_str!("../diagnose/evidence/process.sh"));
         assert!(is_internal || sent.contains(script), "{node} ran what nobody was shown: {script}");
     }
 }

@@ -16,8 +16,9 @@ use self::{archives::ArchiveError, old_ca::OldCa};
 use crate::{
     cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
     pki::{client::Client, files, pem::normalize},
+    script::{LocalFile, Script},
     ssh::https::TlsClient,
-    steps::{ClientFiles, LocalFile, NodeFiles, Script},
+    steps::{ClientFiles, NodeFiles},
 };
 
 /// A cluster's TLS files, read once.

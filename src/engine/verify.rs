@@ -25,16 +25,16 @@ use crate::{
     cluster::{EtcdVersion, Member, MemberName},
     event::{Finding, Observation, RunEvent},
     pki::Bundle,
+    script::Script,
     ssh::{Cancel, Host, HostError, https::TlsFault},
     steps::{
-        Script,
         start::READ_UNIT,
         verify::{
             self, Query,
             measurement::{FailedRequest, Measurement},
-            response::RangeResponse,
         },
     },
+    survey::response::{self, RangeResponse},
 };
 
 /// How long a ready member may take to learn about all the others.
@@ -207,7 +207,7 @@ impl Verifier {
                     let knows_all = started.count() > self.others.len();
                     let settled = seen.leader.is_some() && seen.reads && knows_all;
                     if settled || attempt > 1 && started_at.elapsed() > SETTLE_TIMEOUT {
-                        let accepted = seen.errors.iter().all(|error| error != verify::OLD_CA);
+                        let accepted = seen.errors.iter().all(|error| error != response::OLD_CA);
                         emit(RunEvent::Seen { what: Observation::Member(seen) });
                         measurement.quota_bytes = metrics.quota_bytes;
                         if let Some((p99_us, samples)) = metrics.fsync {

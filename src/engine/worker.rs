@@ -25,30 +25,26 @@ use super::{
     exec::output_lines,
     job::{Job, JobResult, VerifyCheck},
     message::Message,
-    observe,
-    observe::examine::{Examination, ProbeCache},
+    observe::{
+        self,
+        examine::{Examination, ProbeCache},
+    },
     scheduler::manual_step,
-    verify,
-    verify::Verifier,
+    verify::{self, Verifier},
 };
 use crate::{
     cluster::{EtcdVersion, Member, MemberName},
-    event::{Intent, Observation, RunEvent, Step, TaskOutcome},
-    findings,
-    ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
-    steps,
-    steps::{
-        NodeContext, Script, Task,
-        diagnose::{
-            LAST_START_LOG,
-            case::cause_in_log,
-            evidence::{self, Evidence},
-        },
-        reconcile, start,
-        survey::inspect,
-        task::probe_passed,
-        verify::measurement::Measurement,
+    diagnose::{
+        self, LAST_START_LOG,
+        case::cause_in_log,
+        evidence::{self, Evidence},
     },
+    event::{Intent, Observation, RunEvent, Step, TaskOutcome},
+    findings, reconcile,
+    script::{Script, Task, task::probe_passed},
+    ssh::{Call, Cancel, Host, HostError, ScriptOutput, Stream},
+    steps::{self, NodeContext, start, verify::measurement::Measurement},
+    survey::inspect,
 };
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(5);
@@ -472,7 +468,7 @@ impl Worker {
 
     /// Checks what the user has done, and reports what has changed since the last check.
     fn check_manual_step(&mut self, step: Step, tasks: &[Task]) -> Result<JobResult, HostError> {
-        let mistake_probe = steps::diagnose::common_mistakes::probe(step);
+        let mistake_probe = diagnose::common_mistakes::probe(step);
         let scripts: Vec<_> = tasks.iter().map(|task| &task.probe).chain(&mistake_probe).collect();
         let answers = self.run(&scripts, &mut |_, _, _| {})?;
         let node = self.member.name.clone();
@@ -488,7 +484,7 @@ impl Worker {
             output.extend(probe_output);
         }
         let mistake_probe = answers.get(tasks.len()).map(output_lines).unwrap_or_default();
-        let mistakes = steps::diagnose::common_mistakes::find(
+        let mistakes = diagnose::common_mistakes::find(
             &self.config.cluster,
             &self.member,
             &output,

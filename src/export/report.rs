@@ -19,8 +19,8 @@ use crate::{
     cluster::{Address, MemberId, MemberName},
     event::{RunStarted, Stamped, Step, observation::KnownMember},
     history::runs::{self, Run},
+    reconcile::COST_FINDING_IDS,
     screen::widgets::member_table,
-    steps::reconcile::COST_FINDING_IDS,
 };
 
 /// The report's questions, with one section for each step ID.

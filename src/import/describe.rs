@@ -16,7 +16,8 @@ use crate::{
     },
     event::observation::KnownMember,
     pki::client::Client,
-    steps::{Facts, configure::env_file, reconcile, survey::facts::RunningEtcd},
+    reconcile,
+    survey::{Facts, facts::RunningEtcd, settings},
 };
 
 /// etcd's own default for `--initial-cluster-token`.
@@ -147,7 +148,7 @@ impl Discovery {
         let mut left_out = BTreeSet::new();
         for (variable, value) in processes.flat_map(|process| &process.settings) {
             let flag = flag_name(variable);
-            if env_file::is_managed(variable)
+            if settings::is_managed(variable)
                 || CLIENT_PAIR.contains(&variable.as_str())
                 || NOT_FLAGS.iter().any(|word| variable.contains(word))
                 || self.etcd.settings.contains_key(&flag)

@@ -12,12 +12,9 @@ use crate::{
     engine::{Connector, etcd::discover::running_etcd, exec::root_call, observe},
     event::observation::KnownMember,
     pki::pem,
+    script::{Script, quote},
     ssh::{Cancel, Host, ssh_config::Settings},
-    steps::{
-        Facts, Script,
-        survey::{self, local_etcd},
-        task::script::quote,
-    },
+    survey::{self, Facts, local_etcd},
 };
 
 /// A hostile member list must not start thousands of logins.

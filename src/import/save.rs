@@ -15,7 +15,7 @@ use crate::{
     history::cluster_lock::{self, ClusterLock, LockedMember},
     pki::{Set, gitignore, pem},
     ssh::Cancel,
-    steps::survey,
+    survey,
 };
 
 /// An RSA key of 16,384 bits has 13 KB.

@@ -7,7 +7,7 @@ use crate::{
     cluster::{ClusterId, EtcdVersion, Login, MemberId, file},
     history::cluster_lock,
     plan::Access,
-    steps::survey::process::Process,
+    survey::process::Process,
 };
 
 const PEM: [&str; 4] = [PEER_CA, CLIENT_CA, PEER_PAIR[0], SERVER_PAIR[0]];

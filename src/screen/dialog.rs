@@ -17,7 +17,7 @@ use crate::{
     cluster::{MemberName, Secret},
     event::{Remedy, Step},
     ssh::prompt::{HostKeyStatus, PresentedHostKey, Prompt, Reply},
-    steps::training::faults::InjectedFault,
+    training::faults::InjectedFault,
 };
 
 #[derive(Clone, Debug)]

@@ -11,10 +11,10 @@ pub use self::{exercise::Exercise, repair_shell::RepairShell};
 pub use crate::engine::status::{Health, MemberStatus, Status};
 use crate::{
     cluster::MemberName,
+    diagnose::why_down::DownCause,
     event::{observation::NodeSeen, state::NodeState},
     history::exercises::ExerciseRecord,
     screen::{Context, Effect, PageId, RunCommand},
-    steps::diagnose::why_down::DownCause,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);

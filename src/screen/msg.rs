@@ -25,8 +25,9 @@ use crate::{
     event::{Finding, Stamped, Step},
     history::{chapters::Chapter, timeline::Timeline},
     practice::Check,
+    reconcile::operation::Operation,
     ssh::prompt::{PresentedHostKey, Prompt, Reply},
-    steps::{reconcile::operation::Operation, training::faults::InjectedFault},
+    training::faults::InjectedFault,
 };
 
 /// An input to the screen: a key, a run event, or the result of an [`Effect`]. Errors are full

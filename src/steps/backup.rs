@@ -1,10 +1,9 @@
 //! The nodes' part in backups, restores and defragmentation.
 
-pub mod defragment;
 pub mod record;
 pub mod restore;
 pub mod save;
 pub mod schedule;
-mod shell;
+pub(super) mod shell;
 pub mod snapshot;
 pub mod status;

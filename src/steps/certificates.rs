@@ -3,30 +3,17 @@
 //! The user etcd does not exist before the packages are installed, so at first only root can read the
 //! key; [`super::configure`] gives it to etcd. A renewed key belongs to etcd from the start.
 
-use super::{
-    Facts, LocalFile, NodeContext, Script, Task,
-    task::{move_aside, script::here_doc},
-};
+use super::NodeContext;
 use crate::{
-    cluster::{Digest, Etcd},
+    cluster::Digest,
     event::Step,
+    script::{
+        LocalFile, Script, Task, here_doc,
+        layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+        move_aside,
+    },
+    survey::Facts,
 };
-
-pub use crate::cluster::etcd::{CLIENT_CERT, CLIENT_KEY};
-
-pub const CA: &str = "/etc/etcd/ca.pem";
-/// The member's certificate.
-pub const CERT: &str = "/etc/etcd/kubernetes.pem";
-/// The member's key.
-pub const KEY: &str = "/etc/etcd/kubernetes-key.pem";
-
-/// The clients' CA certificate, if they have their own CA.
-pub const CLIENT_CA: &str = "/etc/etcd/client-ca.pem";
-/// The certificate and key with which a node connects to the client port.
-#[must_use]
-pub fn client_pair(etcd: &Etcd) -> [&'static str; 2] {
-    if etcd.client_ca.is_some() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
-}
 
 /// Returns the tasks that create `/etc/etcd` and copy the member's and the client's TLS files.
 #[must_use]

@@ -4,14 +4,15 @@ pub mod data_dir;
 pub mod env_file;
 pub mod etcdctl_profile;
 
-use super::{
-    NodeContext, NodeInputs, Script, Task,
-    backup::schedule,
-    certificates::{CA, CERT, CLIENT_KEY, KEY, write_atomically},
-    survey::facts::Data,
-    task::script::fill,
+use super::{NodeContext, NodeInputs, backup::schedule, certificates::write_atomically};
+use crate::{
+    event::Step,
+    script::{
+        Script, Task, fill,
+        layout::{self, CA, CERT, CLIENT_KEY, KEY},
+    },
+    survey::{facts::Data, settings},
 };
-use crate::event::Step;
 
 const STEP: Step = Step::Configure;
 
@@ -23,11 +24,11 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     tasks.chain(schedule::task(node)).collect()
 }
 
-pub(super) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {
+pub(crate) fn permissions(node: &NodeContext<'_>) -> [Task; 2] {
     [data_dir::create(node.cluster), key_permissions(node.inputs)]
 }
 
-pub(super) fn move_foreign_data(node: &NodeContext<'_>) -> Option<Task> {
+pub(crate) fn move_foreign_data(node: &NodeContext<'_>) -> Option<Task> {
     node.foreign_data().map(|data| {
         let removed = match data {
             Data::Member(member, cluster) if cluster == node.cluster_id() => Some(member),
@@ -52,11 +53,11 @@ fn key_permissions(inputs: &NodeInputs) -> Task {
         .with_undo(format!("[ ! -e {KEY} ] || {{ chown root:root {KEY} && chmod 0600 {KEY}; }}\n"))
 }
 
-pub(super) fn settings(node: &NodeContext<'_>) -> Task {
-    let path = env_file::PATH;
+pub(crate) fn settings(node: &NodeContext<'_>) -> Task {
+    let path = layout::ENV_FILE;
     let probe = format!(
         "[ -e {path} ] || {{ echo '{path} does not exist'; exit 1; }}\n{read} {path} | {compared}",
-        read = env_file::READ_COMMAND,
+        read = settings::READ_COMMAND,
         compared = env_file::compare_command(node, "is:        ", &[]),
     );
     let change = env_file::record_removed_keys(node)

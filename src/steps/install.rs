@@ -10,8 +10,11 @@ use std::time::Duration;
 
 pub use self::apt::parse_progress;
 use self::peer_copy::PeerCopy;
-use super::{NodeContext, Script, Task, preflight::obstacles, task::move_aside};
-use crate::event::Step;
+use super::{NodeContext, preflight::obstacles};
+use crate::{
+    event::Step,
+    script::{Script, Task, layout, move_aside},
+};
 
 /// Returns the tasks that install etcd from an upstream release, a peer's packages, or apt.
 #[must_use]
@@ -52,7 +55,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
 
 /// Moves the user's own `etcd.service` aside, if they agreed.
 fn move_user_unit_aside() -> Task {
-    let path = obstacles::LOCAL_UNIT_PATH;
+    let path = layout::LOCAL_UNIT_PATH;
     let probe = format!(
         "[ ! -e {path} ] || [ {path} -ef /dev/null ] || {{ echo '{path} is there'; exit 1; }}\n"
     );

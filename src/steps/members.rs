@@ -6,10 +6,12 @@ pub(crate) mod quorum_check;
 
 use std::time::Duration;
 
-use super::{Facts, NodeInputs, Script, Task};
+use super::NodeInputs;
 use crate::{
     cluster::{Address, Cluster, EtcdVersion, Member, MemberId, PEER_PORT},
     event::Step,
+    script::{Script, Task},
+    survey::{Facts, local_etcd},
 };
 
 /// etcd refuses changes until all members have been connected for five seconds.
@@ -151,8 +153,8 @@ pub fn update_peer_url(host: &Host<'_>, id: MemberId, name: &str, url: &str) -> 
          \x20 {{ echo 'member {id} has another peer URL'; exit 1; }}\n"
     );
     let address = Address::in_url(url);
-    let listens = address
-        .map_or("false".to_owned(), |address| quorum_check::is_listening(address, PEER_PORT));
+    let listens =
+        address.map_or("false".to_owned(), |address| local_etcd::is_listening(address, PEER_PORT));
     let change = format!(
         r#"{COUNT_HEALTHY_VOTERS}all=$(voters | wc -l)
 if [ "$all" -gt 2 ] && ! {listens}; then

@@ -4,15 +4,14 @@
 
 use std::time::Duration;
 
-use super::{
-    Script,
-    task::script::{fill, quote},
+use crate::{
+    cluster::ClusterName,
+    script::{Script, fill, quote},
 };
-use crate::cluster::ClusterName;
 
 const LOCK_SCRIPT: &str = include_str!("node_lock.sh");
 /// The lock file on the node. It does not survive a reboot.
-pub(super) const LOCK_FILE: &str = "/run/quorate.lock";
+pub(crate) const LOCK_FILE: &str = "/run/quorate.lock";
 /// A connection loses its lock after being idle for this long.
 const IDLE_TIMEOUT_SECS: u64 = 60;
 

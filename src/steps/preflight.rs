@@ -6,21 +6,19 @@ pub mod obstacles;
 use std::fmt::Display;
 
 use super::{
-    NodeContext,
-    certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+    NodeContext, Role,
     configure::{env_file, etcdctl_profile},
     install::apt_cache,
-    reconcile::Role,
-    survey::facts::{Data, PortState},
 };
 use crate::{
     cluster::{Digest, EtcdVersion, Member},
     event::{Finding, observation::NodeSeen},
     findings::found,
+    script::layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
+    steps::preflight::layout::MIN_FREE_KIB,
+    survey::facts::{Data, PortState},
 };
 
-/// The free space needed to install and start etcd.
-pub(super) const MIN_FREE_KIB: u64 = 300 << 10;
 /// Less free space gets a warning, because etcd's default quota is 2 GB.
 const RECOMMENDED_FREE_KIB: u64 = 2 << 20;
 
@@ -235,18 +233,18 @@ fn foreign_files(node: &NodeContext<'_>) -> Option<Finding> {
 #[must_use]
 pub fn conflicting_paths(node: &NodeContext<'_>) -> Vec<String> {
     let data = node.foreign_data().map(|_| node.cluster.data_dir.display().to_string());
-    let unit = obstacles::has_conflicting_unit(node).then(|| obstacles::LOCAL_UNIT_PATH.to_owned());
+    let unit = obstacles::has_conflicting_unit(node).then(|| layout::LOCAL_UNIT_PATH.to_owned());
     data.into_iter().chain(unit).chain(conflicting_files(node)).collect()
 }
 
 /// Returns the expected digests of the files that are replaced as a whole. The env file is compared
 /// setting by setting instead.
-pub(super) fn expected_digests(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)> {
+pub(crate) fn expected_digests(node: &NodeContext<'_>) -> Vec<(&'static str, Digest)> {
     let mut files = vec![
         (CA, Digest::of(node.files.ca.as_bytes())),
         (CERT, Digest::of(node.files.cert.as_bytes())),
         (KEY, node.files.key.digest.clone()),
-        (etcdctl_profile::PROFILE, Digest::of(etcdctl_profile::profile(node).as_bytes())),
+        (layout::PROFILE, Digest::of(etcdctl_profile::profile(node).as_bytes())),
     ];
     if let Some(client) = &node.files.client {
         files.extend([
@@ -269,7 +267,7 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
     // A member's old certificates belong to this cluster, so replacing them is a renewal.
     let role = node.inputs.existing.as_ref().map(|existing| existing.role(&node.member.name));
     let is_ours = matches!(role, Some(Role::Member(_) | Role::Removed(_) | Role::Lost(_)));
-    let renewed = |path: &str| is_ours && path != etcdctl_profile::PROFILE;
+    let renewed = |path: &str| is_ours && path != layout::PROFILE;
     let paths = wanted.iter().filter(differs).map(|(path, _)| *path).filter(|path| !renewed(path));
     let settings_differ =
         |member: &Member| env_file::differs(node.cluster, member, node.facts, node.inputs);
@@ -279,9 +277,9 @@ fn conflicting_files(node: &NodeContext<'_>) -> Vec<String> {
         name: env_file::name(node.facts).unwrap_or_else(|| node.member.name.clone()),
         ..node.member.clone()
     };
-    let is_own = || renewed(env_file::PATH) && !settings_differ(&previous());
+    let is_own = || renewed(layout::ENV_FILE) && !settings_differ(&previous());
     let settings = settings_differ(node.member) && !env_file::lost_its_data(node) && !is_own();
-    let settings = settings.then_some(env_file::PATH);
+    let settings = settings.then_some(layout::ENV_FILE);
     paths.chain(settings).map(str::to_owned).collect()
 }
 

@@ -4,14 +4,20 @@
 use std::time::Duration;
 
 use super::{
-    NodeContext, Script, Task,
+    NodeContext,
     backup::schedule,
-    certificates::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY},
     configure::{data_dir, env_file, etcdctl_profile},
     install::{apt, drop_in, tarball},
-    task::move_aside,
 };
-use crate::event::Step;
+use crate::{
+    event::Step,
+    script::{
+        Script, Task,
+        layout::{CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, STATE_DIR},
+        move_aside,
+    },
+    steps::switch::file_functions,
+};
 
 const STEP: Step = Step::Reset;
 
@@ -31,7 +37,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     tasks.extend(clients.map(|(name, path)| move_file_aside(name, path)));
     tasks.extend(tarball::reset(node));
     tasks.extend(node.facts.backup_timer.is_some().then(|| schedule::remove(STEP)));
-    tasks.extend(node.facts.has_state_dir.then(super::reconcile::reset));
+    tasks.extend(node.facts.has_state_dir.then(remove_state_dir));
     if node.inputs.request.remove_packages {
         tasks.push(remove_packages());
     }
@@ -85,4 +91,16 @@ fn remove_packages() -> Task {
     Task::new(STEP, "packages", "Remove the packages", Script::new(probe), {
         Script::new(apt::remove_script()).with_timeout(Duration::from_mins(5))
     })
+}
+
+fn remove_state_dir() -> Task {
+    let probe = format!("[ ! -e {STATE_DIR} ] || {{ echo '{STATE_DIR} is there'; exit 1; }}\n");
+    let change = file_functions() + "finish && rm -r $state\n";
+    Task::new(
+        Step::Reset,
+        "state",
+        "Remove quorate's notes",
+        Script::new(probe),
+        Script::new(change),
+    )
 }

@@ -13,16 +13,21 @@ pub mod restart_guard;
 use std::time::Duration;
 
 use super::{
-    NodeContext, Script, Task,
-    backup::{record::RestoreRecord, restore},
-    certificates::{CA, CLIENT_CA, client_pair},
+    NodeContext,
+    backup::restore,
     configure::{data_dir, env_file},
     install::{drop_in, tarball},
-    survey::inspect,
-    task::script::fill,
-    verify::{DENIALS, Query},
+    verify::Query,
 };
-use crate::{event::Step, plan::ChangeKind};
+use crate::{
+    event::Step,
+    plan::ChangeKind,
+    script::{
+        Script, Task, fill,
+        layout::{CA, CLIENT_CA, client_pair},
+    },
+    survey::{inspect, records::RestoreRecord, response::DENIALS},
+};
 
 /// Sets `$ActiveState` and `$MainPID` with a single call to systemd.
 pub(crate) const READ_UNIT: &str = "eval \"$(systemctl show etcd -p ActiveState,MainPID)\"\n";
@@ -55,7 +60,7 @@ pub fn tasks(node: &NodeContext<'_>) -> Vec<Task> {
     vec![reload_units(), start_etcd(node), enable_etcd(), await_quorum(node)]
 }
 
-pub(super) fn reload_units() -> Task {
+pub(crate) fn reload_units() -> Task {
     // systemd does not notice the first drop-in of a unit by itself.
     let probe = format!(
         "case $(systemctl show etcd -p NeedDaemonReload,DropInPaths) in\n\
@@ -81,7 +86,7 @@ pub(super) fn reload_units() -> Task {
 ///
 /// A normal start comes first, to detect that there is a quorum after all or the member was
 /// removed.
-pub(super) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreRecord>) -> Task {
+pub(crate) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreRecord>) -> Task {
     let [back_up, bump_revision] = restore::around_recovery(node, record);
     let read = Query::Read.etcdctl(node.member.address, client_pair(&node.inputs.etcd));
     let denials: String = DENIALS.iter().map(|denial| format!(" -e '{denial}'")).collect();
@@ -107,7 +112,7 @@ pub(super) fn force_new_cluster(node: &NodeContext<'_>, record: Option<&RestoreR
     )
 }
 
-pub(super) fn enable_etcd() -> Task {
+pub(crate) fn enable_etcd() -> Task {
     let probe = "state=$(systemctl is-enabled etcd 2>/dev/null)\n\
                  [ \"$state\" = enabled ] || \
                  { echo \"etcd is ${state:-unknown} at boot, should be enabled\"; exit 1; }\n";
@@ -127,7 +132,7 @@ pub(super) fn enable_etcd() -> Task {
 /// settings were written is active but misconfigured. etcd also reads the CA file only at startup.
 ///
 /// Settings overridden by another environment file are skipped, since no restart would change them.
-pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
+pub(crate) fn start_etcd(node: &NodeContext<'_>) -> Task {
     let overridden: Vec<_> =
         node.facts.obstacles.overridden.iter().map(|set| set.key.clone()).collect();
     let (is_release, executable) = (node.release().is_some(), tarball::executable(node));
@@ -179,8 +184,8 @@ pub(super) fn start_etcd(node: &NodeContext<'_>) -> Task {
         String::new()
     };
     // A member may have come up since it was observed, unless there is no quorum that it could be part of.
-    let may_be_serving = node.inputs.stage.as_ref().is_none_or(|stage| {
-        !matches!(stage.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
+    let may_be_serving = node.inputs.assignment.as_ref().is_none_or(|assignment| {
+        !matches!(assignment.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress)
     });
     let not_restarting = if is_release { " && [ \"$SubState\" != auto-restart ]" } else { "" };
     let is_running = format!(r#"[ "$(readlink "/proc/$MainPID/exe")" = {executable} ]{wal_check}"#);

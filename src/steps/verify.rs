@@ -10,12 +10,14 @@ pub mod measurement;
 mod membership;
 mod paths;
 mod query;
-pub(crate) mod response;
 
 use openssl::base64::encode_block;
 
-use super::{Script, Task, configure::etcdctl_profile::PROFILE};
-use crate::{cluster::EtcdVersion, event::Step};
+use crate::{
+    cluster::EtcdVersion,
+    event::Step,
+    script::{Script, Task, layout::PROFILE},
+};
 
 pub use self::{
     findings::{findings, has_key_access, has_slow_disk, may_drill},
@@ -31,10 +33,6 @@ pub const AUTH_ENABLED: &str = "authentication is enabled";
 /// A marker in `MemberSeen::errors`: only `etcdctl` works. That is healthy, but rules out a
 /// drill.
 pub const NO_GATEWAY: &str = "the JSON gateway is not available";
-/// A marker in `MemberSeen::errors`: the cluster does not trust the new CA yet, so the node's own
-/// certificate was used.
-pub const OLD_CA: &str = "the cluster still uses another CA";
-
 /// The manual version of this step: the user writes a value, which needs a quorum. It does not
 /// check the other members, so automatic runs never use it.
 #[must_use]
@@ -76,16 +74,6 @@ pub fn write(version: EtcdVersion, value: &str) -> ApiRequest {
     let (key, value) = (encode_block(KEY.as_bytes()), encode_block(value.as_bytes()));
     let body = format!(r#"{{"key":"{key}","value":"{value}"}}"#);
     (format!("{}/kv/put", version.gateway()), body)
-}
-
-/// The errors with which etcd's authentication denies a read. They are returned only after a quorum
-/// has confirmed the request (`Range` in etcd's `v3_server.go`).
-pub const DENIALS: [&str; 3] =
-    ["etcdserver: permission denied", "user name is empty", "user name not found"];
-
-#[must_use]
-pub fn is_denial(error: &str) -> bool {
-    DENIALS.iter().any(|denial| error.contains(denial))
 }
 
 /// Whether [`status`] includes alarms. Its `errors` field was added in 3.4.

@@ -11,13 +11,15 @@ use quorate::{
         pages::cluster::{ClusterAction, choices},
         update,
     },
+    script::LocalFile,
     steps::{
-        LocalFile, Request,
+        Request,
         backup::{
             snapshot::{Snapshot, SnapshotContent},
-            status::{BackupEntry, BackupStatus, TimerState},
+            status::{BackupEntry, BackupStatus},
         },
     },
+    survey::records::TimerState,
 };
 
 use super::{HEALTHY, draw, key, model_at, snapshot};

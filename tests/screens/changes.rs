@@ -2,12 +2,12 @@
 
 use crossterm::event::KeyCode;
 use quorate::{
+    reconcile::operation::OPERATIONS,
     screen::{
         Effect, Exit, Model, Msg, PageId,
         pages::cluster::{ClusterAction, choices},
         update,
     },
-    steps::reconcile::operation::OPERATIONS,
 };
 
 use super::{HEALTHY, draw, key, model_at, snapshot};

@@ -7,12 +7,12 @@ use quorate::{
     cluster::file,
     event::{Finding, Severity},
     findings::found,
+    reconcile::{NEW_CA_FINDING_ID, operation::REPLACE},
     screen::{
         Context, Effect, Exit, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         update,
     },
-    steps::reconcile::{NEW_CA_FINDING_ID, operation::REPLACE},
 };
 
 use super::{

@@ -19,7 +19,7 @@ use quorate::{
         widgets::exit_summary,
     },
     ssh::https::TlsFault,
-    steps::training::faults::InjectedFault,
+    training::faults::InjectedFault,
 };
 
 use super::{AGREES, HEALTHY, draw, live::status, ui_text};

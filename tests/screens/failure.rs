@@ -4,11 +4,11 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::MemberName,
     event::{Remedy, RunEvent, Stamped, Step},
+    reconcile::operation::RECOVER,
     screen::{
         Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, StepStatus, faults,
         pages::cluster::failure::FailureAction, update,
     },
-    steps::reconcile::operation::RECOVER,
 };
 
 use super::{NO_PACKAGES, draw, key, snapshot};

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crossterm::event::KeyCode;
 use quorate::{
+    diagnose::why_down::DownCause,
     engine::{
         etcd::RequestError,
         status::{MemberStatus, Status},
@@ -14,7 +15,6 @@ use quorate::{
         update,
     },
     ssh::https::TlsFault,
-    steps::diagnose::why_down::DownCause,
 };
 
 use super::{AGREES, HEALTHY, draw, model_at, snapshot};

@@ -6,17 +6,16 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Cluster, Release, file},
     event::{Observation, RunEvent, Stamped, Step},
+    reconcile::operation::RESTART,
+    render::{
+        kubeadm::instructions,
+        plan_text::{Basis, PlanText},
+    },
     screen::{
         Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, update, widgets::exit_summary,
     },
-    steps::{
-        Facts, NodeFiles,
-        reconcile::operation::RESTART,
-        render::{
-            kubeadm::instructions,
-            plan_text::{Basis, PlanText},
-        },
-    },
+    steps::NodeFiles,
+    survey::Facts,
 };
 
 use super::{HEALTHY, NO_PACKAGES, draw, key, snapshot, ui_text};

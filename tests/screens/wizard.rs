@@ -3,8 +3,7 @@
 use crossterm::event::KeyCode;
 use quorate::{
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
-    practice,
-    practice::{Check, Verdict},
+    practice::{self, Check, Verdict},
     screen::{
         Context, Effect, Exit, Model, Msg, OpenedFrom, PageId,
         answers::{
@@ -17,7 +16,7 @@ use quorate::{
         update,
     },
     ssh::connect::AuthMethod,
-    steps::Facts,
+    survey::Facts,
 };
 
 use super::{FOREIGN_DATA, NO_PACKAGES, draw, key, model_at, snapshot, ui_text};

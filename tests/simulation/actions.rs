@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use quorate::{
     cluster::MemberName,
     plan::{Action, CaStage, ChangeKind, Round, Rule},
-    steps::reconcile::Stage,
+    steps::Assignment,
 };
 
 use super::{
@@ -26,13 +26,13 @@ pub(crate) struct RoundRunner<'a> {
     pub(crate) operator: &'a Operator,
     pub(crate) view: &'a View,
     pub(crate) round: &'a Round,
-    pub(crate) stages: &'a BTreeMap<MemberName, Stage>,
+    pub(crate) assignments: &'a BTreeMap<MemberName, Assignment>,
 }
 
 impl RoundRunner<'_> {
     pub(crate) fn run(&self, world: &mut World) -> Result<(), RunOutcome> {
         let part = |address: &Address| {
-            Some((world.machine(*address)?, self.stages.get(&host(*address).member.name)?))
+            Some((world.machine(*address)?, self.assignments.get(&host(*address).member.name)?))
         };
         let mut parts: Vec<_> = self.operator.file.iter().filter_map(part).collect();
         let Round { change, actions, nodes } = self.round;
@@ -51,19 +51,19 @@ impl RoundRunner<'_> {
             if interrupts(*action) {
                 fail_member(world, 20);
             }
-            for (node, stage) in parts.clone() {
-                if stage.actions.contains(action)
-                    && !self.run_checked(world, *action, node, stage)?
+            for (node, assignment) in parts.clone() {
+                if assignment.actions.contains(action)
+                    && !self.run_checked(world, *action, node, assignment)?
                 {
                     parts.retain(|(other, _)| *other != node);
                     result = Err(RunOutcome::Failed(*action));
                 }
             }
         }
-        for (node, stage) in parts {
-            if stage.actions.contains(&Action::Start) && !self.wait_until_ready(world, node) {
+        for (node, assignment) in parts {
+            if assignment.actions.contains(&Action::Start) && !self.wait_until_ready(world, node) {
                 result = Err(RunOutcome::Failed(Action::Start));
-            } else if let Some(file) = &stage.file {
+            } else if let Some(file) = &assignment.file {
                 let machine = &mut world.machines[node];
                 (machine.applied, machine.file) =
                     (Some(world.file_versions.len()), self.operator.serial);
@@ -80,7 +80,7 @@ impl RoundRunner<'_> {
         world: &mut World,
         action: Action,
         node: MachineIndex,
-        stage: &Stage,
+        assignment: &Assignment,
     ) -> Result<bool, RunOutcome> {
         if matches!(
             action,
@@ -93,7 +93,7 @@ impl RoundRunner<'_> {
             return Ok(true);
         }
         let before = affects_etcd(action).then(|| (world.lost, world.leader().is_some()));
-        let done = self.apply(world, action, node, stage);
+        let done = self.apply(world, action, node, assignment);
         if let Some((lost, served)) = before {
             self.operator.check_writes(world, lost);
             if served {
@@ -110,7 +110,13 @@ impl RoundRunner<'_> {
         Ok(done)
     }
 
-    fn apply(&self, world: &mut World, action: Action, node: MachineIndex, stage: &Stage) -> bool {
+    fn apply(
+        &self,
+        world: &mut World,
+        action: Action,
+        node: MachineIndex,
+        assignment: &Assignment,
+    ) -> bool {
         let (operator, expired) = (self.operator, world.is_expired(node));
         let machine = &mut world.machines[node];
         match action {
@@ -119,20 +125,20 @@ impl RoundRunner<'_> {
                     machine.swap_files(files);
                 }
             }
-            Action::WriteCaFiles => machine.trusted_cas = self.authorities(stage),
+            Action::WriteCaFiles => machine.trusted_cas = self.authorities(assignment),
             Action::WriteCertificates => {
-                if stage.ca_stage != CaStage::AcceptBoth || expired || machine.disk.is_none() {
+                if assignment.ca_stage != CaStage::AcceptBoth || expired || machine.disk.is_none() {
                     (machine.certificate, machine.signed_by) = (operator.certificate, operator.ca);
                 }
             }
             Action::Install => {
-                machine.release = stage.version.map_or(machine.release, release_of);
+                machine.release = assignment.version.map_or(machine.release, release_of);
                 machine.installed = true;
             }
             Action::MoveAside => move_aside(world, node),
             Action::Rehearse => {
-                let is_due =
-                    stage.kind.switches() || machine.settings_version != operator.settings_version;
+                let is_due = assignment.kind.switches()
+                    || machine.settings_version != operator.settings_version;
                 return !(is_due
                     && world.rehearsal_detects_errors
                     && World::is_invalid(operator.settings_version));
@@ -143,22 +149,24 @@ impl RoundRunner<'_> {
                 self.write_settings(world, node);
             }
             Action::MarkJoined => self.mark_joined(world, node),
-            Action::Start => return self.start(world, node, stage),
+            Action::Start => return self.start(world, node, assignment),
             Action::SaveSnapshot => return machine.is_active() && !machine.hangs,
-            Action::StageRestore => machine.staged = stage.restore.as_ref().map(|new| new.cluster),
-            Action::ReplaceData => return restore::replace_data(world, operator, node, stage),
-            Action::FinishRestore => restore::finish(world, node, stage),
+            Action::StageRestore => {
+                machine.staged = assignment.restore.as_ref().map(|new| new.cluster)
+            }
+            Action::ReplaceData => return restore::replace_data(world, operator, node, assignment),
+            Action::FinishRestore => restore::finish(world, node, assignment),
             Action::Defragment => {
                 return others_answer(world, node) && defragment::run(world, node);
             }
             Action::StartAlone => {
                 world.start(node);
                 if world.machines[node].is_running() && world.machines[node].leader.is_none() {
-                    restore::continue_alone(world, node, stage);
+                    restore::continue_alone(world, node, assignment);
                 }
                 return world.machines[node].is_running();
             }
-            Action::Switch => return self.switch(world, node, stage),
+            Action::Switch => return self.switch(world, node, assignment),
             Action::Enable => (machine.enabled, machine.replaced) = (true, None),
             Action::AddSecondAddress => {
                 let old = if machine.is_running() {
@@ -208,8 +216,8 @@ impl RoundRunner<'_> {
     }
 
     /// As bits. The survey gives each CA as its number.
-    fn authorities(&self, stage: &Stage) -> u8 {
-        stage.old_cas.bytes().fold(1 << self.operator.ca, |all, ca| all | 1 << (ca - b'0'))
+    fn authorities(&self, assignment: &Assignment) -> u8 {
+        assignment.old_cas.bytes().fold(1 << self.operator.ca, |all, ca| all | 1 << (ca - b'0'))
     }
 
     fn write_settings(&self, world: &mut World, node: MachineIndex) {
@@ -239,11 +247,11 @@ impl RoundRunner<'_> {
         }
     }
 
-    fn start(&self, world: &mut World, node: MachineIndex, stage: &Stage) -> bool {
+    fn start(&self, world: &mut World, node: MachineIndex, assignment: &Assignment) -> bool {
         let machine = world.machines[node];
         if !machine.runs_as(self.operator.settings_version, machine.listen_address) {
             let is_guarded =
-                !matches!(stage.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress);
+                !matches!(assignment.kind, ChangeKind::StartQuorum | ChangeKind::BringBackAddress);
             if is_guarded && machine.is_active() && !others_answer(world, node) {
                 return false;
             }
@@ -266,7 +274,7 @@ impl RoundRunner<'_> {
     }
 
     /// `restart_member.sh`, which runs to its end even if quorate is killed.
-    fn switch(&self, world: &mut World, node: MachineIndex, stage: &Stage) -> bool {
+    fn switch(&self, world: &mut World, node: MachineIndex, assignment: &Assignment) -> bool {
         if !others_answer(world, node) {
             return false;
         }
@@ -276,8 +284,8 @@ impl RoundRunner<'_> {
         let old = machine.swap_files(Files {
             settings_version: self.operator.settings_version,
             listen_address: machine.address,
-            trusted_cas: self.authorities(stage),
-            release: stage.version.map_or(machine.release, release_of),
+            trusted_cas: self.authorities(assignment),
+            release: assignment.version.map_or(machine.release, release_of),
         });
         (machine.replaced, machine.unit) = (Some(old), Unit::Stopped);
         self.mark_joined(world, node);

@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 use quorate::{
     cluster::{Cluster, Digest, MemberName},
     plan::{Action, ChangeKind, Decision, Plan, Reason, Reconciler, Round, Rules},
-    steps::{
-        Request, SurveyedNode,
-        reconcile::{Assessment, Inputs, KnownCluster, Stage, stages},
-    },
+    reconcile::{Assessment, Inputs, KnownCluster, assignments},
+    steps::{Assignment, Request, SurveyedNode},
 };
 
 use super::{
@@ -151,10 +149,11 @@ impl Operator {
             self.store_lock(&mut view);
             match reconciler.decide(view.assessment.situation()) {
                 Decision::Run(round) => {
-                    let stages = stages(cluster, &view.assessment, &view.surveys, &round);
-                    let stages = &stages.ok_or(RunOutcome::Blocked(Reason::NoQuorum))?;
-                    let done = RoundRunner { operator: self, view: &view, round: &round, stages }
-                        .run(world);
+                    let assignments = assignments(cluster, &view.assessment, &view.surveys, &round);
+                    let assignments = &assignments.ok_or(RunOutcome::Blocked(Reason::NoQuorum))?;
+                    let done =
+                        RoundRunner { operator: self, view: &view, round: &round, assignments }
+                            .run(world);
                     if let Err(RunOutcome::Failed(_)) = done {
                         self.store_lock(&mut self.assess(world, cluster));
                     }
@@ -202,9 +201,9 @@ impl Operator {
     ) -> Result<RunOutcome, RunOutcome> {
         let (change, actions) = (&plan.changes[0], ChangeKind::SetUp.rounds()[0]);
         let round = &Round { change: change.clone(), actions, nodes: change.nodes.clone() };
-        let stage = |name: &MemberName| (name.clone(), Stage::new(change, actions.to_vec()));
-        let stages = &view.surveys.keys().map(stage).collect();
-        RoundRunner { operator: self, view, round, stages }.run(world)?;
+        let stage = |name: &MemberName| (name.clone(), Assignment::new(change, actions.to_vec()));
+        let assignments = &view.surveys.keys().map(stage).collect();
+        RoundRunner { operator: self, view, round, assignments }.run(world)?;
         self.store_lock(&mut self.assess(world, cluster));
         let is_verified = self.known.is_some() && serving_voters(world).len() == self.file.len();
         if is_verified { Ok(RunOutcome::NoChanges) } else { Err(RunOutcome::Failed(Action::Start)) }

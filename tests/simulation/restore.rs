@@ -5,14 +5,12 @@ use std::collections::BTreeMap;
 use quorate::{
     cluster::{ClusterId, Digest},
     plan::Reason,
+    script::LocalFile,
     steps::{
-        LocalFile,
-        backup::{
-            record::RestoreRecord,
-            snapshot::{Snapshot, SnapshotContent},
-        },
-        reconcile::Stage,
+        Assignment,
+        backup::snapshot::{Snapshot, SnapshotContent},
     },
+    survey::records::RestoreRecord,
 };
 
 use super::{
@@ -140,9 +138,9 @@ pub(crate) fn replace_data(
     world: &mut World,
     operator: &Operator,
     node: MachineIndex,
-    stage: &Stage,
+    assignment: &Assignment,
 ) -> bool {
-    let (Some(record), Some((saved, _))) = (&stage.restore, world.restores.snapshot) else {
+    let (Some(record), Some((saved, _))) = (&assignment.restore, world.restores.snapshot) else {
         return false;
     };
     let mut nodes = operator.file.iter().filter_map(|address| world.machine(*address));
@@ -165,18 +163,19 @@ pub(crate) fn replace_data(
     true
 }
 
-pub(crate) fn finish(world: &mut World, node: MachineIndex, stage: &Stage) {
-    if let Some(record) = &stage.restore {
+pub(crate) fn finish(world: &mut World, node: MachineIndex, assignment: &Assignment) {
+    if let Some(record) = &assignment.restore {
         write_record(world, node, RestoreRecord { pending: None, ..record.clone() });
     }
 }
 
 /// `--force-new-cluster`, and then a restore of the survivor's own data if its etcd can bump the revision.
-pub(crate) fn continue_alone(world: &mut World, node: MachineIndex, stage: &Stage) {
+pub(crate) fn continue_alone(world: &mut World, node: MachineIndex, assignment: &Assignment) {
     let units: Vec<_> = world.machines.iter().map(|machine| machine.unit).collect();
     world.start_alone(node);
     let survivor = world.machines[node];
-    let (Some(record), Some(kept), true) = (&stage.restore, survivor.disk, survivor.is_running())
+    let (Some(record), Some(kept), true) =
+        (&assignment.restore, survivor.disk, survivor.is_running())
     else {
         return;
     };

@@ -9,14 +9,12 @@ use quorate::{
     cluster::{Cluster, Etcd, MemberName},
     event::{Step, TaskId},
     plan::{Access, Certificate, Trust},
-    steps::{
-        Facts, NodeInputs, SurveyedNode,
-        reconcile::addresses_to_query,
-        start::START_TASK,
-        survey::{
-            facts::{Data, RunningEtcd, Tls},
-            process::{Process, UNIT},
-        },
+    reconcile::addresses_to_query,
+    steps::{NodeInputs, SurveyedNode, start::START_TASK},
+    survey::{
+        Facts,
+        facts::{Data, RunningEtcd, Tls},
+        process::{Process, UNIT},
     },
 };
 

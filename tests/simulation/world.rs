@@ -1,6 +1,6 @@
 //! Machines with disks, a network between them, and etcd on them.
 
-use quorate::{cluster::ClusterId, steps::reconcile::FileVersion};
+use quorate::{cluster::ClusterId, survey::records::FileVersion};
 
 use super::{
     members::Members, names::cluster_id, operator::Crash, random::Random, restore::Restores,

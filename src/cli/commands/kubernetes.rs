@@ -27,9 +27,7 @@ use crate::{
         gitignore,
         inspect::SOON,
     },
-    steps::render::kubeadm::{
-        CONFIG_FILE, FLAGS_FILE, configuration, flags, instructions, refusal,
-    },
+    render::kubeadm::{CONFIG_FILE, FLAGS_FILE, configuration, flags, instructions, refusal},
 };
 
 #[derive(Debug, Args)]

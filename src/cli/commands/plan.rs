@@ -28,14 +28,13 @@ use crate::{
     exit::Exit,
     plain::{ask, lines},
     plan::Rules,
-    steps::{
-        Facts, NodeContext, NodeFiles, Request, SurveyedNode,
-        reconcile::{Assessment, FileVersion, Inputs},
-        render::{
-            plan_text::{Basis, PlanText},
-            puppet, shell_script,
-        },
+    reconcile::{Assessment, Inputs},
+    render::{
+        plan_text::{Basis, PlanText},
+        puppet, shell_script,
     },
+    steps::{NodeContext, NodeFiles, Request, SurveyedNode},
+    survey::{Facts, records::FileVersion},
 };
 
 #[derive(Debug, Args)]

@@ -22,17 +22,15 @@ use crate::{
         },
     },
     cluster::{Member, MemberName},
-    engine::{observe, observe::ObservedStep},
+    diagnose::common_mistakes,
+    engine::observe::{self, ObservedStep},
     event::Step,
     exit::Exit,
     plain::{ask, lines::Paint},
     screen::widgets::text,
-    steps::{
-        diagnose::common_mistakes,
-        training::{
-            checklist::checklist_item,
-            lesson::{Block, lesson},
-        },
+    training::{
+        checklist::checklist_item,
+        lesson::{Block, lesson},
     },
 };
 

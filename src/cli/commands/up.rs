@@ -19,10 +19,8 @@ use crate::{
     engine::config::ReviewedPlan,
     event::Intent,
     exit::Exit,
-    steps::{
-        Request,
-        reconcile::operation::{COMPACT, DEFRAGMENT, RECOVER, REPLACE, RESTART},
-    },
+    reconcile::operation::{COMPACT, DEFRAGMENT, RECOVER, REPLACE, RESTART},
+    steps::Request,
     tui,
 };
 

@@ -13,8 +13,9 @@ use crate::{
     event::{RunEvent, Step, TaskOutcome, TaskPlan},
     pki::expired_certificate,
     screen::live::Exercise,
+    script::Script,
     ssh::{Call, Cancel, ScriptOutput},
-    steps::{Script, training::faults::InjectedFault},
+    training::faults::InjectedFault,
     tui::FaultService,
 };
 

@@ -153,7 +153,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::{cluster::file::tests::lab, steps::render::plan_text::review::differences};
+    use crate::{cluster::file::tests::lab, render::plan_text::review::differences};
 
     fn cluster_at(file: PathBuf) -> LoadedCluster {
         let cluster = Arc::new(lab());

@@ -27,8 +27,7 @@ use crate::{
         args::{GlobalArgs, Target},
         error::{refusal_error, usage_error},
     },
-    engine,
-    engine::{RunCommand, RunConfig, Vault, VaultError, connector::ssh::SshConnector},
+    engine::{self, RunCommand, RunConfig, Vault, VaultError, connector::ssh::SshConnector},
     event::{Ended, Intent, RunEvent},
     exit::Exit,
     history::{
@@ -39,8 +38,8 @@ use crate::{
     },
     pki::inspect::SOON,
     plain::{Reporter, ask},
+    reconcile::NEW_CA_FINDING_ID,
     ssh::prompt::{NoPrompter, Prompter},
-    steps::reconcile::NEW_CA_FINDING_ID,
 };
 
 /// Loads the cluster, and prints its warnings to stderr.

@@ -14,7 +14,8 @@ use crate::{
     engine::config::LockFile,
     event::observation::KnownMember,
     history::cluster_lock::{self, ClusterLock, LockedMember},
-    steps::reconcile::{FileVersion, KnownCluster},
+    reconcile::KnownCluster,
+    survey::records::FileVersion,
 };
 
 struct StoredLock {

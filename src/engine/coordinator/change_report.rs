@@ -4,7 +4,7 @@ use crate::{
     cluster::{Cluster, MemberName},
     event::Observation,
     plan::{Change, MemberEntry, formatter::PlanFormatter},
-    steps::reconcile::Assessment,
+    reconcile::Assessment,
 };
 
 /// The changes that the user has reviewed, with their descriptions.

@@ -2,9 +2,9 @@
 
 use super::Coordinator;
 use crate::{
+    diagnose::case::{Case, failed_task, needs_evidence},
     engine::job::Job,
     event::{Finding, Intent},
-    steps::diagnose::case::{Case, failed_task, needs_evidence},
 };
 
 impl Coordinator {

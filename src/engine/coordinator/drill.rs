@@ -14,13 +14,8 @@ use crate::{
         job::{Job, JobResult},
     },
     event::{Ended, Intent, RunEvent, Step, TaskOutcome, drill::Drilled},
-    steps::{
-        training::{
-            drill,
-            drill::{StopPermission, may_stop},
-        },
-        verify,
-    },
+    steps::verify,
+    training::drill::{self, StopPermission, may_stop},
 };
 
 /// The clients run for this many pulses (100 ms each) before the first member is stopped.

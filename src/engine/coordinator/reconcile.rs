@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use super::{Coordinator, change_report};
 use crate::{
-    engine::{evaluate, evaluate::Overview, scheduler::progress::Round},
+    engine::{
+        evaluate::{self, Overview},
+        scheduler::progress::Round,
+    },
     event::{Ended, Finding, Intent, Observation, RunEvent},
     plan::{Decision, Reason, Reconciler},
-    steps::{
-        reconcile,
-        reconcile::{FileVersion, KnownCluster},
-    },
+    reconcile::{self, KnownCluster},
+    survey::records::FileVersion,
 };
 
 /// The pause between two surveys while members start or elect a leader.
@@ -114,11 +115,11 @@ impl Coordinator {
         match decision {
             Decision::Run(round) => {
                 let Overview { surveys, assessment, .. } = &overview;
-                if let Some(stages) =
-                    reconcile::stages(&self.config.cluster, assessment, surveys, &round)
+                if let Some(assignments) =
+                    reconcile::assignments(&self.config.cluster, assessment, surveys, &round)
                 {
                     self.overview = None;
-                    return self.run.begin_round(Round::new(stages));
+                    return self.run.begin_round(Round::new(assignments));
                 }
                 self.stop_changes(&overview, Reason::NoQuorum);
             }

@@ -3,11 +3,9 @@
 use super::Coordinator;
 use crate::{
     cluster::MemberName,
+    diagnose::compare_nodes,
     event::{Finding, Remedy, RunEvent},
-    steps::{
-        diagnose::compare_nodes,
-        install::peer_copy::{MissingItem, NO_ROUTE_TO_MIRROR},
-    },
+    steps::install::peer_copy::{MissingItem, NO_ROUTE_TO_MIRROR},
 };
 
 impl Coordinator {

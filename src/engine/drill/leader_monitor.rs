@@ -8,7 +8,8 @@ use crate::{
     engine::etcd::connection::post,
     event::drill::Drilled,
     ssh::{Host, HostError, https::TlsClient},
-    steps::{verify, verify::response::StatusResponse},
+    steps::verify,
+    survey::response::StatusResponse,
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]

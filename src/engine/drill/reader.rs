@@ -7,7 +7,7 @@ use crate::{
     cluster::{Address, Member},
     engine::etcd::connection::post,
     ssh::{Host, HostError, https::TlsClient},
-    steps::training::drill,
+    training::drill,
 };
 
 /// Reads the latest acknowledged write ten times a second. Reads are linearizable; after each

@@ -13,7 +13,7 @@ use crate::{
     engine::etcd::connection::post,
     event::drill::Drilled,
     ssh::{Host, HostError, https::TlsClient},
-    steps::training::drill,
+    training::drill,
 };
 
 /// Longer pauses between acknowledged writes are reported as gaps.

@@ -24,16 +24,12 @@ use crate::{
     plan::Access,
     sanitize,
     ssh::{Host, ScriptOutput, https::Request},
-    steps::{
-        survey::facts::RunningEtcd,
-        verify,
-        verify::{
-            Query,
-            data::DataHash,
-            response::{
-                AlarmResponse, HashKvResponse, ListedMember, MemberListResponse, StatusResponse,
-                VersionResponse,
-            },
+    steps::verify::{self, Query},
+    survey::{
+        facts::RunningEtcd,
+        response::{
+            self, AlarmResponse, DataHash, HashKvResponse, ListedMember, MemberListResponse,
+            StatusResponse, VersionResponse,
         },
     },
 };
@@ -233,7 +229,7 @@ impl EtcdClient<'_> {
                 if self.identity.has_old_ca() =>
             {
                 let mut details = self.query_etcdctl()?;
-                details.observation.errors.push(verify::OLD_CA.to_owned());
+                details.observation.errors.push(response::OLD_CA.to_owned());
                 Ok(details)
             }
             other => other,

@@ -12,7 +12,8 @@ use crate::{
         ByteStream, Host,
         https::{Connection, PendingHandshake, Request, Response, TlsClient},
     },
-    steps::verify::{ApiRequest, response::VersionResponse},
+    steps::verify::ApiRequest,
+    survey::response::VersionResponse,
 };
 
 /// A reusable connection to a member's client port or peer port. Requests are never retried.
@@ -98,7 +99,7 @@ fn parse<T: DeserializeOwned>(response: &Response) -> Result<T, RequestError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::steps::verify::response::AlarmResponse;
+    use crate::survey::response::AlarmResponse;
 
     #[test]
     fn a_malformed_alarm_list_is_an_error_not_an_empty_list() {

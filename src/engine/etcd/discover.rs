@@ -6,10 +6,7 @@ use crate::{
     cluster::{EtcdVersion, Member},
     engine::{exec::run_one, vault::Vault},
     ssh::{Host, HostError, https::TlsFault},
-    steps::{
-        Facts,
-        survey::{facts::RunningEtcd, inspect::PEER_CA, local_etcd},
-    },
+    survey::{Facts, facts::RunningEtcd, inspect::PEER_CA, local_etcd},
 };
 
 /// Returns the running etcd's state, or `None` if it is down or does not respond.

@@ -6,7 +6,7 @@ use crate::{
         HostError,
         https::{HttpsError, TlsFault},
     },
-    steps::verify,
+    survey::response,
 };
 
 /// A failed request to a member. The message follows a prefix such as "n1 does not answer: ".
@@ -50,7 +50,7 @@ impl RequestError {
 
     /// Whether etcd's role-based access control denied the request.
     pub(crate) fn is_permission_denied(&self) -> bool {
-        matches!(self, Self::Unusable(error) if verify::is_denial(error))
+        matches!(self, Self::Unusable(error) if response::is_denial(error))
     }
 
     /// Whether the JSON gateway is unavailable. It may be disabled, and since etcd 3.4 it rejects

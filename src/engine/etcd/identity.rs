@@ -5,8 +5,8 @@ use openssl::error::ErrorStack;
 use crate::{
     cluster::{CLIENT_PORT, MemberName},
     engine::vault::Vault,
+    script::layout::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
     ssh::https::TlsClient,
-    steps::certificates::{CERT, CLIENT_CERT, CLIENT_KEY, KEY},
 };
 
 /// TLS clients for a member's peer port and client port.

@@ -143,7 +143,7 @@ impl Problem {
 mod tests {
     use super::*;
     use crate::{
-        engine::tests::fake_host::config, event::Severity, findings::explain, steps::Facts,
+        engine::tests::fake_host::config, event::Severity, findings::explain, survey::Facts,
     };
 
     #[test]

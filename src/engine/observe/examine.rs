@@ -15,12 +15,13 @@ use crate::{
     },
     event::{Intent, TaskId},
     plan::Rules,
+    reconcile::{self, KnownCluster},
+    script::Script,
     ssh::{Host, HostError, ScriptOutput},
-    steps,
-    steps::{
-        Facts, NodeContext, NodeFiles, NodeInputs, Script, SurveyedNode, reconcile,
-        reconcile::KnownCluster,
-        survey::{inspect, inspect::Inspection, shortcuts::Shortcuts},
+    steps::{NodeContext, NodeFiles, NodeInputs, SurveyedNode, shortcuts::Shortcuts},
+    survey::{
+        self, Facts,
+        inspect::{self, Inspection},
     },
 };
 
@@ -89,11 +90,11 @@ impl Examination<'_> {
         };
         if facts.data.is_some() {
             self.inspect(host, facts, inputs, probes, timeout)?;
-        } else if inspect::has_flags_to_check(facts, inputs)
+        } else if inspect::has_flags_to_check(facts, &inputs.etcd)
             || inspect::has_failed_without_data(facts)
         {
             let output =
-                run_one(host, &inspect::script(self.cluster, facts, inputs, timeout, false))?;
+                run_one(host, &inspect::script(self.cluster, facts, &inputs.etcd, timeout, false))?;
             facts.inspection = Inspection::parse(&output);
         }
         facts.running = discover::running_etcd(host, self.member, facts, self.vault)?;
@@ -121,9 +122,8 @@ impl Examination<'_> {
         );
         if !others.is_empty() && facts.owner().is_some() {
             let output =
-                run_one(host, &steps::survey::local_etcd::query_remote(facts, inputs, &others))?;
-            let answer =
-                |address: &_| steps::survey::local_etcd::parse(&output, &format!("{address}"));
+                run_one(host, &survey::local_etcd::query_remote(facts, &inputs.etcd, &others))?;
+            let answer = |address: &_| survey::local_etcd::parse(&output, &format!("{address}"));
             facts.remote_members = others.iter().filter_map(answer).collect();
         }
         Ok(())
@@ -153,8 +153,13 @@ impl Examination<'_> {
         let is_due = probes.is_none() && matches!(self.intent, Intent::Up | Intent::Check);
         let tasks = is_due
             .then(|| reconcile::probes(&NodeContext { cluster, member, files, facts, inputs }));
-        let script =
-            inspect::script(cluster, facts, inputs, timeout, !tls::is_identical(files, facts));
+        let script = inspect::script(
+            cluster,
+            facts,
+            &inputs.etcd,
+            timeout,
+            !tls::is_identical(files, facts),
+        );
         let shortcuts = Shortcuts::new(facts);
         let shortened = tasks.iter().flatten().map(|task| shortcuts.apply(&task.probe));
         let scripts: Vec<_> = shortened.chain([script]).collect();

@@ -12,13 +12,12 @@ use crate::{
     pki::describe,
     plan::{Certificate, Trust},
     sanitize,
-    steps::{
-        Facts, NodeFiles,
-        certificates::{CA, CERT, CLIENT_CA, KEY},
-        survey::{
-            facts::Tls,
-            inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
-        },
+    script::layout::{CA, CERT, CLIENT_CA, KEY},
+    steps::NodeFiles,
+    survey::{
+        Facts,
+        facts::Tls,
+        inspect::{CLIENTS_CA, PEER_CA, PEER_CERT, SERVER_CERT},
     },
 };
 

@@ -7,7 +7,7 @@ use crate::{
     cluster::MemberName,
     engine::config::RunConfig,
     event::Intent,
-    steps::{Facts, survey::inspect::read_timeout},
+    survey::{Facts, inspect::read_timeout},
 };
 
 /// A request for another member's hash.

@@ -11,9 +11,10 @@ use super::{
 };
 use crate::{
     cluster::MemberName,
+    diagnose::common_mistakes,
     engine::{config::RunConfig, job::Job},
     event::{By, Finding, RunEvent, Step, StepOutcome, TaskId, TaskOutcome},
-    steps::{NodeContext, diagnose::common_mistakes, manual_tasks},
+    steps::{NodeContext, manual_tasks},
 };
 
 pub const POLL_INTERVAL: Duration = Duration::from_secs(2);

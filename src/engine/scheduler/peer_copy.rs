@@ -13,9 +13,10 @@ use crate::{
     engine::{config::RunConfig, diagnose::failures, job::Job},
     event::{Remedy, RunEvent, StepOutcome},
     steps::{
-        Facts, SurveyedNode,
+        SurveyedNode,
         install::peer_copy::{MissingItem, PeerCopy},
     },
+    survey::Facts,
 };
 
 impl RunProgress {

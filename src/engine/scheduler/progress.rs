@@ -10,18 +10,18 @@ use std::{
 
 use crate::{
     cluster::MemberName,
+    diagnose::evidence::Evidence,
     engine::{
         config::RunConfig,
         job::{Job, JobResult, VerifyCheck},
     },
     event::{By, Remedy, RunEvent, Step, StepOutcome, TaskOutcome},
+    reconcile::{address::old_address, tasks},
+    script::Task,
     steps::{
-        NodeContext, SurveyedNode, Task,
-        diagnose::evidence::Evidence,
+        Assignment, ExistingCluster, NodeContext, Role, SurveyedNode,
         install::peer_copy::{MissingItem, PeerCopy},
         manual_tasks,
-        reconcile::{ExistingCluster, Role, Stage, address::old_address},
-        tasks,
         verify::measurement::Measurements,
     },
 };
@@ -126,7 +126,7 @@ pub struct PeerCopies {
 /// Steps that a subset of the nodes runs together, while the others wait.
 #[derive(Clone, Debug, Default)]
 pub struct Round {
-    pub nodes: BTreeMap<MemberName, Stage>,
+    pub nodes: BTreeMap<MemberName, Assignment>,
     pub steps: Vec<Step>,
 }
 
@@ -397,7 +397,7 @@ impl RunProgress {
         else {
             return Vec::new();
         };
-        surveyed.inputs.stage =
+        surveyed.inputs.assignment =
             self.round.as_ref().and_then(|round| round.nodes.get(node).cloned());
         let first = !progress.tasks.announced;
         let build_tasks = if progress.is_manual { manual_tasks } else { tasks };

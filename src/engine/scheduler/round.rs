@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::progress::{Round, RunProgress};
-use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::reconcile::Stage};
+use crate::{cluster::MemberName, engine::config::RunConfig, event::Step, steps::Assignment};
 
 impl Round {
-    pub(crate) fn new(nodes: BTreeMap<MemberName, Stage>) -> Self {
-        let mut steps: Vec<_> = nodes.values().flat_map(Stage::steps).collect();
+    pub(crate) fn new(nodes: BTreeMap<MemberName, Assignment>) -> Self {
+        let mut steps: Vec<_> = nodes.values().flat_map(Assignment::steps).collect();
         steps.sort_unstable();
         steps.dedup();
         Self { nodes, steps }

@@ -9,7 +9,10 @@ use crate::{
     cluster::{MemberName, Release},
     engine::config::RunConfig,
     event::{RunEvent, Step, TaskOutcome},
-    steps::{Facts, NodeContext, SurveyedNode, Task, tasks},
+    reconcile::tasks,
+    script::Task,
+    steps::{NodeContext, SurveyedNode},
+    survey::Facts,
 };
 
 impl RunProgress {

@@ -4,16 +4,14 @@ use std::collections::BTreeSet;
 
 use crate::{
     cluster::{Address, MemberId, fault_tolerance, quorum},
+    diagnose::why_down::DownCause,
     engine::etcd::RequestError,
     event::{
         observation::{KnownMember, MemberSeen},
         words::{all, capitalize, number},
     },
     ssh::HostError,
-    steps::{
-        diagnose::why_down::DownCause,
-        verify::{self, measurement::nearly_full},
-    },
+    steps::verify::{self, measurement::nearly_full},
 };
 
 /// The result of polling all members once.

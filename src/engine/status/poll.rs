@@ -17,6 +17,7 @@ use std::{
 use super::health::{MemberStatus, Status, needs_login};
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
+    diagnose::why_down::{self, DownCause},
     engine::{
         connector::Connector,
         etcd::{
@@ -27,7 +28,6 @@ use crate::{
     },
     event::observation::MemberSeen,
     ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, network::Network},
-    steps::diagnose::{why_down, why_down::DownCause},
 };
 
 /// The timeout for connecting, and for each response.

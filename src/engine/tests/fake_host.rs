@@ -11,8 +11,10 @@ use crate::{
     cluster::{Member, MemberName, file::tests::lab},
     engine::*,
     event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, state::NodeState},
+    reconcile::tasks,
     ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
-    steps::{Facts, NodeContext, NodeInputs, tasks},
+    steps::{NodeContext, NodeInputs},
+    survey::Facts,
 };
 
 const SURVEY: &str = "survey 1\nclock NOW.000\nos debian 12 bookworm\nlists there\n\

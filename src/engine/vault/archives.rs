@@ -9,7 +9,8 @@ use std::{
 use crate::{
     cluster::{Digest, EtcdVersion},
     sanitize,
-    steps::{LocalFile, install::tarball},
+    script::LocalFile,
+    steps::install::tarball,
 };
 
 /// An unusable archive. The message follows the prefix "failed to read the release: ".

@@ -23,7 +23,8 @@ use crate::{
     },
     event::{Observation, RunEvent, observation::PathSeen},
     ssh::{Cancel, Host, HostError},
-    steps::verify::{PathFault, data::DataHash, response::HashKvResponse},
+    steps::verify::PathFault,
+    survey::response::{DataHash, HashKvResponse},
 };
 
 /// The timeout for connecting, and for each response. It is ample, given etcd's election timeout of

@@ -10,11 +10,9 @@ use super::{Worker, not_connected};
 use crate::{
     engine::{config::RunConfig, diagnose::failures, job::JobResult},
     event::RunEvent,
+    script::Script,
     ssh::{Call, HostError, ScriptOutput},
-    steps::{
-        Script,
-        node_lock::{Holder, NodeLock, parse_holder},
-    },
+    steps::node_lock::{Holder, NodeLock, parse_holder},
 };
 
 /// How long to wait for another run's lock. A killed run loses its lock within this time.

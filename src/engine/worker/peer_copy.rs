@@ -5,25 +5,22 @@ use std::time::Instant;
 use super::{Worker, millis, not_connected};
 use crate::{
     cluster::{Digest, MemberName, Secret},
+    diagnose,
     engine::{exec::output_lines, job::JobResult, message::Message, observe},
     event::{RunEvent, Step, TaskOutcome},
     sanitize,
     ssh::{Call, HostError, transfer},
-    steps,
-    steps::install::{
-        peer_copy,
-        peer_copy::{Deb, MissingItem},
-    },
+    steps::install::peer_copy::{self, Deb, MissingItem},
 };
 
 impl Worker {
     /// Surveys a failed node again, to compare it with the others.
     pub(super) fn resurvey(&mut self) {
-        let dns_probe = steps::diagnose::compare_nodes::dns_check();
+        let dns_probe = diagnose::compare_nodes::dns_check();
         let answers = self.run(&[&dns_probe], &mut |_, _, _| {}).unwrap_or_default();
         let resolved = answers
             .first()
-            .and_then(|answer| steps::diagnose::compare_nodes::parse_dns_check(&answer.stdout));
+            .and_then(|answer| diagnose::compare_nodes::parse_dns_check(&answer.stdout));
         let Some(host) = self.host.as_mut() else { return };
         let (cluster, etcd) = (&self.config.cluster, self.config.vault.etcd());
         if let Ok(Ok(facts)) = observe::survey(host.as_mut(), cluster, &self.member, etcd) {

@@ -4,8 +4,8 @@ use super::{Worker, not_connected, progress::ProgressFilter};
 use crate::{
     engine::message::Message,
     event::RunEvent,
+    script::Task,
     ssh::{HostError, Upload},
-    steps::Task,
 };
 
 impl Worker {

@@ -1,6 +1,6 @@
 //! The answers that a dialog can offer.
 
-use crate::steps::training::faults::InjectedFault;
+use crate::training::faults::InjectedFault;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {

@@ -7,7 +7,7 @@ use crate::{
     event::{By, Hint, RunEvent, RunState, TaskOutcome},
     history::exercises::{ExerciseId, ExerciseRecord, repaired_by},
     screen::{Context, Effect, RunCommand, widgets::text},
-    steps::training::faults::InjectedFault,
+    training::faults::InjectedFault,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

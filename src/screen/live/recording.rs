@@ -5,6 +5,7 @@
 use super::{Exercise, MemberStatus, State, Status};
 use crate::{
     cluster::CLIENT_PORT,
+    diagnose::why_down::DownCause,
     engine::etcd::RequestError,
     event::{
         Finding, RunEvent, RunState, Step,
@@ -14,7 +15,6 @@ use crate::{
     findings,
     screen::Context,
     ssh::https::TlsFault,
-    steps::diagnose::why_down::DownCause,
 };
 
 /// The remedy of a member that only needs to be started.

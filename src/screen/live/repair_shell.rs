@@ -3,7 +3,7 @@
 use crate::{
     cluster::MemberName,
     screen::{Context, Effect},
-    steps::training::faults::InjectedFault,
+    training::faults::InjectedFault,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -13,7 +13,8 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::{Request, backup::status::BackupEntry, training::lesson},
+    steps::{Request, backup::status::BackupEntry},
+    training::lesson,
 };
 
 #[derive(Debug, Default)]

@@ -25,7 +25,7 @@ use crate::{
         live::{Exercise, RepairShell, exercise, repair_shell},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::training::checklist::shell_input,
+    training::checklist::shell_input,
 };
 
 /// Rows of the page body in an 80×24 terminal.

@@ -3,6 +3,7 @@
 use ratatui::buffer::Buffer;
 
 use crate::{
+    reconcile::operation::{OPERATIONS, Operation},
     screen::{
         Context, Destination, Effect, Exit, Page, PageId,
         edits::EditKind,
@@ -11,7 +12,6 @@ use crate::{
             buttons::choice, layout::Parts, questions, row_writer::RowWriter, sidebar, theme::Theme,
         },
     },
-    steps::reconcile::operation::{OPERATIONS, Operation},
 };
 
 const DESCRIPTION_COLUMN: usize = 28;

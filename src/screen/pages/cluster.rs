@@ -12,6 +12,7 @@ use ratatui::buffer::Buffer;
 use self::failure::FailurePanel;
 use crate::{
     event::{Intent, RunState, Step, words::number},
+    reconcile::operation::COMPACT,
     screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit,
         OpenedFrom, Overlay, Page, PageId, ReplaySource,
@@ -20,7 +21,6 @@ use crate::{
         live::{self, Exercise, Health, Status, exercise},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
-    steps::reconcile::operation::COMPACT,
 };
 
 pub use self::choices::{ClusterAction, choices, needs_repair};

@@ -13,7 +13,7 @@ use crate::{
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, prose, row_writer::RowWriter, theme::Theme},
     },
-    steps::training::{
+    training::{
         drill::{StopPermission, may_stop},
         lesson::lesson,
     },

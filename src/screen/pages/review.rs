@@ -7,6 +7,7 @@ use ratatui::buffer::Buffer;
 use super::PageId;
 use crate::{
     event::{Intent, Severity},
+    reconcile::COST_FINDING_IDS,
     screen::{
         Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page,
         RunCommand, RunMode,
@@ -15,7 +16,6 @@ use crate::{
             diffs, layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme,
         },
     },
-    steps::reconcile::COST_FINDING_IDS,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -240,7 +240,7 @@ impl Page for Review {
 }
 
 fn changes_ca(cx: &Context) -> bool {
-    cx.run.findings.iter().any(|finding| finding.id == crate::steps::reconcile::NEW_CA_FINDING_ID)
+    cx.run.findings.iter().any(|finding| finding.id == crate::reconcile::NEW_CA_FINDING_ID)
 }
 
 /// Returns to the wizard with its answers intact, or quits if there is no wizard.

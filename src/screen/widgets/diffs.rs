@@ -6,7 +6,7 @@ use ratatui::{
 };
 
 use super::{prose, row_writer::RowWriter, text, theme::Theme};
-use crate::{event::FileChange, screen::Context, steps::configure::env_file};
+use crate::{event::FileChange, screen::Context, script::layout};
 
 pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     let Some(node) = cx.selected() else { return };
@@ -30,7 +30,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
 /// The change to the selected node's etcd settings, once the plan is known.
 pub(crate) fn env_file_change(cx: &Context) -> Option<&FileChange> {
     let node = &cx.selected()?.plan.name;
-    cx.run.files.iter().find(|file| file.node == *node && file.path == env_file::PATH)
+    cx.run.files.iter().find(|file| file.node == *node && file.path == layout::ENV_FILE)
 }
 
 /// The changes to the selected node's etcd settings, in two columns below the page.

@@ -8,7 +8,7 @@ use crate::{
         Model,
         input::{key_hints, keymap::KEYS},
     },
-    steps::training::lesson,
+    training::lesson,
 };
 
 const DESCRIPTION_COLUMN: usize = 13;

@@ -6,7 +6,7 @@ use ratatui::{
 };
 
 use super::{row_writer::RowWriter, text};
-use crate::steps::training::lesson::Block;
+use crate::training::lesson::Block;
 
 /// Writes the blocks, indented by `indent` cells, with a blank line between them.
 pub(crate) fn write(
@@ -87,7 +87,7 @@ fn flush_span(spans: &mut Vec<Span<'static>>, piece: &mut String, bold: bool) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{event::Step, steps::training::lesson::lesson};
+    use crate::{event::Step, training::lesson::lesson};
 
     #[test]
     fn emphasis_becomes_bold_without_its_marks() {

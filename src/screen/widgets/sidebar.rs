@@ -11,7 +11,7 @@ use crate::{
     cluster::quorum,
     event::Step,
     screen::{Context, Model, Overlay},
-    steps::training::lesson::{Lesson, lesson as lesson_of},
+    training::lesson::{Lesson, lesson as lesson_of},
 };
 
 pub(crate) fn title(model: &Model) -> String {

@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 use crate::{
-    cluster::{Cluster, ClusterId, Digest, Identity, Member, MemberId, MemberName, Token},
-    steps::{Facts, SurveyedNode, reconcile::STATE_DIR, task::script::here_doc},
+    cluster::{Cluster, ClusterId, Identity, Member, MemberName, Token},
+    script::{here_doc, layout::STATE_DIR},
+    steps::SurveyedNode,
+    survey::{Facts, records::RestoreRecord},
 };
 
 type Surveys = BTreeMap<MemberName, SurveyedNode>;
@@ -16,22 +16,6 @@ type Surveys = BTreeMap<MemberName, SurveyedNode>;
 const MIN_BUMP: u64 = 1_000_000_000;
 /// Keeps the record within one line of a survey.
 const MAX_PREDECESSORS: usize = 32;
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RestoreRecord {
-    /// The Unix time of the restore, raised above that of earlier records if clocks disagree.
-    pub serial: u64,
-    pub token: Token,
-    pub cluster: ClusterId,
-    /// The IDs that this cluster had before.
-    pub replaces: Vec<ClusterId>,
-    /// The revision from which the cluster continues, if its etcd can bump the revision.
-    pub revision: u64,
-    /// The checksum of the snapshot, until the restore is finished.
-    pub pending: Option<Digest>,
-    /// Members whose data `recover` found to be no newer than the data that it kept.
-    pub superseded: BTreeSet<MemberId>,
-}
 
 impl RestoreRecord {
     /// The latest restore of the file's cluster. `locked` is the ID in `cluster.lock`.

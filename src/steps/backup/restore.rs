@@ -1,23 +1,26 @@
 //! The tasks that replace a member's data with a snapshot.
 
-use super::{record::RestoreRecord, save, shell, snapshot::Snapshot};
+use super::{save, shell, snapshot::Snapshot};
 use crate::{
     cluster::{Cluster, Digest},
     event::{Step, changes::REPLACE_DATA_TASK},
-    steps::{
-        Facts, NodeContext, Script, Task,
-        configure::data_dir,
-        reconcile::STATE_DIR,
-        start::{READ_UNIT, restart_guard},
-        survey::inspect,
+    script::{
+        Script, Task,
+        layout::{self, STATE_DIR},
     },
+    steps::{
+        NodeContext,
+        configure::data_dir,
+        start::{READ_UNIT, restart_guard},
+    },
+    survey::{Facts, inspect, records::RestoreRecord},
 };
 
 /// Precedes the reason in the output of a failed script.
 pub(crate) const FAILURE: &str = "not restored: ";
 
 fn staged_dir(node: &NodeContext<'_>) -> String {
-    format!("{}/aside.restoring", data_dir::quoted_path(node.cluster))
+    format!("{}/aside.restoring", layout::quoted_data_dir(node.cluster))
 }
 
 fn functions(node: &NodeContext<'_>, record: &RestoreRecord, initial_cluster: &str) -> String {
@@ -93,7 +96,7 @@ fn exchange(node: &NodeContext<'_>, record: &RestoreRecord) -> String {
          [ -z \"$aside\" ] || echo \"The previous data is in $aside\" || :\n",
         staged = staged_dir(node),
         token = record.token,
-        data = data_dir::quoted_path(node.cluster),
+        data = layout::quoted_data_dir(node.cluster),
         write_record = record.write_script(),
         await_exit = restart_guard::await_old_process_without_peers(),
         move_aside = data_dir::move_member_dir(node.cluster),

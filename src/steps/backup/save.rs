@@ -4,10 +4,9 @@ use super::shell;
 use crate::{
     cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
     event::Step,
-    steps::{
-        Facts, NodeContext, Script, Task,
-        task::{move_aside::TIMESTAMP, script::quote},
-    },
+    script::{Script, Task, move_aside::TIMESTAMP, quote},
+    steps::NodeContext,
+    survey::Facts,
 };
 
 /// Precedes the reason in the output of a failed script.

@@ -4,12 +4,8 @@ use super::{save, shell};
 use crate::{
     cluster::{Digest, backup::BackupPolicy},
     event::Step,
-    steps::{
-        NodeContext, Script, Task,
-        certificates::write_atomically,
-        reconcile::STATE_DIR,
-        task::script::{here_doc, quote},
-    },
+    script::{Script, Task, here_doc, layout::STATE_DIR, quote},
+    steps::{NodeContext, certificates::write_atomically},
 };
 
 pub const TASK_NAME: &str = "backup-schedule";

@@ -4,44 +4,45 @@ use std::time::Duration;
 
 use crate::{
     cluster::{Cluster, Etcd, backup::DEFAULT_DIR},
-    steps::{
-        Facts, NodeContext,
-        certificates::{CA, client_pair},
-        configure::data_dir,
-        install::tarball,
-        preflight::MIN_FREE_KIB,
-        survey::local_etcd,
-        task::script::quote,
+    script::{
+        layout::{self, CA, MIN_FREE_KIB, client_pair},
+        quote,
     },
+    steps::NodeContext,
+    survey::{Facts, local_etcd},
 };
 
 /// Enough to pass over a database several times, at the 3 MB/s of an overloaded machine.
-pub(super) fn timeout(db_bytes: Option<u64>) -> Duration {
+pub(in crate::steps) fn timeout(db_bytes: Option<u64>) -> Duration {
     db_bytes.map_or(Duration::from_hours(4), |bytes| Duration::from_secs(900 + 2 * (bytes >> 20)))
 }
 
-pub(super) fn backup_dir(etcd: &Etcd) -> &str {
+pub(in crate::steps) fn backup_dir(etcd: &Etcd) -> &str {
     etcd.backup.as_ref().map_or(DEFAULT_DIR, |policy| &policy.dir)
 }
 
 /// The functions for a member with quorate's files. `fail` prints `failure` before its reason.
-pub(super) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
-    with_tools_in(node, &tarball::path(node.release(), ""), failure)
+pub(in crate::steps) fn for_member(node: &NodeContext<'_>, failure: &str) -> String {
+    with_tools_in(node, &layout::program_path(node.release(), ""), failure)
 }
 
-pub(super) fn with_tools_in(node: &NodeContext<'_>, tools: &str, failure: &str) -> String {
+pub(in crate::steps) fn with_tools_in(
+    node: &NodeContext<'_>,
+    tools: &str,
+    failure: &str,
+) -> String {
     let [cert, key] = client_pair(&node.inputs.etcd);
     let url = node.member.address.client_url();
     let flags = format!("--endpoints '{url}' --cacert {CA} --cert {cert} --key {key}");
-    functions(&data_dir::quoted_path(node.cluster), tools, &flags, failure)
+    functions(&layout::quoted_data_dir(node.cluster), tools, &flags, failure)
 }
 
 /// The functions for any etcd, with the paths and certificates of its running process.
-pub(super) fn for_process(cluster: &Cluster, facts: &Facts, failure: &str) -> String {
+pub(in crate::steps) fn for_process(cluster: &Cluster, facts: &Facts, failure: &str) -> String {
     let elsewhere = facts.elsewhere.as_ref().filter(|_| facts.data.is_none());
     let data = elsewhere.map_or(&cluster.data_dir, |other| &other.dir).to_string_lossy();
     let process = facts.process.as_ref();
-    let installed = tarball::path(facts.upstream, "");
+    let installed = layout::program_path(facts.upstream, "");
     let tools = process.and_then(|process| process.executable.rsplit_once('/'));
     let flags = process.map(|process| local_etcd::connection_flags(facts, process));
     functions(

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{ClusterId, EtcdVersion, MemberId},
-    steps::LocalFile,
+    script::LocalFile,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,28 +6,13 @@ use crate::{
     cluster::MemberName,
     event::{Finding, words::count},
     findings::found,
+    survey::records::TimerState,
 };
 
 /// How long a scheduled backup and its `after` command may take before it counts as overdue.
 const GRACE_SECS: i64 = 3600;
 
-/// The state of a node's backup timer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TimerState {
-    pub due_unix: i64,
-    /// Why the last scheduled backup failed.
-    pub failure: Option<String>,
-}
-
 impl TimerState {
-    /// Parses `DUE ok`, `DUE pending` or `DUE failed REASON`.
-    #[must_use]
-    pub fn parse(line: &str) -> Option<Self> {
-        let (due, result) = line.trim_end().split_once(' ')?;
-        let failure = result.strip_prefix("failed").map(|reason| reason.trim().to_owned());
-        Some(Self { due_unix: due.parse().ok()?, failure })
-    }
-
     /// The warning for a node that lacks the timer in the cluster file.
     #[must_use]
     pub fn missing(node: &MemberName) -> Finding {

@@ -5,21 +5,17 @@ use std::time::Duration;
 use crate::{
     cluster::{Cluster, ClusterId, MemberId},
     event::Step,
-    steps::{Script, Task, survey::wal, task::script::quote},
+    script::{
+        Script, Task,
+        layout::{DATA_DIR_ENTRIES, quoted_data_dir},
+    },
+    survey::wal,
 };
-
-/// Matches the entries allowed in a data directory: etcd's, the file system's, and data moved
-/// aside.
-pub(crate) const ALLOWED_ENTRIES: &str = r"member|lost\+found|aside\..*";
-
-pub(crate) fn quoted_path(cluster: &Cluster) -> String {
-    quote(&cluster.data_dir.to_string_lossy()).into_owned()
-}
 
 /// Returns a shell condition that is true once etcd has created its write-ahead log (WAL).
 #[must_use]
 pub fn has_wal(cluster: &Cluster) -> String {
-    format!("[ -d {}/member/wal ]", quoted_path(cluster))
+    format!("[ -d {}/member/wal ]", quoted_data_dir(cluster))
 }
 
 /// Moves `member` into a new, dated directory next to the data directory, or inside it if the data
@@ -31,8 +27,8 @@ pub(crate) fn move_member_dir(cluster: &Cluster) -> String {
          ! mountpoint -q \"$dir\" || aside=$dir/aside.{date}\n\
          install -d -o etcd -g etcd -m 0700 \"$aside\"\n\
          mv \"$dir/member\" \"$aside\"\n",
-        dir = quoted_path(cluster),
-        date = crate::steps::task::move_aside::TIMESTAMP,
+        dir = quoted_data_dir(cluster),
+        date = crate::script::move_aside::TIMESTAMP,
     )
 }
 
@@ -49,10 +45,10 @@ pub fn probe_no_foreign_data(
     let cluster_hex = wal::cluster_id_hex(cluster_id);
     let removed = removed.map_or_else(String::new, |id| {
         let member_hex = wal::ids_hex(id, cluster_id);
-        let dir = quoted_path(cluster);
+        let dir = quoted_data_dir(cluster);
         format!("\x20 *{member_hex}*) echo {dir} has the data of member {id}, which was removed; exit 1 ;;\n")
     });
-    let dir = quoted_path(cluster);
+    let dir = quoted_data_dir(cluster);
     let has_no_owner = wal::no_data_condition(&dir);
     format!(
         "[ -d {dir}/member ] || exit 0\n\
@@ -86,7 +82,7 @@ pub fn move_aside(cluster: &Cluster, cluster_id: ClusterId, removed: Option<Memb
 /// Creates the data directory, accessible only to the `etcd` user.
 #[must_use]
 pub fn create(cluster: &Cluster) -> Task {
-    let dir = quoted_path(cluster);
+    let dir = quoted_data_dir(cluster);
     let probe = format!(
         "[ -d {dir} ] || {{ echo {dir} does not exist; exit 1; }}\n\
          owner=$(stat -L -c '%U %a' {dir})\n\
@@ -98,7 +94,7 @@ pub fn create(cluster: &Cluster) -> Task {
     let change = format!(
         "set -e\n\
          if [ -d {dir} ] && [ \"$(stat -L -c %U {dir})\" != etcd ]; then\n\
-         \x20 others=$(ls -A {dir}/ | grep -vxE '{ALLOWED_ENTRIES}' | head -n 3 | paste -sd ' ')\n\
+         \x20 others=$(ls -A {dir}/ | grep -vxE '{DATA_DIR_ENTRIES}' | head -n 3 | paste -sd ' ')\n\
          \x20 [ -z \"$others\" ] || {{ echo \"{dir} contains other files ($others). Use {dir}/etcd\"; exit 1; }}\n\
          fi\n\
          install -d -o etcd -g etcd -m 0700 {dir}/\n\
@@ -118,7 +114,7 @@ pub fn create(cluster: &Cluster) -> Task {
 pub fn reset(cluster: &Cluster) -> Task {
     let probe = format!(
         "[ ! -e {0}/member ] || {{ echo {0}/member is there; exit 1; }}\n",
-        quoted_path(cluster)
+        quoted_data_dir(cluster)
     );
     Task::new(
         Step::Reset,

@@ -1,57 +1,24 @@
 //! Reads, compares and writes `/etc/default/etcd`, preserving the settings that the user added.
 
-use std::{borrow::Cow, collections::BTreeSet, sync::LazyLock};
+use std::{borrow::Cow, collections::BTreeSet};
 
 use super::data_dir;
 use crate::{
     cluster::{Address, Cluster, Member, MemberName},
-    steps::{
-        Facts, NodeContext, NodeInputs,
-        certificates::CLIENT_CA,
-        task::{
-            OUTDATED,
-            script::{fill, here_doc},
-        },
+    script::{
+        fill, here_doc,
+        layout::{CLIENT_CA, ENV_FILE},
+        task::OUTDATED,
+    },
+    steps::{NodeContext, NodeInputs},
+    survey::{
+        Facts,
+        settings::{KEY_LIST_PREFIX, MANAGED_PATTERN, is_bootstrap_setting},
     },
 };
 
-/// Where the unit's `EnvironmentFile=` points (Debian's `etcd.service`).
-pub const PATH: &str = "/etc/default/etcd";
-
-/// Matches the settings that quorate manages: those it writes, and those it removes because etcd
-/// would ignore the file or drop the other members at its next start. The rest belong to the user.
-pub(crate) const MANAGED_PATTERN: &str = "ETCD_(NAME|DATA_DIR|LISTEN_(PEER|CLIENT)_URLS|ADVERTISE_CLIENT_URLS\
-                    |INITIAL_(ADVERTISE_PEER_URLS|CLUSTER|CLUSTER_STATE|CLUSTER_TOKEN)\
-                    |(PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|TRUSTED_CA_FILE)\
-                    |FORCE_NEW_CLUSTER|CONFIG_FILE|DISCOVERY|DISCOVERY_SRV)";
-
-/// Whether a variable matches [`MANAGED_PATTERN`] or is a bootstrap setting.
-pub(crate) fn is_managed(variable: &str) -> bool {
-    static NAMES: LazyLock<BTreeSet<String>> = LazyLock::new(|| expand(MANAGED_PATTERN));
-    NAMES.contains(variable) || is_bootstrap_setting(variable)
-}
-
-/// Lists the strings that a regular expression matches. Supports only `(a|b)` and `(a)?`.
-fn expand(pattern: &str) -> BTreeSet<String> {
-    let innermost =
-        pattern.split_once(')').and_then(|(head, tail)| Some((head.rsplit_once('(')?, tail)));
-    let Some(((prefix, group), tail)) = innermost else { return [pattern.to_owned()].into() };
-    let choices = group.split('|').chain(tail.starts_with('?').then_some(""));
-    let suffix = tail.trim_start_matches('?');
-    choices.flat_map(|choice| expand(&format!("{prefix}{choice}{suffix}"))).collect()
-}
-
-/// Starts the comment that lists the keys from `[etcd.settings]`. The list tells a key that was
-/// later removed from the cluster file apart from one that the user added on the node.
-pub const KEY_LIST_PREFIX: &str = "# Set by the cluster file:";
-
 const INITIAL_CLUSTER: &str = "ETCD_INITIAL_CLUSTER";
 const INITIAL_CLUSTER_STATE: &str = "ETCD_INITIAL_CLUSTER_STATE";
-
-/// A command that prints the `ETCD_` settings of its file arguments as systemd parses them
-/// (systemd.exec(5), `EnvironmentFile=`): quotes are stripped, continued lines are joined, and the
-/// last value wins.
-pub const READ_COMMAND: &str = include_str!("env_file/read.sh").trim_ascii_end();
 
 /// Returns a member's base settings, in the order that the lessons use.
 #[must_use]
@@ -67,14 +34,14 @@ pub fn settings(cluster: &Cluster, member: &Member) -> Vec<(&'static str, String
         ("ETCD_INITIAL_CLUSTER_STATE", "new".to_owned()),
         ("ETCD_INITIAL_CLUSTER_TOKEN", cluster.token.to_string()),
         ("ETCD_ADVERTISE_CLIENT_URLS", member.address.client_url()),
-        ("ETCD_CERT_FILE", crate::steps::certificates::CERT.to_owned()),
-        ("ETCD_KEY_FILE", crate::steps::certificates::KEY.to_owned()),
+        ("ETCD_CERT_FILE", crate::script::layout::CERT.to_owned()),
+        ("ETCD_KEY_FILE", crate::script::layout::KEY.to_owned()),
         ("ETCD_CLIENT_CERT_AUTH", "true".to_owned()),
-        ("ETCD_TRUSTED_CA_FILE", crate::steps::certificates::CA.to_owned()),
-        ("ETCD_PEER_CERT_FILE", crate::steps::certificates::CERT.to_owned()),
-        ("ETCD_PEER_KEY_FILE", crate::steps::certificates::KEY.to_owned()),
+        ("ETCD_TRUSTED_CA_FILE", crate::script::layout::CA.to_owned()),
+        ("ETCD_PEER_CERT_FILE", crate::script::layout::CERT.to_owned()),
+        ("ETCD_PEER_KEY_FILE", crate::script::layout::KEY.to_owned()),
         ("ETCD_PEER_CLIENT_CERT_AUTH", "true".to_owned()),
-        ("ETCD_PEER_TRUSTED_CA_FILE", crate::steps::certificates::CA.to_owned()),
+        ("ETCD_PEER_TRUSTED_CA_FILE", crate::script::layout::CA.to_owned()),
     ]
 }
 
@@ -87,16 +54,11 @@ fn joined_settings(member: &Member) -> [(&'static str, String); 2] {
     ]
 }
 
-/// Whether etcd reads the setting only when it starts without data.
-pub(crate) fn is_bootstrap_setting(key: &str) -> bool {
-    key.starts_with("ETCD_INITIAL_CLUSTER")
-}
-
 /// A variable name and its value.
 type Setting = (Cow<'static, str>, String);
 
 /// Renders the settings as `KEY="value"` lines. Validation ensures that no value contains a quote.
-pub(in crate::steps) fn content(node: &NodeContext<'_>) -> String {
+pub(crate) fn content(node: &NodeContext<'_>) -> String {
     let line = |(key, value): &Setting| format!("{key}=\"{value}\"\n");
     let names: String = node.inputs.etcd.variables().map(|(key, _)| format!(" {key}")).collect();
     let mark = if names.is_empty() { names } else { format!("{KEY_LIST_PREFIX}{names}\n") };
@@ -107,14 +69,6 @@ pub(in crate::steps) fn content(node: &NodeContext<'_>) -> String {
     generated
         + &mark
         + &cluster_file_settings(node.inputs).map(|setting| line(&setting)).collect::<String>()
-}
-
-/// Parses the variable names from a [`KEY_LIST_PREFIX`] line.
-pub(crate) fn parse_key_list(line: &str) -> BTreeSet<String> {
-    let is_name_char = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
-    let names =
-        line.split(' ').filter(|word| word.starts_with("ETCD_") && word.chars().all(is_name_char));
-    names.map(str::to_owned).collect()
 }
 
 fn cluster_file_settings(inputs: &NodeInputs) -> impl Iterator<Item = Setting> {
@@ -174,7 +128,7 @@ pub(crate) const REMOVED_KEYS_FILE: &str = "/run/quorate-removed-settings";
 pub fn probe_removed_keys() -> String {
     format!(
         r#"for key in $(cat {REMOVED_KEYS_FILE} 2>/dev/null); do
-  ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" {PATH} ||
+  ! grep -qz "^$key=" "/proc/$MainPID/environ" || grep -q "^$key=" {ENV_FILE} ||
     {{ echo "etcd still runs with $key"; exit 1; }}
 done
 "#
@@ -325,7 +279,7 @@ pub fn print_unmanaged(facts: &Facts, inputs: &NodeInputs) -> String {
 fn print_without(keys: &str, others: &str) -> String {
     format!(
         "awk -v ours='^[ \\t]*{keys}[ \\t]*={others}' \\\n\
-         \x20 '!more {{ drop = $0 ~ ours }} {{ more = /\\\\$/ }} !drop' {PATH}"
+         \x20 '!more {{ drop = $0 ~ ours }} {{ more = /\\\\$/ }} !drop' {ENV_FILE}"
     )
 }
 
@@ -333,7 +287,7 @@ fn print_without(keys: &str, others: &str) -> String {
 #[must_use]
 pub fn write_script(node: &NodeContext<'_>, temp: &str) -> String {
     format!(
-        "{}# Comments and your own settings stay.\n[ ! -e {PATH} ] || {} >>{temp}\n",
+        "{}# Comments and your own settings stay.\n[ ! -e {ENV_FILE} ] || {} >>{temp}\n",
         write_managed(node, temp),
         print_unmanaged(node.facts, node.inputs),
     )
@@ -362,7 +316,7 @@ fn joined_lines(member: &Member) -> [String; 2] {
 pub fn probe_joined(member: &Member) -> String {
     let [members, state] = joined_lines(member);
     format!(
-        "[ \"$(grep -cxF -e '{members}' -e '{state}' {PATH})\" = 2 ] ||\n\
+        "[ \"$(grep -cxF -e '{members}' -e '{state}' {ENV_FILE})\" = 2 ] ||\n\
          \x20 {{ echo 'without its data, this member would start as a new one'; exit {OUTDATED}; }}\n"
     )
 }
@@ -378,7 +332,7 @@ pub fn mark_joined(member: &Member) -> String {
          cat >>{temp} {doc}\n\
          chmod 0644 {temp}\n\
          sync {temp}\n\
-         mv -f {temp} {PATH}\n",
+         mv -f {temp} {ENV_FILE}\n",
         rest = print_without("ETCD_INITIAL_CLUSTER(_STATE)?", ""),
         doc = here_doc(&(joined_lines(member).join("\n") + "\n")),
     )
@@ -392,9 +346,9 @@ pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
         "set -e\n\
          {rest} >{temp}\n\
          chmod 0644 {temp}\n\
-         {keep}mv -f {temp} {PATH}\n",
+         {keep}mv -f {temp} {ENV_FILE}\n",
         rest = print_unmanaged(facts, inputs),
-        keep = crate::steps::task::move_aside::back_up(PATH)
+        keep = crate::script::move_aside::back_up(ENV_FILE)
     )
 }
 
@@ -403,7 +357,7 @@ pub fn remove_managed(facts: &Facts, inputs: &NodeInputs) -> String {
 pub fn probe_unconfigured(facts: &Facts, inputs: &NodeInputs) -> String {
     let pattern = managed_pattern(facts, inputs);
     format!(
-        "[ ! -e {PATH} ] || ! grep -qE '^[[:space:]]*{pattern}[[:space:]]*=' {PATH} || {{ echo '{PATH} has settings'; exit 1; }}\n"
+        "[ ! -e {ENV_FILE} ] || ! grep -qE '^[[:space:]]*{pattern}[[:space:]]*=' {ENV_FILE} || {{ echo '{ENV_FILE} has settings'; exit 1; }}\n"
     )
 }
 
@@ -415,7 +369,8 @@ mod tests {
     use crate::{
         cluster::{ClusterId, MemberId, file::tests::lab},
         event::observation::KnownMember,
-        steps::{NodeFiles, reconcile::ExistingCluster},
+        steps::{ExistingCluster, NodeFiles},
+        survey::settings::{READ_COMMAND, expand, parse_key_list},
     };
 
     /// A temporary settings file and data directory, for running scripts in a real shell.
@@ -457,8 +412,9 @@ mod tests {
 
         fn run(&self, script: &str) -> (i32, String) {
             let path = |name: &str| self.dir.path().join(name).display().to_string();
-            let script =
-                script.replace(PATH, &path("etcd")).replace("/etc/default/.etcd", &path(".etcd"));
+            let script = script
+                .replace(ENV_FILE, &path("etcd"))
+                .replace("/etc/default/.etcd", &path(".etcd"));
             let out = Command::new("/bin/sh").args(["-c", &script]).output().unwrap();
             assert!(out.stderr.is_empty(), "{out:?}\n{script}");
             (out.status.code().unwrap(), String::from_utf8(out.stdout).unwrap())
@@ -466,12 +422,12 @@ mod tests {
 
         fn differs(&self) -> (i32, String) {
             let compared = compare_command(&self.context(), "is: ", &[]);
-            self.run(&format!("{READ_COMMAND} {PATH} | {compared}"))
+            self.run(&format!("{READ_COMMAND} {ENV_FILE} | {compared}"))
         }
 
         fn write(&self) {
             let script = write_script(&self.context(), "/etc/default/.etcd.new");
-            assert_eq!(self.run(&format!("{script}mv /etc/default/.etcd.new {PATH}\n")).0, 0);
+            assert_eq!(self.run(&format!("{script}mv /etc/default/.etcd.new {ENV_FILE}\n")).0, 0);
         }
     }
 
@@ -502,11 +458,11 @@ mod tests {
             ("ETCD_NAME=\n", ""),
             ("ETCD_NAME=it's\n", "it's"),
         ] {
-            let read = Node::new(file).run(&format!("{READ_COMMAND} {PATH}\n")).1;
+            let read = Node::new(file).run(&format!("{READ_COMMAND} {ENV_FILE}\n")).1;
             assert_eq!(read, format!("ETCD_NAME={expected}\n"), "{file:?}");
         }
         assert_eq!(
-            Node::new("# ETCD_NAME=a\nPATH=/bin\n").run(&format!("{READ_COMMAND} {PATH}\n")).1,
+            Node::new("# ETCD_NAME=a\nPATH=/bin\n").run(&format!("{READ_COMMAND} {ENV_FILE}\n")).1,
             ""
         );
     }

@@ -8,29 +8,25 @@
 use crate::{
     cluster::{Digest, EtcdVersion},
     event::Step,
+    script::{
+        Script, Task, fill, here_doc,
+        layout::{CA, PROFILE_HEADER, client_pair},
+        move_aside,
+        task::OUTDATED,
+    },
     steps::{
-        NodeContext, Script, Task,
-        certificates::{CA, client_pair, probe_content, probe_world_readable, write_atomically},
+        NodeContext,
+        certificates::{probe_content, probe_world_readable, write_atomically},
+        configure::layout::{PROFILE, profile_is_managed},
         install::tarball,
-        task::{
-            OUTDATED, move_aside,
-            script::{fill, here_doc, quote},
-        },
     },
 };
 
-/// Defines the `etcdctl` function for login shells.
-pub const PROFILE: &str = "/etc/profile.d/etcdctl.sh";
 /// The wrapper for callers that read no profile. It precedes `/usr/bin` in the usual `PATH`, and
 /// package upgrades do not touch it.
-pub(in crate::steps) const WRAPPER: &str = "/usr/local/bin/etcdctl";
-/// The start of [`PROFILE`] as written by quorate 0.1, which exported variables.
-const LEGACY_HEADER: &str = "# etcdctl talks to the cluster ";
-/// The start of [`PROFILE`] as written by this version.
-const HEADER: &str = "# etcdctl asks the etcd on this machine";
-
+pub(crate) const WRAPPER: &str = "/usr/local/bin/etcdctl";
 /// The wrapper puts the real etcdctl first in `PATH`, so that it never calls itself.
-pub(in crate::steps) fn wrapper_script(node: &NodeContext<'_>) -> String {
+pub(crate) fn wrapper_script(node: &NodeContext<'_>) -> String {
     let etcdctl = tarball::program(node.cluster, node.facts, node.inputs, "etcdctl");
     let dir = etcdctl.trim_end_matches("/etcdctl");
     format!(
@@ -59,29 +55,13 @@ pub fn profile(node: &NodeContext<'_>) -> String {
     fill(
         include_str!("etcdctl_profile/profile.sh"),
         &[
-            ("HEADER", &HEADER),
+            ("HEADER", &PROFILE_HEADER),
             ("KEY", &key),
             ("EXPORT_API", &api),
             ("URL", &node.member.address.client_url()),
             ("CA", &CA),
             ("CERT", &cert),
         ],
-    )
-}
-
-/// Whether the first line of [`PROFILE`] was written by any version of quorate.
-#[must_use]
-pub fn is_managed_header(first_line: &str) -> bool {
-    first_line.starts_with(LEGACY_HEADER) || first_line.starts_with(HEADER)
-}
-
-/// Returns a shell condition that is true if quorate wrote [`PROFILE`].
-#[must_use]
-pub fn profile_is_managed() -> String {
-    format!(
-        "head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}",
-        quote(&format!("^{LEGACY_HEADER}")),
-        quote(&format!("^{HEADER}"))
     )
 }
 

@@ -7,10 +7,8 @@ use std::time::Duration;
 
 use crate::{
     event::Step,
-    steps::{
-        Facts, Script, Task,
-        task::script::{fill, quote},
-    },
+    script::{Script, Task, fill, quote},
+    survey::Facts,
 };
 
 /// How long apt waits for a lock, in seconds.
@@ -81,7 +79,7 @@ pub(super) fn repair_dpkg() -> Task {
     .with_resurvey()
 }
 
-pub(in crate::steps) fn update_lists() -> Task {
+pub(crate) fn update_lists() -> Task {
     let probe = "set -- /var/lib/apt/lists/*_Packages*\n\
                  [ -e \"$1\" ] || { echo 'apt has no package lists'; exit 1; }\n";
     // apt-get update does not wait for the lock of its lists.
@@ -99,7 +97,7 @@ pub(in crate::steps) fn update_lists() -> Task {
     .with_resurvey()
 }
 
-pub(in crate::steps) fn mask_unit() -> Task {
+pub(crate) fn mask_unit() -> Task {
     let probe = format!(
         "[ /etc/systemd/system/etcd.service -ef /dev/null ] && exit 0\n\
          (\n{INSTALLED_PROBE}) >/dev/null || {{ echo 'not masked, so the package would start it'; exit 1; }}\n"

@@ -5,7 +5,12 @@ use std::time::Duration;
 use super::apt::{LOCK_MESSAGE, retry_while_locked};
 use crate::{
     event::Step,
-    steps::{Facts, NodeContext, Script, Task, configure::data_dir, preflight::MIN_FREE_KIB},
+    script::{
+        Script, Task,
+        layout::{self, MIN_FREE_KIB},
+    },
+    steps::NodeContext,
+    survey::Facts,
 };
 
 /// Whether etcd's disk is full, and has enough space once apt's package cache is clean.
@@ -24,7 +29,7 @@ pub fn task(node: &NodeContext<'_>) -> Option<Task> {
          free=$(df -Pk \"$at\" | awk 'NR == 2 {{ print $4 }}')\n\
          [ \"$free\" -ge {MIN_FREE_KIB} ] ||\n\
          \x20 {{ echo \"only $((free / 1024)) MB free for etcd's data\"; exit 1; }}\n",
-        data_dir::quoted_path(node.cluster)
+        layout::quoted_data_dir(node.cluster)
     );
     let change = retry_while_locked("apt-get clean", LOCK_MESSAGE);
     let task = Task::new(

@@ -8,21 +8,21 @@
 use crate::{
     cluster::{Cluster, Digest, Member},
     event::Step,
+    script::{Script, Task, here_doc, move_aside, task::OUTDATED},
     steps::{
-        NodeContext, Script, Task,
+        NodeContext,
         certificates::{probe_content, write_atomically},
-        task::{OUTDATED, move_aside, script::here_doc},
     },
 };
 
-pub(in crate::steps) const DIR: &str = "/etc/systemd/system/etcd.service.d";
+pub(crate) const DIR: &str = "/etc/systemd/system/etcd.service.d";
 /// Sorts early, so that the user's own drop-ins take precedence.
 pub const PATH: &str = "/etc/systemd/system/etcd.service.d/10-quorate.conf";
 /// The name of the task that writes the drop-in.
 pub const TASK_NAME: &str = "after-boot";
 
 /// `$$` is systemd's way to write a `$` for the shell (systemd.service(5), "Command lines").
-pub(in crate::steps) fn content(cluster: &Cluster, member: &Member) -> String {
+pub(crate) fn content(cluster: &Cluster, member: &Member) -> String {
     format!(
         "\
 # Lets etcd come back after a power cut, even if this machine gets its address late.

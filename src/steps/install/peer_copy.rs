@@ -12,7 +12,7 @@ pub use self::tasks::{copy_file, receive_packages, send_packages};
 use crate::{
     cluster::{Digest, MemberName},
     event::Remedy,
-    steps::{LocalFile, Script, task::script::quote},
+    script::{LocalFile, Script, quote},
 };
 
 /// The ID of the finding for an unreachable package mirror.

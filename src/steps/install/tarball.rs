@@ -7,26 +7,26 @@ pub(crate) mod unit;
 
 use std::time::Duration;
 
-pub use self::{findings::findings, unit::UNIT_HEADER};
+pub use self::findings::findings;
 use crate::{
     cluster::{Cluster, Etcd, EtcdVersion, Member, etcd::Source},
     event::Step,
-    steps::{
-        Facts, NodeContext, NodeInputs, Script, Task, certificates::public_file,
-        preflight::obstacles, task::script::fill,
+    script::{
+        Script, Task, fill,
+        layout::{RELEASES_DIR, program_path},
     },
+    steps::{NodeContext, NodeInputs, certificates::public_file},
+    survey::{Facts, obstacles::LocalUnit},
 };
 
 /// The architectures that upstream builds for, and what `uname -m` calls them.
 pub const ARCHITECTURES: [(&str, &str); 4] =
     [("amd64", "x86_64"), ("arm64", "aarch64"), ("ppc64le", "ppc64le"), ("s390x", "s390x")];
-/// Contains one directory per version, and the symlink `current` to the active one.
-pub(crate) const ROOT: &str = "/opt/etcd";
 /// The root-only directory in which an archive is downloaded, verified and unpacked.
 const STAGING_DIR: &str = "/opt/etcd/.new";
 /// An apt pin that blocks the etcd package, because purging it later would delete the data.
-pub(in crate::steps) const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
-pub(in crate::steps) const PIN_CONTENT: &str = "\
+pub(crate) const PIN_FILE: &str = "/etc/apt/preferences.d/quorate-etcd";
+pub(crate) const PIN_CONTENT: &str = "\
 # etcd is an upstream release here, in /opt/etcd. Removing the package would delete its data.
 Package: etcd etcd-server etcd-client
 Pin: release *
@@ -61,13 +61,7 @@ pub fn program(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs, name: &str
 /// The expected target of `/proc/PID/exe` for the node's etcd.
 #[must_use]
 pub fn executable(node: &NodeContext<'_>) -> String {
-    path(node.release(), "etcd")
-}
-
-/// The path of a binary in an upstream release, or in the package if `release` is `None`.
-#[must_use]
-pub fn path(release: Option<EtcdVersion>, name: &str) -> String {
-    release.map_or_else(|| format!("/usr/bin/{name}"), |version| format!("{ROOT}/{version}/{name}"))
+    program_path(node.release(), "etcd")
 }
 
 /// The archive's download URL, or `None` if quorate uploads the archive.
@@ -108,7 +102,7 @@ pub fn trial_download(
 /// Installs the release and everything that the package would provide: user, binaries and unit.
 pub(crate) fn tasks(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Task> {
     let mut tasks = download(node, version);
-    if node.inputs.stage.is_some() {
+    if node.inputs.assignment.is_some() {
         tasks.extend([create_user(), link_current(version), retire_package(node)]);
     } else {
         tasks.extend([
@@ -174,7 +168,7 @@ case $state in *:[!n]*) echo \"the distribution's package is there: $state\"; ex
 /// HTTPS downloads need the system's CA bundle.
 fn install_ca_bundle(version: EtcdVersion) -> Task {
     let probe = format!(
-        "[ -x {ROOT}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] ||\n\
+        "[ -x {RELEASES_DIR}/{version}/etcd ] || [ -s /etc/ssl/certs/ca-certificates.crt ] ||\n\
          \x20 {{ echo 'ca-certificates is not installed'; exit 1; }}\n"
     );
     // apt waits for dpkg's locks, but not for those of its lists and downloads.
@@ -209,7 +203,7 @@ getent passwd etcd >/dev/null ||
 }
 
 fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Task {
-    let dir = format!("{ROOT}/{version}");
+    let dir = format!("{RELEASES_DIR}/{version}");
     let probe = format!(
         "[ -x {dir}/etcd ] && [ -x {dir}/etcdctl ] || {{ echo 'etcd {version} is not installed'; exit 1; }}\n"
     );
@@ -233,7 +227,7 @@ fn unpack(node: &NodeContext<'_>, version: EtcdVersion, url: Option<&str>) -> Ta
 }
 
 /// The local archive for the node's architecture. A node that was not surveyed counts as x86-64.
-fn local_archive<'k>(node: &NodeContext<'k>) -> Option<&'k crate::steps::LocalFile> {
+fn local_archive<'k>(node: &NodeContext<'k>) -> Option<&'k crate::script::LocalFile> {
     let machine = if node.facts.arch.is_empty() { "x86_64" } else { &node.facts.arch };
     let (arch, _) = ARCHITECTURES.iter().find(|(_, uname)| *uname == machine)?;
     node.files.archives.get(*arch)
@@ -241,19 +235,19 @@ fn local_archive<'k>(node: &NodeContext<'k>) -> Option<&'k crate::steps::LocalFi
 
 fn link_current(version: EtcdVersion) -> Task {
     let probe = format!(
-        "[ \"$(readlink {ROOT}/current)\" = {version} ] || {{ echo '{ROOT}/current is not {version}'; exit 1; }}\n\
+        "[ \"$(readlink {RELEASES_DIR}/current)\" = {version} ] || {{ echo '{RELEASES_DIR}/current is not {version}'; exit 1; }}\n\
          for p in etcd etcdutl; do\n\
-         \x20 [ -e /usr/local/bin/$p ] || [ ! -e {ROOT}/current/$p ] ||\n\
+         \x20 [ -e /usr/local/bin/$p ] || [ ! -e {RELEASES_DIR}/current/$p ] ||\n\
          \x20   {{ echo \"/usr/local/bin/$p does not exist\"; exit 1; }}\n\
          done\n"
     );
     let change = format!(
         "set -e\n\
-         ln -sfn {version} {ROOT}/.current\n\
-         mv -fT {ROOT}/.current {ROOT}/current\n\
+         ln -sfn {version} {RELEASES_DIR}/.current\n\
+         mv -fT {RELEASES_DIR}/.current {RELEASES_DIR}/current\n\
          # A program of your own stays.\n\
          for p in etcd etcdutl; do\n\
-         \x20 [ -e /usr/local/bin/$p ] || [ ! -e {ROOT}/current/$p ] || ln -sfn {ROOT}/current/$p /usr/local/bin/$p\n\
+         \x20 [ -e /usr/local/bin/$p ] || [ ! -e {RELEASES_DIR}/current/$p ] || ln -sfn {RELEASES_DIR}/current/$p /usr/local/bin/$p\n\
          done\n"
     );
     let title = format!("Make etcd {version} the current one");
@@ -265,9 +259,9 @@ fn link_current(version: EtcdVersion) -> Task {
 fn unlink_script() -> String {
     format!(
         "for p in etcd etcdutl; do\n\
-         \x20 [ \"$(readlink /usr/local/bin/$p)\" != {ROOT}/current/$p ] || rm /usr/local/bin/$p\n\
+         \x20 [ \"$(readlink /usr/local/bin/$p)\" != {RELEASES_DIR}/current/$p ] || rm /usr/local/bin/$p\n\
          done\n\
-         rm -f {ROOT}/current\n"
+         rm -f {RELEASES_DIR}/current\n"
     )
 }
 
@@ -281,7 +275,7 @@ fn pin(facts: &Facts) -> Task {
 fn uses_release(node: &NodeContext<'_>) -> bool {
     node.inputs.etcd.version.is_some()
         || node.facts.upstream.is_some()
-        || node.facts.obstacles.unit == Some(obstacles::LocalUnit::Managed)
+        || node.facts.obstacles.unit == Some(LocalUnit::Managed)
 }
 
 /// Uninstalls the releases, for `reset`. They are deleted, since they can be downloaded again.
@@ -293,15 +287,15 @@ pub fn reset(node: &NodeContext<'_>) -> Vec<Task> {
     }
     let mark = scripts::MARKER_FILE;
     let probe = format!(
-        "for f in {PIN_FILE} {STAGING_DIR} {ROOT}/current {ROOT}/*/{mark}; do\n\
+        "for f in {PIN_FILE} {STAGING_DIR} {RELEASES_DIR}/current {RELEASES_DIR}/*/{mark}; do\n\
          \x20 [ ! -e \"$f\" ] || {{ echo \"$f is there\"; exit 1; }}\n\
          done\n"
     );
     let change = format!(
         "{unlink_script}\
          rm -rf {STAGING_DIR} {PIN_FILE}\n\
-         for f in {ROOT}/*/{mark}; do [ ! -e \"$f\" ] || rm -r \"${{f%/*}}\"; done\n\
-         [ ! -d {ROOT} ] || rmdir --ignore-fail-on-non-empty {ROOT}\n",
+         for f in {RELEASES_DIR}/*/{mark}; do [ ! -e \"$f\" ] || rm -r \"${{f%/*}}\"; done\n\
+         [ ! -d {RELEASES_DIR} ] || rmdir --ignore-fail-on-non-empty {RELEASES_DIR}\n",
         unlink_script = unlink_script(),
     );
     let title = "Remove the upstream release";

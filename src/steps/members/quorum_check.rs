@@ -1,22 +1,17 @@
 //! Shell functions that check the quorum right before a restart or a membership change.
 
 use crate::{
-    cluster::{Address, Cluster, EtcdVersion},
-    steps::{
-        Facts, NodeInputs,
-        certificates::{CA, CERT, KEY, client_pair},
-        install::tarball,
-        task::script::fill,
+    cluster::{Cluster, EtcdVersion},
+    script::{
+        fill,
+        layout::{self, CA, CERT, KEY, client_pair},
     },
+    steps::{NodeInputs, install::tarball},
+    survey::Facts,
 };
 
 /// Whether anything listens at the URL `$1`. etcdctl would wait 5 s for a machine that is off.
 const URL_IS_LISTENING: &str = r#"timeout 2 bash -c 'at=${0#*://}; at=${at//[][]/}; exec 3<>"/dev/tcp/${at%:*}/${at##*:}"' "$1""#;
-
-/// Returns a shell condition that is true if the port accepts TCP connections.
-pub(crate) fn is_listening(address: Address, port: u16) -> String {
-    format!("timeout 2 bash -c 'exec 3<>/dev/tcp/{address}/{port}' 2>/dev/null")
-}
 
 /// Defines these shell functions:
 ///
@@ -26,9 +21,9 @@ pub(crate) fn is_listening(address: Address, port: u16) -> String {
 /// - `answers URL` succeeds if the member serves a linearizable read, which needs a quorum.
 #[must_use]
 pub(crate) fn functions(cluster: &Cluster, facts: &Facts, inputs: &NodeInputs) -> String {
-    let etcdctl = match inputs.stage.as_ref().filter(|stage| stage.kind.switches()) {
+    let etcdctl = match inputs.assignment.as_ref().filter(|assignment| assignment.kind.switches()) {
         // The link to the current release changes during a switch.
-        Some(_) => tarball::path(inputs.release(cluster, facts), "etcdctl"),
+        Some(_) => layout::program_path(inputs.release(cluster, facts), "etcdctl"),
         None => tarball::program(cluster, facts, inputs, "etcdctl"),
     };
     // etcdctl 3.3 defaults to API v2, while 3.6 warns if `ETCDCTL_API` is set.

@@ -6,7 +6,8 @@ use crate::{
     cluster::{Cluster, EtcdVersion, MemberName, fault_tolerance},
     event::{Finding, Severity, words},
     findings,
-    steps::{Facts, SurveyedNode},
+    steps::SurveyedNode,
+    survey::Facts,
 };
 
 /// The skew at which etcd warns (etcd `server/etcdserver/api/rafthttp/probing_status.go`).

@@ -1,84 +1,13 @@
-//! Node configuration that can prevent etcd from being installed or started.
+//! Findings for node configuration that prevents etcd from being installed or started.
 
 use super::node_finding;
 use crate::{
     event::Finding,
     findings::found,
+    script::layout::LOCAL_UNIT_PATH,
     steps::{NodeContext, configure::env_file},
+    survey::obstacles::{LocalUnit, Override},
 };
-
-/// The obstacles that the survey found.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Obstacles {
-    /// Settings in files that systemd reads after `/etc/default/etcd`.
-    pub overridden: Vec<Override>,
-    /// The unit file in `/etc/systemd/system`, if any.
-    pub unit: Option<LocalUnit>,
-    /// The mode of `/usr/bin/etcd`, if it is not executable.
-    pub not_executable: Option<String>,
-    /// Packages held with `apt-mark hold`.
-    pub held: Vec<String>,
-    /// apt preference files that pin etcd.
-    pub pinned: Vec<String>,
-    /// A read-only path at or above the data directory.
-    pub read_only: Option<String>,
-    /// A read-only folder at or above the one for upstream releases.
-    pub read_only_release: Option<String>,
-    /// Entries in the data directory that do not belong to etcd.
-    pub unrelated_files: Vec<String>,
-    /// The time of day in UTC at which `unattended-upgrades` reboots the node, if an update needs it.
-    pub reboot_time: Option<String>,
-}
-
-/// A setting that takes precedence over `/etc/default/etcd`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Override {
-    pub path: String,
-    /// The variable name, such as `ETCD_NAME`.
-    pub key: String,
-    pub value: String,
-}
-
-/// The kind of `etcd.service` found in `/etc/systemd/system`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LocalUnit {
-    /// Starts the packaged etcd with `/etc/default/etcd`.
-    Compatible,
-    /// Starts a different binary, or uses other settings.
-    Foreign,
-    /// Written by quorate for an upstream release.
-    Managed,
-}
-
-/// A unit file at this path overrides the package's.
-pub const LOCAL_UNIT_PATH: &str = "/etc/systemd/system/etcd.service";
-
-impl Obstacles {
-    /// Parses one line of survey output, ignoring unknown keys.
-    pub(crate) fn parse_line(&mut self, key: &str, fields: &[&str]) {
-        match (key, fields) {
-            ("override", [path, setting @ ..]) => {
-                let setting = setting.join(" ");
-                self.overridden.extend(setting.split_once('=').map(|(key, value)| Override {
-                    path: (*path).to_owned(),
-                    key: key.to_owned(),
-                    value: value.to_owned(),
-                }));
-            }
-            ("oldunit", ["ours"]) => self.unit = Some(LocalUnit::Managed),
-            ("oldunit", ["fits"]) => self.unit = Some(LocalUnit::Compatible),
-            ("oldunit", _) => self.unit = Some(LocalUnit::Foreign),
-            ("notexecutable", [mode]) => self.not_executable = Some((*mode).to_owned()),
-            ("hold", [package]) => self.held.push((*package).to_owned()),
-            ("pinned", [path]) => self.pinned.push((*path).to_owned()),
-            ("readonly", [path]) => self.read_only = Some((*path).to_owned()),
-            ("readonly_release", [path]) => self.read_only_release = Some((*path).to_owned()),
-            ("reboots", [time]) => self.reboot_time = Some((*time).to_owned()),
-            ("others", name) => self.unrelated_files.push(name.join(" ")),
-            _ => {}
-        }
-    }
-}
 
 /// Whether a local unit file would start the wrong etcd, or prevent masking the unit during
 /// installation (see `mask` in systemctl(1)).

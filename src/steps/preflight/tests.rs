@@ -1,14 +1,14 @@
 use std::{path::PathBuf, sync::Arc};
 
-use super::{
-    obstacles::{LocalUnit, Override},
-    *,
-};
+use super::*;
 use crate::{
     cluster::{ClusterId, MemberId, Release, file::tests::lab},
     event::Severity,
-    steps::{
-        Facts, NodeFiles, NodeInputs, reconcile::ExistingCluster, survey::facts::OtherDataDir,
+    steps::{ExistingCluster, NodeFiles, NodeInputs},
+    survey::{
+        Facts,
+        facts::OtherDataDir,
+        obstacles::{LocalUnit, Override},
     },
 };
 

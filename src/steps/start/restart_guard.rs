@@ -4,12 +4,9 @@ use std::time::Duration;
 
 use crate::{
     cluster::Address,
-    steps::{
-        Facts, NodeContext,
-        configure::data_dir,
-        members::quorum_check,
-        task::script::{fill, quote},
-    },
+    script::{fill, quote},
+    steps::{NodeContext, configure::data_dir, members::quorum_check},
+    survey::Facts,
 };
 
 /// How long to wait for healthy members, both before and after the restart.

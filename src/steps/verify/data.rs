@@ -6,16 +6,8 @@ use crate::{
     cluster::{ClusterName, MemberName, quorum},
     event::{Finding, words::list},
     findings::found,
+    survey::response::DataHash,
 };
-
-/// A member's hash over all revisions from its last compaction up to `revision`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DataHash {
-    pub revision: u64,
-    /// The revision of the last compaction; -1 if there was none.
-    pub compacted: i64,
-    pub hash: u64,
-}
 
 /// The largest set of hashes that cover the same revisions. Only those can be compared.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,11 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{AUTH_ENABLED, NO_GATEWAY, OLD_CA, membership, paths};
+use super::{AUTH_ENABLED, NO_GATEWAY, membership, paths};
 use crate::{
     cluster::{MemberId, MemberName},
     event::{Finding, RunState, Severity, observation::MemberSeen, state::NodeState},
     findings,
+    survey::response::OLD_CA,
 };
 
 /// The 99th percentile of WAL fsyncs should stay below this (etcd's FAQ).

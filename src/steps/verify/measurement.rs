@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::data::{Comparison, DataHash};
+use super::data::Comparison;
 use crate::{
     cluster::{ClusterName, EtcdVersion, MemberName},
     event::{
@@ -12,6 +12,7 @@ use crate::{
     },
     findings::found,
     steps::backup::status::age,
+    survey::response::DataHash,
 };
 
 /// Members that start within this time were all down at once.

@@ -5,11 +5,8 @@ use std::net::SocketAddr;
 use super::{ApiRequest, KEY, member_list, read, status, write};
 use crate::{
     cluster::{Address, CLIENT_PORT, EtcdVersion},
-    steps::{
-        Facts,
-        survey::{local_etcd, process::Process},
-        task::script::quote,
-    },
+    script::quote,
+    survey::{Facts, local_etcd, process::Process},
 };
 
 /// A verification query, independent of the transport.

@@ -2,16 +2,14 @@
 
 use serde_json::Value;
 
-use super::{
-    response::{RangeResponse, StatusResponse},
-    *,
-};
+use super::*;
 use crate::{
     cluster::{Address, ClusterId, EtcdVersion, MemberId},
     event::{
         Intent, MemberPlan, Observation, RunEvent, RunStarted, RunState, Severity, Step,
         observation::{MemberSeen, PathSeen},
     },
+    survey::response::{self, AlarmResponse, RangeResponse, StatusResponse},
 };
 
 fn json<T: serde::de::DeserializeOwned>(text: &str) -> T {
@@ -27,8 +25,10 @@ fn parse_member(node: &str, status: &str, members: &str) -> MemberSeen {
 }
 
 fn sample_33() -> MemberSeen {
-    let (status, members) =
-        (include_str!("../samples/status-3.3.json"), include_str!("../samples/members-3.3.json"));
+    let (status, members) = (
+        include_str!("../../survey/samples/status-3.3.json"),
+        include_str!("../../survey/samples/members-3.3.json"),
+    );
     parse_member("icc-etcd-1", status, members)
 }
 
@@ -36,13 +36,13 @@ fn sample_33() -> MemberSeen {
 fn parses_member_status_in_each_version() {
     let sample_34 = parse_member(
         "icc-etcd-1",
-        include_str!("../samples/status-3.4.json"),
-        include_str!("../samples/members-3.4.json"),
+        include_str!("../../survey/samples/status-3.4.json"),
+        include_str!("../../survey/samples/members-3.4.json"),
     );
     let sample_35 = parse_member(
         "icc-etcd-1",
-        include_str!("../samples/status-3.5.json"),
-        include_str!("../samples/members-3.5.json"),
+        include_str!("../../survey/samples/status-3.5.json"),
+        include_str!("../../survey/samples/members-3.5.json"),
     );
     for (seen, version, leader, term) in [
         (sample_33(), EtcdVersion::new(3, 3, 25), 14_313_290_518_205_403_311, 3),
@@ -94,8 +94,8 @@ fn uses_the_gateway_path_of_each_version() {
 fn parses_the_fsync_histogram() {
     // In the 3.3 sample, one of 12 fsyncs took 16 to 32 ms. In the 3.5 sample, all 11 took at most
     // 16.
-    assert_eq!(fsync_p99(include_str!("../samples/metrics-3.3.txt")), Some((32_000, 12)));
-    assert_eq!(fsync_p99(include_str!("../samples/metrics-3.5.txt")), Some((16_000, 11)));
+    assert_eq!(fsync_p99(include_str!("../../survey/samples/metrics-3.3.txt")), Some((32_000, 12)));
+    assert_eq!(fsync_p99(include_str!("../../survey/samples/metrics-3.5.txt")), Some((16_000, 11)));
     let bucket = |edge: &str, count: u32| {
         format!("etcd_disk_wal_fsync_duration_seconds_bucket{{le=\"{edge}\"}} {count}\n")
     };
@@ -203,7 +203,7 @@ fn a_simultaneous_restart_and_a_missing_hash_are_reported() {
     let mut state = state(|_, seen| seen.version = EtcdVersion::new(3, 6, 17));
     state.started.as_mut().unwrap().practice = false;
     let headlines = |gap_ms: i64, hashes: usize| {
-        let hash = data::DataHash { revision: 3, compacted: -1, hash: 7 };
+        let hash = response::DataHash { revision: 3, compacted: -1, hash: 7 };
         let measured = state.nodes.iter().zip(0..).enumerate().map(|(index, (node, n))| {
             let name = node.plan.name.clone();
             let peer_hash = (index < hashes).then(|| (name.clone(), hash));
@@ -234,8 +234,7 @@ const NOSPACE: &str = "memberID:1 alarm:NOSPACE ";
 #[test]
 fn an_alarm_is_reported_once_for_the_member_that_raised_it() {
     let answer = json(r#"{"alarms":[{"memberID":"1","alarm":"NOSPACE"}]}"#);
-    let alarms =
-        |response: &super::response::AlarmResponse| response.status_errors().collect::<Vec<_>>();
+    let alarms = |response: &AlarmResponse| response.status_errors().collect::<Vec<_>>();
     assert_eq!(alarms(&answer), [NOSPACE.trim()]);
     assert_eq!(alarms(&json("{}")), [""; 0]);
     assert_eq!(Query::Alarms.request(EtcdVersion::new(3, 3, 25)).0, "/v3beta/maintenance/alarm");

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use quorate::steps::diagnose::LAST_START_LOG;
+use quorate::diagnose::LAST_START_LOG;
 
 use crate::practice::support::{
     firewall::Firewall,

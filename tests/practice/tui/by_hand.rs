@@ -11,7 +11,10 @@ use quorate::{
     cluster::file,
     engine::Vault,
     event::Step,
-    steps::{Facts, NodeContext, NodeInputs, tasks, training::checklist::checklist_item},
+    reconcile::tasks,
+    steps::{NodeContext, NodeInputs},
+    survey::Facts,
+    training::checklist::checklist_item,
 };
 use tempfile::TempDir;
 

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use quorate::{
     event::Step,
-    steps::training::lesson::{Block, lesson},
+    training::lesson::{Block, lesson},
 };
 use tempfile::TempDir;
 

@@ -13,7 +13,7 @@ use quorate::{
         transcript,
     },
     pki::expired_certificate,
-    steps::training::faults::InjectedFault,
+    training::faults::InjectedFault,
 };
 
 use super::by_hand::{DOWN, F2, F3, STEP_TIMEOUT_FACTOR};

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::{Purpose, cluster, purpose};
 use crate::{
     cluster::{Address, Identity, MemberName, kubeadm},
     event::{
@@ -14,10 +15,9 @@ use crate::{
         Context,
         answers::nodes::{self, LoginResult},
     },
-    steps::{Facts, preflight::cross_node, survey::facts::Data},
+    steps::preflight::cross_node,
+    survey::{Facts, facts::Data},
 };
-
-use super::{Purpose, cluster, purpose};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Machine<'a> {

@@ -8,7 +8,7 @@ use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
     screen::{Context, Effect, input::form::Field},
     ssh::connect::AuthMethod,
-    steps::Facts,
+    survey::Facts,
 };
 
 /// How ssh reaches a host, according to the user's own configuration.

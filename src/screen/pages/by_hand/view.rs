@@ -19,7 +19,7 @@ use crate::{
         pages::by_hand::{self, ByHand},
         widgets::{layout::Parts, prose, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::training::{
+    training::{
         checklist::checklist_item,
         lesson::{Block, lesson},
     },

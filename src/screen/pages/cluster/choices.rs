@@ -6,12 +6,12 @@ use crate::{
         Finding, Hint, Intent, RunState, Severity, StepOutcome, state::NodeState, words::number,
     },
     pki::inspect::SOON,
+    reconcile::operation::COMPACT,
     screen::{
         Context,
         edits::{selector, unlisted_members},
         live::{self, Exercise},
     },
-    steps::reconcile::operation::COMPACT,
 };
 
 /// Choices per row, while the cluster is healthy. Otherwise, each has a row with an explanation.

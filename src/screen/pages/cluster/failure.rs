@@ -9,6 +9,7 @@ use crate::{
     event::{
         Ended, Finding, Intent, Remedy, Severity, Step, observation::NodeSeen, state::NodeState,
     },
+    reconcile::operation::{COMPACT, RECOVER},
     screen::{
         Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, PageId, ReplaySource,
         RunCommand,
@@ -20,7 +21,6 @@ use crate::{
         live,
         pages::cluster::{choices::can_compact, needs_repair},
     },
-    steps::reconcile::operation::{COMPACT, RECOVER},
 };
 
 /// The findings that a restore resolves.

@@ -2,12 +2,12 @@
 
 use super::{Cluster, choices::choices_per_row, shows_failure};
 use crate::{
+    reconcile::operation::REPLACE,
     screen::{
         Context, Destination, Effect, Exit,
         input::{key_hints::KeyHint, keymap::Command},
         live,
     },
-    steps::reconcile::operation::REPLACE,
 };
 
 /// Only a healthy cluster shows the table.

@@ -16,7 +16,7 @@ use crate::{
             theme::Theme,
         },
     },
-    steps::training::lesson::{Block, Lesson, lesson},
+    training::lesson::{Block, Lesson, lesson},
 };
 
 const TEXT_COLUMN: u16 = 13;

@@ -16,10 +16,7 @@ use crate::{
         pages::review::{Review, preflight_warnings},
         widgets::{diffs, row_writer::RowWriter, text, theme::Theme, warnings},
     },
-    steps::{
-        certificates,
-        configure::{env_file, etcdctl_profile},
-    },
+    script::layout,
 };
 
 const ROLLBACK_NOTE: &str = "A member that does not serve after a restart is rolled back.";
@@ -58,7 +55,7 @@ fn draw_overview(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         ("Preflight", "done: every machine was checked".to_owned()),
         ("Certificates", "each member can prove who it is".to_owned()),
         ("Install", format!("{etcd}, on every machine")),
-        ("Configure", format!("{}, which names all members", env_file::PATH)),
+        ("Configure", format!("{}, which names all members", layout::ENV_FILE)),
         ("Start", "all members together".to_owned()),
         ("Verify", "writes through one member, reads from another".to_owned()),
     ]) {
@@ -212,7 +209,7 @@ fn nodes_to_clean(cx: &Context) -> Vec<&str> {
 
 /// How many certificate files are new, who signed them, and until when they are valid.
 fn describe_certificates(cx: &Context) -> String {
-    let paths = [certificates::CA, certificates::CERT, certificates::KEY];
+    let paths = [layout::CA, layout::CERT, layout::KEY];
     if cx.run.files.is_empty() {
         let names: Vec<_> = paths.iter().filter_map(|f| f.rsplit('/').next()).collect();
         return format!("/etc/etcd: {}", names.join(", "));
@@ -232,12 +229,12 @@ fn describe_certificates(cx: &Context) -> String {
 
 /// Summarizes the diff of etcd's settings, if the summary is the same for all machines.
 fn describe_settings(cx: &Context) -> String {
-    let path = env_file::PATH;
+    let path = layout::ENV_FILE;
     let env_files = cx.run.files.iter().filter(|file| file.path == path);
     let mut summaries: Vec<_> = env_files.map(diffs::summarize).collect();
     summaries.dedup();
     match summaries.as_slice() {
-        [] => format!("{path} and {}", etcdctl_profile::PROFILE),
+        [] => format!("{path} and {}", layout::PROFILE),
         [one] => format!("{path}: {one}"),
         _ => format!("{path}: differs between machines; d shows it"),
     }

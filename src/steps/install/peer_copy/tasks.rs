@@ -6,15 +6,12 @@ use super::{Deb, PeerCopy};
 use crate::{
     cluster::MemberName,
     event::Step,
+    script::{LocalFile, Script, Task, fill, move_aside, quote},
     steps::{
-        Facts, LocalFile, Script, Task,
         certificates::{probe_content, write_atomically},
         install::apt::{self, INSTALLED_PROBE, OPTIONS},
-        task::{
-            move_aside,
-            script::{fill, quote},
-        },
     },
+    survey::Facts,
 };
 
 /// apt's package cache (apt-get(8)). apt treats files here as already downloaded.

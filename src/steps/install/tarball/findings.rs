@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{ARCHITECTURES, ROOT, archive_name, missing_release};
+use super::{ARCHITECTURES, archive_name, missing_release};
 use crate::{
     cluster::{Cluster, MemberName, etcd::Source},
     event::Finding,
     findings::{found, journal},
+    script::layout::RELEASES_DIR,
     steps::{NodeFiles, SurveyedNode},
 };
 
@@ -38,7 +39,7 @@ fn check_archive(
     if let Some(path) = &facts.obstacles.read_only_release {
         return Some(found("release-folder/read-only", Some(name), &[("path", path)]));
     }
-    let closed = ["/opt", ROOT].into_iter().find_map(|path| {
+    let closed = ["/opt", RELEASES_DIR].into_iter().find_map(|path| {
         facts.file_modes.get(path).filter(|mode| *mode & 0o011 == 0).map(|mode| (path, mode))
     });
     if let Some((path, mode)) = closed {

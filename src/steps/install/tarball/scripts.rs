@@ -1,9 +1,9 @@
 //! Scripts that download, verify and unpack a release archive on a node.
 
-use super::{ROOT, STAGING_DIR, archive_name};
+use super::{STAGING_DIR, archive_name};
 use crate::{
     cluster::{Digest, EtcdVersion},
-    steps::task::{move_aside, script::fill},
+    script::{fill, layout::RELEASES_DIR, move_aside},
 };
 
 pub(super) const UPSTREAM_URL: &str =
@@ -90,7 +90,7 @@ pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
             ("APT_HELPER", &APT_HELPER),
             ("RETRY_WITHOUT_APT", &RETRY_WITHOUT_APT),
             ("EXTRACT_ERROR", &EXTRACT_ERROR),
-            ("ROOT", &ROOT),
+            ("RELEASES_DIR", &RELEASES_DIR),
             ("FETCH_CHECKSUM", &FETCH_CHECKSUM),
             ("UNPACK", &install_archive(version)),
         ],
@@ -100,7 +100,7 @@ pub(super) fn install_from_url(url: &str, version: EtcdVersion) -> String {
 /// Verifies and unpacks an uploaded archive.
 pub(super) fn install_from_upload(file: &str, digest: &Digest, version: EtcdVersion) -> String {
     format!(
-        "new={STAGING_DIR}\nfile={file}\nwanted={digest}\n{DEFINE_REFUSE}install -d -m 0755 {ROOT}\n{}",
+        "new={STAGING_DIR}\nfile={file}\nwanted={digest}\n{DEFINE_REFUSE}install -d -m 0755 {RELEASES_DIR}\n{}",
         install_archive(version)
     )
 }
@@ -113,7 +113,7 @@ fn verify_archive(version: EtcdVersion) -> String {
 
 /// Verifies and unpacks the archive, then moves the directory into place atomically.
 fn install_archive(version: EtcdVersion) -> String {
-    let dir = format!("{ROOT}/{version}");
+    let dir = format!("{RELEASES_DIR}/{version}");
     format!(
         r#"{verify_archive}set -e
 echo "$wanted  ${{file##*/}}" >$new/etcd/{MARKER_FILE}

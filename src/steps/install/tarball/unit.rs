@@ -4,21 +4,17 @@
 use crate::{
     cluster::{Cluster, Digest, file::DATA_DIR},
     event::Step,
+    script::{Script, Task, here_doc, layout::LOCAL_UNIT_PATH, move_aside},
     steps::{
-        NodeContext, Script, Task,
+        NodeContext,
         certificates::{probe_content, write_atomically},
-        install::drop_in,
-        preflight::obstacles::LOCAL_UNIT_PATH,
-        task::{move_aside, script::here_doc},
+        install::{drop_in, layout::UNIT_HEADER},
     },
 };
 
-/// Identifies a unit written by any version of quorate.
-pub const UNIT_HEADER: &str = "# etcd from an upstream release, set up by quorate";
-
 /// etcd has no capabilities, and can write only to its data. `ProtectHome`, `PrivateTmp` and the like
 /// would add little to that, and made `up` 0.1 to 0.2 s slower on five machines.
-pub(in crate::steps) fn content(cluster: &Cluster) -> String {
+pub(crate) fn content(cluster: &Cluster) -> String {
     let data = cluster.data_dir.display();
     // systemd creates the default directory for etcd. A custom one is only made writable.
     let data_access = if cluster.data_dir.as_os_str() == DATA_DIR {

@@ -6,6 +6,7 @@ use ratatui::{style::Style, text::Line};
 use super::{FailureAction, FailurePanel};
 use crate::{
     event::Step,
+    reconcile::operation::{COMPACT, RECOVER},
     screen::{
         Context,
         faults::{Fault, describe_changes, faults, headline},
@@ -13,7 +14,6 @@ use crate::{
         pages::cluster::view,
         widgets::{buttons::choice, row_writer::RowWriter, text, theme::Theme},
     },
-    steps::reconcile::operation::{COMPACT, RECOVER},
 };
 
 /// Maximum lines of evidence on the page, before wrapping; the log has all of it.

@@ -55,7 +55,7 @@ fn fake_archive(message: &str) -> Vec<u8> {
 
 /// Runs the script with `root` in place of `/opt/etcd`.
 fn run(script: &str, root: &Path) -> (bool, String) {
-    let script = script.replace(ROOT, &root.display().to_string());
+    let script = script.replace(RELEASES_DIR, &root.display().to_string());
     let mut sh = Command::new("sh");
     // A configured proxy could not reach the loopback address.
     let sh = sh.args(["-c", &script]).env("no_proxy", "127.0.0.1");

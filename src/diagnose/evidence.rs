@@ -1,0 +1,209 @@
+//! The state of etcd's process, paths and connections on one node, collected after a failure.
+
+mod path_problem;
+mod properties;
+mod redact;
+
+use std::{collections::BTreeMap, net::IpAddr, time::Duration};
+
+pub use self::{
+    path_problem::{PathProblem, ProblemKind},
+    properties::{Properties, Scope},
+};
+use crate::{
+    cluster::{Cluster, Member},
+    findings::journal::message,
+    script::{Script, layout, quote},
+    survey::{
+        inspect::FATAL,
+        route::{self, Route},
+    },
+};
+
+const MAX_LINE_CHARS: usize = 300;
+/// A healthy etcd logs these at every start.
+const ROUTINE_WARNINGS: [&str; 2] = ["Deprecated", "failed to detect default host"];
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
+pub struct Evidence {
+    /// Properties of `etcd.service`, such as `ActiveState`.
+    unit: BTreeMap<String, String>,
+    /// etcd's own fatal or panic line.
+    fatal: Option<String>,
+    /// The end of the log of etcd's last start, with systemd's lines.
+    pub log: Vec<String>,
+    /// The process is stopped by a signal, or its cgroup is frozen.
+    pub is_suspended: bool,
+    /// systemd's last job for the unit was a start. If etcd is down, nobody has stopped it since.
+    pub was_started: bool,
+    /// systemd keeps restarting etcd. The log is that of the last start that has ended.
+    restarts_repeatedly: bool,
+    /// How another unit keeps etcd from running: `requires disk.service, which has failed`.
+    pub dependency: Option<String>,
+    /// What is wrong with the paths that etcd's log or a failed task complains about.
+    pub path_problems: Vec<PathProblem>,
+    /// The ID and name of another process that has locked the database.
+    pub lock_holder: Option<(String, String)>,
+    /// Whether anything listens on the peer port.
+    pub listens: bool,
+    pub routes: BTreeMap<IpAddr, Route>,
+    /// The peers that do not accept a connection, with the error.
+    pub unreached: BTreeMap<IpAddr, String>,
+    pub properties: Properties,
+}
+
+/// The state of etcd's unit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnitState {
+    Active,
+    Starting,
+    Stopped,
+    /// etcd has ended by itself, even if systemd is restarting it.
+    Failed,
+    Unknown,
+}
+
+/// Builds the read-only script whose output [`Evidence::parse`] reads. `errors` is the output of the
+/// node's failed task, if any.
+#[must_use]
+pub fn script(cluster: &Cluster, member: &Member, errors: &[String]) -> Script {
+    let peers = cluster.members.iter().filter(|other| other.name != member.name);
+    let peers: Vec<_> = peers.map(|peer| peer.address.to_string()).collect();
+    let text = format!(
+        "data={} own={} errors={}\nset -- {}\n{FATAL}{}{}{}{}",
+        layout::quoted_data_dir(cluster),
+        member.address,
+        quote(&errors.join("\n")),
+        peers.join(" "),
+        route::FUNCTION,
+        include_str!("evidence/process.sh"),
+        include_str!("evidence/paths.sh"),
+        include_str!("evidence/network.sh"),
+    );
+    Script::new(text).with_timeout(Duration::from_secs(20))
+}
+
+impl Evidence {
+    #[must_use]
+    pub fn parse(cluster: &Cluster, member: &Member, output: &str) -> Self {
+        let mut evidence = Self { properties: Properties::new(cluster, member), ..Self::default() };
+        let pair = |(first, second): (&str, &str)| (first.to_owned(), second.to_owned());
+        for (key, rest) in output.lines().filter_map(|line| line.split_once(' ')) {
+            match key {
+                "unit" => evidence.unit.extend(rest.split_once('=').map(pair)),
+                "fatal" => evidence.fatal = Some(rest.to_owned()),
+                "log" => evidence.log.push(rest.to_owned()),
+                "process" => evidence.is_suspended = rest.starts_with(['T', 't']),
+                "job" => evidence.was_started = rest == "start",
+                "restarts" => evidence.restarts_repeatedly = true,
+                "blocked" => evidence.dependency = Some(rest.to_owned()),
+                "problem" => evidence.path_problems.extend(PathProblem::parse(rest)),
+                "locked" => evidence.lock_holder = rest.split_once(' ').map(pair),
+                "listens" => evidence.listens = true,
+                "route" => evidence.routes.extend(Route::parse(rest)),
+                "unreached" => {
+                    let (peer, error) = rest.split_once(' ').unwrap_or((rest, ""));
+                    let error = if error.is_empty() { "timeout" } else { error }.to_lowercase();
+                    evidence.unreached.extend(peer.parse().ok().map(|peer| (peer, error)));
+                }
+                _ => evidence.properties.parse_line(key, rest),
+            }
+        }
+        evidence.is_suspended |= evidence.property("FreezerState") == Some("frozen");
+        evidence
+    }
+
+    fn property(&self, name: &str) -> Option<&str> {
+        self.unit.get(name).map(String::as_str)
+    }
+
+    #[must_use]
+    pub fn state(&self) -> UnitState {
+        let is_restarting =
+            self.property("SubState").is_some_and(|s| s.starts_with("auto-restart"));
+        let has_error = self.property("Result").is_some_and(|result| result != "success");
+        match self.property("ActiveState") {
+            _ if self.restarts_repeatedly => UnitState::Failed,
+            Some("active") => UnitState::Active,
+            Some("activating") if !is_restarting && self.fatal.is_none() => UnitState::Starting,
+            Some("inactive") if self.fatal.is_none() => UnitState::Stopped,
+            Some("activating" | "inactive" | "failed") => UnitState::Failed,
+            Some("deactivating") if has_error => UnitState::Failed,
+            _ => UnitState::Unknown,
+        }
+    }
+
+    /// Whether systemd has given up waiting for etcd to become ready.
+    #[must_use]
+    pub fn has_timed_out(&self) -> bool {
+        self.fatal.is_none() && self.property("Result") == Some("timeout")
+    }
+
+    #[must_use]
+    pub fn is_masked(&self) -> bool {
+        self.property("LoadState") == Some("masked")
+    }
+
+    /// Whether systemd refuses to load the unit.
+    #[must_use]
+    pub fn has_bad_unit(&self) -> bool {
+        matches!(self.property("LoadState"), Some("bad-setting" | "error"))
+    }
+
+    /// The network cannot end etcd, unless its error is about a socket or a name.
+    #[must_use]
+    pub fn scope(&self) -> Scope {
+        let error = self.decisive_line().unwrap_or_default();
+        let is_network = ["listen ", "dial ", "lookup "].iter().any(|word| error.contains(word));
+        match self.state() {
+            UnitState::Failed | UnitState::Stopped if !is_network => Scope::Process,
+            _ => Scope::ProcessAndNetwork,
+        }
+    }
+
+    /// Whether something else ended etcd, so that another start may succeed.
+    #[must_use]
+    pub fn was_killed(&self) -> bool {
+        let is_kill = |line: &String| line.contains("code=killed") && !line.contains("/SEGV");
+        self.fatal.is_none()
+            && !self.restarts_repeatedly
+            && (self.property("Result") == Some("oom-kill") || self.log.iter().any(is_kill))
+    }
+
+    /// The line that says why etcd has ended: its own, or else systemd's.
+    #[must_use]
+    pub fn decisive_line(&self) -> Option<String> {
+        let find = |marks: &[&str]| {
+            self.log.iter().find(|line| marks.iter().any(|mark| line.contains(mark)))
+        };
+        let is_systemds = |line: &&String| line.contains("etcd.service");
+        let last_own = || self.log.iter().rev().find(|line| !is_systemds(line));
+        let line = (self.fatal.as_ref())
+            .or_else(|| find(&[".service: Failed to ", ".service: Failed at step"]))
+            .or_else(|| find(&["'watchdog'", "'oom-kill'", "'timeout'", "'protocol'"]))
+            .or_else(|| find(&["code=killed", "code=dumped", "Control process exited"]))
+            .or_else(last_own)
+            .or_else(|| find(&["code=exited", "Failed with result"]))?;
+        Some(excerpt(line))
+    }
+
+    /// The last warning or error of a running etcd.
+    #[must_use]
+    pub fn last_complaint(&self) -> Option<String> {
+        // quorate's own tests of the network cause these two.
+        let is_own = |line: &str| line.contains("EOF") || line.contains("first record does not");
+        let is_complaint = |line: &&String| {
+            let line = line.as_str();
+            !is_own(line)
+                && !ROUTINE_WARNINGS.iter().any(|warning| line.contains(warning))
+                && ["rejected", "error", "failed", "WARNING"].iter().any(|w| line.contains(w))
+        };
+        self.log.iter().rev().find(is_complaint).map(|line| excerpt(line))
+    }
+}
+
+/// A log line's message, shortened for a finding.
+pub(super) fn excerpt(line: &str) -> String {
+    message(line).chars().take(MAX_LINE_CHARS).collect()
+}

@@ -1,0 +1,130 @@
+//! Connects the planner to the nodes: facts become an observation, and planned actions become tasks.
+
+pub mod address;
+mod describe;
+mod divergence;
+mod existing;
+mod file_version;
+mod findings;
+mod observe;
+pub mod operation;
+mod preflight;
+mod rehearsal;
+mod restart_member;
+mod restore;
+mod round;
+mod takeover;
+mod tasks;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+pub use self::{
+    describe::{COST_FINDING_IDS, NEW_CA_FINDING_ID, costs, describe, summary},
+    divergence::outvoted,
+    findings::{LocalNames, findings, reason},
+    observe::addresses_to_query,
+    preflight::{findings as preflight, ignored_settings},
+    restart_member::explain_failure,
+    round::assignments,
+    takeover::obstacle_in as takeover_obstacle,
+    tasks::{assigned_tasks, probes, tasks},
+};
+use crate::{
+    cluster::{Cluster, ClusterId, Digest, MemberName},
+    event::observation::KnownMember,
+    plan::{self, Observed, Plan, Rules, Situation},
+    steps::{ExistingCluster, Request, SurveyedNode},
+    survey::records::{FileVersion, RestoreRecord},
+};
+
+/// The content of `cluster.lock`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownCluster {
+    pub cluster: ClusterId,
+    pub members: Vec<KnownMember>,
+    /// The Raft index when the members were listed.
+    pub index: Option<u64>,
+    /// The version of the local cluster file at its last run.
+    pub file: Option<FileVersion>,
+}
+
+/// The planner's local inputs: everything that does not come from the nodes.
+#[derive(Clone, Copy, Debug)]
+pub struct Inputs<'a> {
+    pub cluster: &'a Cluster,
+    pub request: &'a Request,
+    pub known: Option<&'a KnownCluster>,
+    /// See [`FileVersion::digest`].
+    pub digest: &'a Digest,
+    pub rules: Rules,
+    /// When the run started.
+    pub now_unix: i64,
+}
+
+/// The interpretation of one survey of all nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Assessment {
+    /// `None`: no node belongs to the file's cluster.
+    pub existing: Option<Arc<ExistingCluster>>,
+    pub observed: Observed,
+    pub request: plan::Request,
+    pub rules: Rules,
+    /// The new content for `cluster.lock`; `None` if no quorum answers.
+    pub known: Option<KnownCluster>,
+    /// The version that a node records once it has been changed with this file.
+    pub file: FileVersion,
+    /// The cluster's last restore.
+    pub restored: Option<RestoreRecord>,
+    /// Every ID that the file's cluster is known to have had.
+    pub lineage: Vec<ClusterId>,
+    pub now_unix: i64,
+}
+
+impl Assessment {
+    /// Also adds the existing cluster to each node's inputs, as its tasks depend on that.
+    pub fn new(inputs: Inputs<'_>, all: &mut BTreeMap<MemberName, SurveyedNode>) -> Self {
+        let locked = inputs.known.map(|known| known.cluster);
+        let existing = ExistingCluster::detect(inputs.cluster, all, locked).map(Arc::new);
+        let restored = RestoreRecord::latest(inputs.cluster, all, locked).cloned();
+        for node in all.values_mut() {
+            // In these cases, the planner decides which data may be replaced.
+            node.inputs.may_move_aside |= inputs.request.restore.is_some()
+                || restored.as_ref().is_some_and(|record| record.supersedes(&node.facts));
+            node.inputs.existing.clone_from(&existing);
+        }
+        let observer = observe::Observer { inputs, surveys: all, existing: existing.as_deref() };
+        let serving =
+            existing.as_ref().and_then(|existing| existing::serving_member(all, existing.id));
+        let known = serving.map(|etcd| KnownCluster {
+            cluster: etcd.cluster,
+            members: etcd.members.clone(),
+            index: Some(etcd.index),
+            file: Some(FileVersion::with_newest_serial(inputs.digest, all)),
+        });
+        let file = FileVersion::next(inputs.digest, all);
+        Self {
+            observed: observer.observe(),
+            request: observer.request(),
+            lineage: observer.lineage(),
+            restored,
+            now_unix: inputs.now_unix,
+            existing,
+            rules: inputs.rules,
+            known,
+            file,
+        }
+    }
+
+    #[must_use]
+    pub fn situation(&self) -> Situation<'_> {
+        Situation { observed: &self.observed, request: &self.request, rules: self.rules }
+    }
+
+    #[must_use]
+    pub fn plan(&self) -> Plan {
+        plan::plan(self.situation())
+    }
+}
+
+#[cfg(test)]
+mod tests;

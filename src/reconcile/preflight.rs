@@ -1,0 +1,99 @@
+//! Settings and certificates in the file that would harm the members, found before the first change.
+
+use std::{collections::BTreeSet, fmt::Display};
+
+use super::{address::old_address, observe::fits_quota, takeover};
+use crate::{
+    cluster::etcd::variable,
+    event::Finding,
+    findings::found,
+    steps::{NodeContext, NodeInputs, SurveyedNode, configure::env_file},
+    survey::Facts,
+};
+
+/// Checks all members, and reports shared problems once.
+#[must_use]
+pub fn findings<'a>(nodes: impl Iterator<Item = NodeContext<'a>>) -> Vec<Finding> {
+    let members: Vec<_> = nodes.filter(NodeContext::is_member).collect();
+    let mut findings: Vec<_> = members.iter().filter_map(takeover::obstacle).collect();
+    if findings.is_empty() {
+        findings.extend(takeover::confirmation(&members));
+    }
+    let nodes = || members.iter().map(|node| (node.facts, node.inputs));
+    let is_in_use = |key: &str, value: &str| {
+        nodes().any(|(facts, _)| env_file::value(facts, key) == Some(value))
+    };
+    findings.extend(rejected_settings(nodes(), is_in_use));
+    findings.extend(members.iter().find_map(quota));
+    findings.extend(lost_names(&members));
+    findings
+}
+
+/// The settings of a new cluster that its etcd ignores. That shows only once etcd is installed.
+#[must_use]
+pub fn ignored_settings<'a>(surveys: impl Iterator<Item = &'a SurveyedNode>) -> Vec<Finding> {
+    rejected_settings(surveys.map(|node| (&node.facts, &node.inputs)), |_, _| true)
+}
+
+/// `is_in_use` says whether the members already have a variable with that value. Before an upgrade, the
+/// rehearsal judges the settings instead.
+fn rejected_settings<'a>(
+    mut nodes: impl Iterator<Item = (&'a Facts, &'a NodeInputs)>,
+    is_in_use: impl Fn(&str, &str) -> bool,
+) -> Vec<Finding> {
+    let judge = nodes.find(|(facts, inputs)| {
+        facts.installed.is_some() && inputs.etcd.version.or(facts.installed) == facts.installed
+    });
+    let Some((facts, inputs)) = judge else { return Vec::new() };
+    let finding = |(flag, message): (&String, &String)| {
+        let (value, version) = (inputs.etcd.settings.get(flag)?, facts.installed?);
+        let is_ignored = message.contains("not defined") && is_in_use(&variable(flag), value);
+        let id = if is_ignored { "ignored-setting" } else { "rejected-setting" };
+        let values: [(&str, &dyn Display); 3] =
+            [("flag", flag), ("value", value), ("version", &version)];
+        Some(Finding { evidence: vec![message.clone()], ..found(id, None, &values) })
+    };
+    facts.inspection.rejected.iter().filter_map(finding).collect()
+}
+
+/// Checks the quota against the database size, which a rehearsal on empty data cannot do.
+fn quota(node: &NodeContext<'_>) -> Option<Finding> {
+    let NodeContext { facts, inputs, .. } = *node;
+    let key = "ETCD_QUOTA_BACKEND_BYTES";
+    let wanted = inputs.etcd.settings.get("quota-backend-bytes").map(String::as_str);
+    let is_ours = wanted.is_some() || facts.set_by_file.contains(key);
+    let bytes = facts.running.as_ref().map(|etcd| etcd.db_bytes).or(facts.db_bytes)?;
+    let values: [(&str, &dyn Display); 2] =
+        [("quota", &wanted.unwrap_or("the default of 2147483648")), ("bytes", &bytes)];
+    let changes = is_ours && wanted != env_file::value(facts, key);
+    (changes && !fits_quota(facts, inputs, bytes)).then(|| found("quota-too-small", None, &values))
+}
+
+/// Reports names that the new certificates would drop. Peers and clients need those in the member
+/// list, and may use others.
+fn lost_names(members: &[NodeContext<'_>]) -> Option<Finding> {
+    let old = members.iter().filter_map(|node| old_address(node.member, node.facts));
+    let old: Vec<_> = old.map(|address| address.to_string()).collect();
+    let (mut needed, mut others) = (BTreeSet::new(), BTreeSet::new());
+    for node in members {
+        let listed =
+            node.inputs.existing.iter().flat_map(|existing| existing.members.iter().flatten());
+        let own = listed.filter(|known| node.facts.owner().is_some_and(|(id, _)| id == known.id));
+        let urls = own.flat_map(|known| known.peer_urls.iter().chain(&known.client_urls));
+        let hosts: Vec<_> = urls.filter_map(|url| takeover::host_name(url)).collect();
+        for name in node.facts.tls.iter().flat_map(|tls| &tls.other_names) {
+            let covers = |host: &&str| {
+                *host == name || name.strip_prefix('*').is_some_and(|domain| host.ends_with(domain))
+            };
+            if hosts.iter().any(covers) {
+                needed.insert(name.as_str());
+            } else if !old.contains(name) {
+                others.insert(name.as_str());
+            }
+        }
+    }
+    let (id, names) =
+        if needed.is_empty() { ("names-dropped", others) } else { ("names-needed", needed) };
+    let names = Vec::from_iter(names).join(", ");
+    (!names.is_empty()).then(|| found(id, None, &[("names", &names)]))
+}

@@ -1,0 +1,85 @@
+//! Stages a member's new files, and lets the target etcd judge the settings before anything stops.
+
+use std::time::Duration;
+
+use super::restart_member;
+use crate::{
+    cluster::{Digest, etcd::variable},
+    event::Step,
+    script::{
+        Script, Task,
+        layout::{self, STATE_DIR},
+    },
+    steps::{Assignment, NodeContext, configure::env_file, install::tarball},
+    survey::{inspect, settings},
+};
+
+/// Settings that name real paths or addresses, which a rehearsal must not touch.
+const EXCLUDED_FLAGS: [&str; 12] = [
+    "wal-dir",
+    "log-output",
+    "log-outputs",
+    "enable-log-rotation",
+    "listen-metrics-urls",
+    "listen-client-http-urls",
+    "client-cert-file",
+    "client-key-file",
+    "peer-client-cert-file",
+    "peer-client-key-file",
+    "discovery",
+    "discovery-srv",
+];
+
+/// Builds the rehearsal task. Returns `None` if a stopped member starts with its previous etcd and
+/// settings.
+pub(super) fn task(assignment: &Assignment, node: &NodeContext<'_>) -> Option<Task> {
+    let NodeContext { facts, inputs, .. } = *node;
+    if !assignment.kind.switches() && !env_file::lacks_settings(facts, inputs) {
+        return None;
+    }
+    // An older etcd, which is upgraded later, need not know the file's settings yet.
+    let is_final = inputs.etcd.version.is_none_or(|wanted| node.release() == Some(wanted));
+    let as_flags = inputs.etcd.settings.iter().filter(|(flag, value)| {
+        let is_ignored = facts.inspection.rejected.contains_key(*flag)
+            && env_file::value(facts, &variable(flag)) == Some(value);
+        // A new member gets the same settings as its peers, even ignored ones.
+        is_final
+            && !is_ignored
+            && !assignment.kind.joins()
+            && !EXCLUDED_FLAGS.contains(&flag.as_str())
+    });
+    let skipped = as_flags.clone().map(|(flag, _)| flag.as_str()).chain(EXCLUDED_FLAGS);
+    let skipped: String = skipped.map(|flag| format!("|{}", variable(flag))).collect();
+    let staged = restart_member::staged_files(assignment, node);
+    let text = format!(
+        "{fatal}{functions}\
+         set -e\n\
+         new={STATE_DIR}/new\n\
+         rm -rf $new\n\
+         {staging}\
+         set +e\n\
+         {read} $new{path} | grep -vE '^({ours}{skipped})=' |\n\
+         \x20 rehearse {program} {flags} || exit 1\n",
+        fatal = inspect::FATAL,
+        functions = include_str!("rehearsal.sh"),
+        staging = staged.iter().map(|(_, script)| script.as_str()).collect::<String>(),
+        read = settings::READ_COMMAND,
+        path = layout::ENV_FILE,
+        ours = settings::MANAGED_PATTERN,
+        program = tarball::executable(node),
+        flags = inspect::flags(as_flags),
+    );
+    // The user's own settings are part of what was rehearsed.
+    let digest = Digest::of(text.as_bytes());
+    let stamp = format!("\"{} $(cat {} 2>/dev/null | cksum)\"", digest.short(), layout::ENV_FILE);
+    let probe = format!(
+        "grep -qsx {stamp} {STATE_DIR}/new/rehearsed || {{ echo 'not rehearsed yet'; exit 1; }}\n"
+    );
+    let mut change = Script::new(format!("{text}echo {stamp} >$new/rehearsed\n"));
+    if text.contains(&node.files.key.placeholder()) {
+        change = change.with_inline_file(node.files.key.clone());
+    }
+    let (title, change) =
+        ("Rehearse the start on scratch data", change.with_timeout(Duration::from_secs(90)));
+    Some(Task::new(Step::Configure, "rehearse", title, Script::new(probe), change))
+}

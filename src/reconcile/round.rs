@@ -1,0 +1,118 @@
+//! Each node's part in a round of the planner.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Assessment, address::needs_restart_at_new_address, restore};
+use crate::{
+    cluster::{Address, Cluster, MemberName},
+    plan::{CaStage, Change, ChangeKind, Round},
+    script::Task,
+    steps::{
+        Assignment, Role, SurveyedNode,
+        members::{self, Host},
+    },
+};
+
+/// Assigns a round's work to its nodes. Returns `None` if no member can send its request.
+#[must_use]
+pub fn assignments(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    round: &Round,
+) -> Option<BTreeMap<MemberName, Assignment>> {
+    let (existing, change) = (assessment.existing.as_ref(), &round.change);
+    if existing.is_none() && change.kind != ChangeKind::Restore {
+        return None;
+    }
+    let members = surveys
+        .iter()
+        .filter(|(name, _)| existing.is_some_and(|e| matches!(e.role(name), Role::Member(_))));
+    let tls = members.filter_map(|(_, node)| node.facts.tls.as_ref());
+    let tls = tls.filter(|_| change.ca_stage != CaStage::OnlyNew);
+    let old_cas: BTreeSet<_> = tls.flat_map(|tls| &tls.other_cas).map(String::as_str).collect();
+    let is_last =
+        change.kind.rounds().last() == Some(&round.actions) && change.kind != ChangeKind::BackUp;
+    let assignment = |actions| Assignment {
+        old_cas: old_cas.iter().copied().collect(),
+        file: is_last.then(|| assessment.file.clone()),
+        restore: restore::record(cluster, assessment, surveys, change),
+        run_unix: Some(assessment.now_unix),
+        ..Assignment::new(change, actions)
+    };
+    if round.actions.iter().any(|action| action.is_request()) {
+        let (host, task) = request(cluster, assessment, surveys, change)?;
+        return Some(
+            [(host, Assignment { request: task, ..assignment(round.actions.to_vec()) })].into(),
+        );
+    }
+    let part = |index: &usize| {
+        let actions =
+            round.actions.iter().copied().filter(|action| change.applies(*action, *index));
+        Some((cluster.members.get(*index)?.name.clone(), assignment(actions.collect())))
+    };
+    round.nodes.iter().map(part).collect()
+}
+
+/// The task that sends a change's request, and the node where it runs.
+fn request(
+    cluster: &Cluster,
+    assessment: &Assessment,
+    surveys: &BTreeMap<MemberName, SurveyedNode>,
+    change: &Change,
+) -> Option<(MemberName, Option<Task>)> {
+    let existing = assessment.existing.as_ref()?;
+    let listed = |id| existing.members.iter().flatten().find(|known| known.id == id);
+    let id_of = |name: &MemberName| match existing.role(name) {
+        Role::Member(id) => Some(id),
+        _ => None,
+    };
+    let subject = change.nodes.first().and_then(|index| cluster.members.get(*index));
+    let is_subject = |name: &MemberName| {
+        subject.is_some_and(|subject| subject.name == *name)
+            || change.about.is_some_and(|id| id_of(name) == Some(id))
+    };
+    let hosts = cluster.members.iter().filter_map(|member| {
+        let (SurveyedNode { facts, inputs }, id) =
+            (surveys.get(&member.name)?, id_of(&member.name)?);
+        let serves = facts.running.as_ref().is_some_and(|etcd| etcd.quorum && etcd.id == id);
+        // A member listens at its listed address until it has its new settings.
+        let listed = listed(id)?;
+        let address = listed.client_urls.iter().find_map(|url| Address::in_url(url));
+        let address = address.unwrap_or(member.address);
+        // A moving member is the last choice: its new certificate may not cover its old address.
+        let last = needs_restart_at_new_address(member, facts, listed);
+        serves.then_some((Host { cluster, member, facts, inputs, address }, id, last))
+    });
+    // A single member can change its own address, but not leave.
+    let moves = matches!(change.kind, ChangeKind::MoveAddress | ChangeKind::FreeAddress);
+    let hosts = hosts.filter(|(host, ..)| moves || !is_subject(&host.member.name));
+    let (host, own, _) =
+        hosts.min_by_key(|(host, _, last)| (is_subject(&host.member.name), *last))?;
+    let task = match change.kind {
+        ChangeKind::Remove => {
+            let id = change.about?;
+            let name = listed(id).map(|known| known.name.clone()).filter(|name| !name.is_empty());
+            members::remove(&host, own, id, &name.unwrap_or_else(|| format!("member {id}")))
+        }
+        ChangeKind::JoinAsLearner | ChangeKind::JoinAsVoter => members::add(&host, subject?),
+        ChangeKind::Promote => {
+            members::promote(&host, id_of(&subject?.name)?, subject?.name.as_str())
+        }
+        ChangeKind::MoveAddress => members::update_peer_url(
+            &host,
+            change.about?,
+            subject?.name.as_str(),
+            &subject?.address.peer_url(),
+        ),
+        ChangeKind::FreeAddress => {
+            let id = change.about?;
+            members::update_peer_url(&host, id, &id.to_string(), &members::placeholder_url(id))
+        }
+        ChangeKind::Disarm => members::disarm(&host),
+        // This request names no member, so the node builds the task like any other.
+        ChangeKind::Compact => return Some((host.member.name.clone(), None)),
+        _ => return None,
+    };
+    Some((host.member.name.clone(), Some(task)))
+}

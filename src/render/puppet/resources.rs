@@ -1,0 +1,158 @@
+//! The Puppet resources of one node, in order. Contents and scripts come from the setup tasks.
+
+use super::syntax::Resource;
+use crate::{
+    cluster::EtcdVersion,
+    event::Step,
+    script::{
+        LocalFile, Task, fill,
+        layout::{self, CA, CERT, CLIENT_CA, CLIENT_CERT, CLIENT_KEY, KEY, LOCAL_UNIT_PATH},
+        quote,
+    },
+    steps::{
+        NodeContext,
+        backup::schedule,
+        configure::{data_dir, env_file, etcdctl_profile},
+        install::{apt, drop_in, tarball},
+        node_lock,
+    },
+};
+
+pub(super) fn for_node(node: &NodeContext<'_>) -> Vec<Resource> {
+    let mut resources = vec![
+        preflight(node),
+        directory("/etc/etcd"),
+        file(CA, &node.files.ca),
+        file(CERT, &node.files.cert),
+    ];
+    if let Some(client) = &node.files.client {
+        resources.extend([file(CLIENT_CA, &client.ca), file(CLIENT_CERT, &client.cert)]);
+    }
+    // The settings come first: the package brings a file of its own, which would never be replaced.
+    resources.push(file(layout::ENV_FILE, &env_file::content(node)));
+    resources
+        .extend(node.release().map_or_else(|| package(node), |version| release(node, version)));
+    resources.extend(
+        keys(node).map(|(path, _)| {
+            Resource::new("file", path).with("group", "etcd").with("mode", "0640")
+        }),
+    );
+    resources.extend([
+        task(&data_dir::create(node.cluster)),
+        file(layout::PROFILE, &etcdctl_profile::profile(node)),
+        file(etcdctl_profile::WRAPPER, &etcdctl_profile::wrapper_script(node)).with("mode", "0755"),
+        service(),
+        mark_joined(node),
+    ]);
+    resources.extend(schedule::task(node).as_ref().map(schedule_backups));
+    resources
+}
+
+/// The private keys: each one's path on the node, and its local file.
+pub(super) fn keys<'a>(
+    node: &NodeContext<'a>,
+) -> impl Iterator<Item = (&'static str, &'a LocalFile)> {
+    let client = node.files.client.as_ref().map(|client| (CLIENT_KEY, &client.key));
+    [(KEY, &node.files.key)].into_iter().chain(client)
+}
+
+/// Fails before any change, unless the machine is bare or was set up from this manifest.
+fn preflight(node: &NodeContext<'_>) -> Resource {
+    let keys: Vec<_> = keys(node).map(|(path, _)| path).collect();
+    let token_line = format!("ETCD_INITIAL_CLUSTER_TOKEN=\"{}\"", node.cluster.token);
+    let other_etcd = if node.release().is_some() { "/usr/bin/etcd" } else { "/opt/etcd/current" };
+    let script = fill(
+        include_str!("preflight.sh"),
+        &[
+            ("KEYS", &keys.join(" ")),
+            ("SETTINGS", &layout::ENV_FILE),
+            ("TOKEN_LINE", &quote(&token_line)),
+            ("DATA", &layout::quoted_data_dir(node.cluster)),
+            ("OTHER_ETCD", &other_etcd),
+        ],
+    );
+    // Puppet shows only the output of `command`, so a failed check runs again there.
+    Resource::new("exec", "Check this machine for etcd")
+        .with_text("command", "preflight", &script)
+        .with_text("unless", "preflight", &script)
+}
+
+fn package(node: &NodeContext<'_>) -> Vec<Resource> {
+    let mut resources = vec![
+        directory(drop_in::DIR),
+        file(drop_in::PATH, &drop_in::content(node.cluster, node.member)),
+        task(&apt::mask_unit()),
+        task(&apt::update_lists()),
+    ];
+    let names = apt::PACKAGES.split(' ');
+    resources.extend(names.map(|name| Resource::new("package", name).with("ensure", "installed")));
+    resources.push(task(&apt::unmask_unit(Step::Install)));
+    resources
+}
+
+fn release(node: &NodeContext<'_>, version: EtcdVersion) -> Vec<Resource> {
+    let current = format!("{}/current", layout::RELEASES_DIR);
+    let mut resources: Vec<_> = tarball::download(node, version).iter().map(task).collect();
+    resources.extend([
+        task(&tarball::create_user()),
+        link(&current, &version.to_string()),
+        file(LOCAL_UNIT_PATH, &tarball::unit::content(node.cluster)),
+        file(tarball::PIN_FILE, tarball::PIN_CONTENT),
+    ]);
+    let programs = ["etcd"].into_iter().chain((version.minor >= 5).then_some("etcdutl"));
+    resources.extend(
+        programs.map(|name| link(&format!("/usr/local/bin/{name}"), &format!("{current}/{name}"))),
+    );
+    resources
+}
+
+/// A blocking start would wait for a quorum, and so for the other machines' Puppet runs.
+fn service() -> Resource {
+    let status = format!(
+        "case $(systemctl is-active etcd) in active | activating) exit 0 ;; esac\n\
+         # While quorate is changing this machine, etcd may be stopped on purpose.\n\
+         [ -e {0} ] && ! flock -n {0} true\n",
+        node_lock::LOCK_FILE
+    );
+    Resource::new("service", "etcd")
+        .with("ensure", "running")
+        .with_flag("enable")
+        .with("provider", "systemd")
+        .with("start", "systemctl start --no-block etcd")
+        .with_text("status", "service status", &status)
+}
+
+fn mark_joined(node: &NodeContext<'_>) -> Resource {
+    let await_wal =
+        fill(include_str!("await_wal.sh"), &[("HAS_WAL", &data_dir::has_wal(node.cluster))]);
+    // Checking only the state leaves a member alone that was renamed or moved later.
+    let is_new = format!("grep -qx ETCD_INITIAL_CLUSTER_STATE=.new. {}", layout::ENV_FILE);
+    Resource::new("exec", "Keep etcd from starting without its data")
+        .with_text("command", "joined", &(await_wal + &env_file::mark_joined(node.member)))
+        .with("onlyif", &is_new)
+}
+
+/// Runs only once, so that Puppet never undoes a schedule that `quorate up` has changed since.
+fn schedule_backups(task: &Task) -> Resource {
+    Resource::new("exec", &task.title)
+        .with_text("command", &task.id.to_string(), &task.change.text)
+        .with("creates", schedule::TIMER)
+}
+
+fn task(task: &Task) -> Resource {
+    Resource::new("exec", &task.title)
+        .with_text("command", &task.id.to_string(), &task.change.text)
+        .with_text("unless", &format!("{} probe", task.id), &task.probe.text)
+}
+
+fn file(path: &str, content: &str) -> Resource {
+    Resource::new("file", path).with_text("content", path, content)
+}
+
+fn directory(path: &str) -> Resource {
+    Resource::new("file", path).with("ensure", "directory").with("mode", "0755")
+}
+
+fn link(path: &str, target: &str) -> Resource {
+    Resource::new("file", path).with("ensure", "link").with("target", target)
+}

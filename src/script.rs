@@ -1,0 +1,177 @@
+//! Scripts that run on a node, in POSIX `sh` on a minimal Debian.
+//!
+//! A script is shown, logged, exported and run byte for byte. The exception is the content of a
+//! secret file: a placeholder line represents it until the script is sent.
+
+pub mod layout;
+pub mod move_aside;
+pub mod task;
+
+use std::{borrow::Cow, fmt::Display, path::PathBuf, time::Duration};
+
+pub use self::task::Task;
+use crate::cluster::Digest;
+
+/// A shell script with its input files and timeout.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Script {
+    /// The shell source, which may contain a [`LocalFile::placeholder`].
+    pub text: String,
+    /// The file whose content replaces the placeholder.
+    pub inline_file: Option<LocalFile>,
+    /// A file to upload before the script runs.
+    pub upload: Option<Upload>,
+    pub timeout_secs: u64,
+}
+
+/// A file whose content is not shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LocalFile {
+    /// Its path on this computer, or on the donor.
+    pub path: PathBuf,
+    /// The file name on the node, such as `kubernetes-key.pem`.
+    pub name: String,
+    /// The file size.
+    pub bytes: usize,
+    pub digest: Digest,
+}
+
+/// A local file that is uploaded for a script to use.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Upload {
+    pub file: LocalFile,
+    /// The path on the node. Only root can write to its directory.
+    pub to: String,
+}
+
+impl LocalFile {
+    /// The line shown instead of the content: `<kubernetes-key.pem: 1704 bytes, sha256 b1f3…>`.
+    #[must_use]
+    pub fn placeholder(&self) -> String {
+        format!("<{}: {} bytes, sha256 {}…>", self.name, self.bytes, self.digest.short())
+    }
+}
+
+/// Enough for a probe or for writing a file.
+const DEFAULT_TIMEOUT_SECS: u64 = 20;
+
+impl Script {
+    /// Creates a script with the default timeout.
+    #[must_use]
+    pub fn new(text: impl Into<String>) -> Self {
+        Self {
+            text: text.into(),
+            inline_file: None,
+            upload: None,
+            timeout_secs: DEFAULT_TIMEOUT_SECS,
+        }
+    }
+
+    #[must_use]
+    pub fn with_timeout(mut self, timeout: Duration) -> Self {
+        self.timeout_secs = timeout.as_secs();
+        self
+    }
+
+    /// Attaches the file whose content replaces the placeholder.
+    #[must_use]
+    pub fn with_inline_file(mut self, file: LocalFile) -> Self {
+        self.inline_file = Some(file);
+        self
+    }
+
+    /// Uploads `file` to the path `to` before the script runs. The script must verify its checksum.
+    #[must_use]
+    pub fn with_upload(mut self, file: LocalFile, to: impl Into<String>) -> Self {
+        self.upload = Some(Upload { file, to: to.into() });
+        self
+    }
+
+    /// Returns the source before and after the placeholder line.
+    #[must_use]
+    pub fn split_at_placeholder(&self) -> Option<(&str, &str)> {
+        self.text.split_once(&format!("{}\n", self.inline_file.as_ref()?.placeholder()))
+    }
+
+    #[must_use]
+    pub fn timeout(&self) -> Duration {
+        Duration::from_secs(self.timeout_secs)
+    }
+}
+
+/// Quotes a word for `sh` if necessary. All shell quoting goes through this function.
+///
+/// NUL bytes cannot be quoted and are dropped. Validated inputs never contain them.
+#[must_use]
+pub fn quote(word: &str) -> Cow<'_, str> {
+    shlex::try_quote(word).unwrap_or_else(|_| Cow::Owned(word.replace('\0', "")))
+}
+
+/// A here-document of `content`, which ends in a newline, with a delimiter that is not in it.
+#[must_use]
+pub fn here_doc(content: &str) -> String {
+    let taken = |word: &str| content.lines().any(|line| line == word);
+    // There are more candidates than lines, so one is always free.
+    let delimiter = std::iter::once("EOF".to_owned())
+        .chain((1..=content.lines().count()).map(|n| format!("EOF{n}")))
+        .find(|word| !taken(word))
+        .unwrap_or_default();
+    format!("<<'{delimiter}'\n{content}{delimiter}")
+}
+
+/// Replaces each `@NAME@` in a script template with its value. Values are not quoted.
+///
+/// This is a single pass, so a placeholder inside a value is never expanded. A value that consists
+/// of zero or more complete lines also replaces the newline after its placeholder.
+#[must_use]
+pub fn fill(template: &str, values: &[(&str, &dyn Display)]) -> String {
+    let mut script = String::new();
+    let mut rest = template;
+    while let Some((literal, tail)) = rest.split_once('@') {
+        script.push_str(literal);
+        let placeholder = values
+            .iter()
+            .find_map(|(name, value)| Some((value, tail.strip_prefix(name)?.strip_prefix('@')?)));
+        if let Some((value, tail)) = placeholder {
+            script.push_str(&value.to_string());
+            let at_line_start = script.is_empty() || script.ends_with('\n');
+            rest = tail.strip_prefix('\n').filter(|_| at_line_start).unwrap_or(tail);
+        } else {
+            script.push('@');
+            rest = tail;
+        }
+    }
+    script + rest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fill_expands_only_the_templates_own_placeholders() {
+        let script = fill("echo \"$@\" @A@@AB@ @C@\n", &[("A", &"@AB@"), ("AB", &1)]);
+        assert_eq!(script, "echo \"$@\" @AB@1 @C@\n");
+    }
+
+    #[test]
+    fn fill_adds_no_blank_lines() {
+        for (value, expected) in [("", "a\nc\n"), ("b", "a\nb\nc\n"), ("b\n", "a\nb\nc\n")] {
+            assert_eq!(fill("a\n@B@\nc\n", &[("B", &value)]), expected);
+        }
+        assert_eq!(fill("a@B@\nc\n", &[("B", &"")]), "a\nc\n");
+    }
+
+    #[test]
+    fn arguments_cannot_break_out() {
+        assert_eq!(quote("/var/lib/etcd"), "/var/lib/etcd");
+        assert_eq!(quote("it's; rm -rf /"), "\"it's; rm -rf /\"");
+        assert_eq!(quote(""), "''");
+    }
+
+    #[test]
+    fn content_cannot_end_its_own_here_document() {
+        assert_eq!(here_doc("a\n"), "<<'EOF'\na\nEOF");
+        assert_eq!(here_doc("EOF\n"), "<<'EOF1'\nEOF\nEOF1");
+    }
+}

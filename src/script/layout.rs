@@ -1,0 +1,78 @@
+//! Where etcd's files and quorate's own are on a node, and the headers that mark the latter.
+
+use super::quote;
+pub use crate::cluster::etcd::{CLIENT_CERT, CLIENT_KEY};
+use crate::cluster::{Cluster, Etcd, EtcdVersion};
+
+/// The members' CA certificate.
+pub const CA: &str = "/etc/etcd/ca.pem";
+
+/// The member's certificate.
+pub const CERT: &str = "/etc/etcd/kubernetes.pem";
+
+/// The member's key.
+pub const KEY: &str = "/etc/etcd/kubernetes-key.pem";
+
+/// The clients' CA certificate, if they have their own CA.
+pub const CLIENT_CA: &str = "/etc/etcd/client-ca.pem";
+
+/// The certificate and key with which a node connects to the client port.
+#[must_use]
+pub fn client_pair(etcd: &Etcd) -> [&'static str; 2] {
+    if etcd.client_ca.is_some() { [CLIENT_CERT, CLIENT_KEY] } else { [CERT, KEY] }
+}
+
+/// Where the unit's `EnvironmentFile=` points (Debian's `etcd.service`).
+pub const ENV_FILE: &str = "/etc/default/etcd";
+
+/// A unit file at this path overrides the package's.
+pub const LOCAL_UNIT_PATH: &str = "/etc/systemd/system/etcd.service";
+
+/// Identifies a unit written by any version of quorate.
+pub const UNIT_HEADER: &str = "# etcd from an upstream release, set up by quorate";
+
+/// Contains one directory per version, and the symlink `current` to the active one.
+pub const RELEASES_DIR: &str = "/opt/etcd";
+
+/// The path of a binary in an upstream release, or in the package if `release` is `None`.
+#[must_use]
+pub fn program_path(release: Option<EtcdVersion>, name: &str) -> String {
+    release.map_or_else(
+        || format!("/usr/bin/{name}"),
+        |version| format!("{RELEASES_DIR}/{version}/{name}"),
+    )
+}
+
+/// Matches the entries allowed in a data directory: etcd's, the file system's, and data moved
+/// aside.
+pub const DATA_DIR_ENTRIES: &str = r"member|lost\+found|aside\..*";
+
+#[must_use]
+pub fn quoted_data_dir(cluster: &Cluster) -> String {
+    quote(&cluster.data_dir.to_string_lossy()).into_owned()
+}
+
+/// The free space needed to install and start etcd.
+pub const MIN_FREE_KIB: u64 = 300 << 10;
+
+/// Where a node keeps staged files, those that a switch has replaced, and the version of its cluster file.
+pub const STATE_DIR: &str = "/var/lib/quorate-node";
+
+/// Defines the `etcdctl` function for login shells.
+pub const PROFILE: &str = "/etc/profile.d/etcdctl.sh";
+
+/// The start of [`PROFILE`] as written by quorate 0.1, which exported variables.
+pub const LEGACY_PROFILE_HEADER: &str = "# etcdctl talks to the cluster ";
+
+/// The start of [`PROFILE`] as written by this version.
+pub const PROFILE_HEADER: &str = "# etcdctl asks the etcd on this machine";
+
+/// Returns a shell condition that is true if quorate wrote [`PROFILE`].
+#[must_use]
+pub fn profile_is_managed() -> String {
+    format!(
+        "head -n 1 {PROFILE} 2>/dev/null | grep -q -e {} -e {}",
+        quote(&format!("^{LEGACY_PROFILE_HEADER}")),
+        quote(&format!("^{PROFILE_HEADER}"))
+    )
+}

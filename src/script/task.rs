@@ -1,0 +1,77 @@
+//! Tasks: idempotent changes to a node, each with a probe that checks whether it is done.
+
+use super::Script;
+use crate::{
+    cluster::MemberName,
+    event::{Step, TaskId, TaskPlan},
+};
+
+/// A probe's exit status if the node works but is not up to date. `up` applies the change, and
+/// `check` does not require it.
+pub const OUTDATED: i32 = 10;
+
+/// Whether a probe's exit status means that the node needs no repair.
+#[must_use]
+pub fn probe_passed(status: i32) -> bool {
+    matches!(status, 0 | OUTDATED)
+}
+
+/// One idempotent change on one node. Contains no secrets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Task {
+    pub id: TaskId,
+    /// A one-line description for the user.
+    pub title: String,
+    /// A read-only script that exits with 0 if the task is done, and otherwise prints the
+    /// difference. See also [`OUTDATED`].
+    pub probe: Script,
+    pub change: Script,
+    pub undo: Option<Script>,
+    /// Whether to survey the node again after the change, because later tasks depend on the result.
+    pub resurvey: bool,
+    /// The member that begins the same task first.
+    pub after: Option<MemberName>,
+}
+
+impl Task {
+    /// Creates a task with no undo script and no follow-up survey.
+    #[must_use]
+    pub fn new(step: Step, name: &str, title: &str, probe: Script, change: Script) -> Self {
+        let id = TaskId::new(step, name);
+        let title = title.to_owned();
+        Self { id, title, probe, change, undo: None, resurvey: false, after: None }
+    }
+
+    /// Adds an undo script.
+    #[must_use]
+    pub fn with_undo(mut self, undo: impl Into<String>) -> Self {
+        self.undo = Some(Script::new(undo));
+        self
+    }
+
+    /// Requests a new survey of the node after the change.
+    #[must_use]
+    pub fn with_resurvey(mut self) -> Self {
+        self.resurvey = true;
+        self
+    }
+
+    /// Lets another member begin the same task first.
+    #[must_use]
+    pub fn after(mut self, other: Option<MemberName>) -> Self {
+        self.after = other;
+        self
+    }
+
+    /// Returns the form of the task that is displayed and logged.
+    #[must_use]
+    pub fn plan(&self) -> TaskPlan {
+        TaskPlan {
+            id: self.id.clone(),
+            title: self.title.clone(),
+            holds: self.probe.text.clone(),
+            change: self.change.text.clone(),
+            undo: self.undo.as_ref().map(|u| u.text.clone()),
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! The read-only script that collects a node's current state.
+
+pub mod facts;
+pub mod inspect;
+pub mod local_etcd;
+pub mod obstacles;
+pub mod process;
+pub mod records;
+pub mod response;
+pub mod route;
+pub mod settings;
+pub mod wal;
+
+pub use self::facts::{Facts, ParseFactsError};
+
+use crate::{
+    cluster::{Cluster, Member, file::DATA_DIR},
+    script::{
+        Script, fill,
+        layout::{self, MIN_FREE_KIB, STATE_DIR},
+        quote,
+    },
+};
+
+const TEMPLATE: &str = include_str!("survey/survey.sh");
+
+/// Builds the survey script for `member`. Its output parses into [`super::Facts`].
+#[must_use]
+pub fn script(cluster: &Cluster, member: &Member) -> Script {
+    let peers: Vec<_> = cluster
+        .members
+        .iter()
+        .filter(|other| other.name != member.name)
+        .map(|other| other.address.to_string())
+        .collect();
+    build(&member.address.to_string(), &peers, &cluster.data_dir.to_string_lossy())
+}
+
+/// Builds the survey script for a node without a cluster file.
+#[must_use]
+pub fn script_alone() -> Script {
+    build("", &[], DATA_DIR)
+}
+
+/// Prints the PEM blocks whose label ends in `label`. The path is resolved as the process `pid` sees
+/// it, which differs in a container.
+#[must_use]
+pub fn read_pem(pid: u32, path: &str, label: &str) -> Script {
+    let base = if path.starts_with('/') { "root" } else { "cwd/" };
+    Script::new(format!(
+        "head -c 200000 {} | sed -n '/^-----BEGIN .*{label}-/,/^-----END /p'\n",
+        quote(&format!("/proc/{pid}/{base}{path}"))
+    ))
+}
+
+/// `own` is the address from which the node has to reach `peers`.
+fn build(own: &str, peers: &[String], data_dir: &str) -> Script {
+    let dir = quote(data_dir).into_owned();
+    let text = fill(
+        TEMPLATE,
+        &[
+            ("PEERS", &peers.join(" ")),
+            ("OWN", &own),
+            ("ROUTE", &route::FUNCTION.trim_end()),
+            ("NOBODYS", &wal::no_data_condition(&dir)),
+            ("DATA", &dir),
+            ("KNOWN", &layout::DATA_DIR_ENTRIES),
+            ("EFFECTIVE", &format!("{} {}", settings::READ_COMMAND, layout::ENV_FILE)),
+            ("READ", &settings::READ_COMMAND),
+            ("MIN_FREE_KIB", &MIN_FREE_KIB),
+            ("STATE", &STATE_DIR),
+            ("MARK", &settings::KEY_LIST_PREFIX),
+            ("UNIT", &layout::UNIT_HEADER),
+            ("OURS", &layout::profile_is_managed()),
+        ],
+    );
+    Script::new(text)
+}
