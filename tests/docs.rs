@@ -58,7 +58,7 @@ fn run(dir: &TempDir, line: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// `tests/practice/setup/documents.rs` runs those that need machines.
+/// `tests/machines/setup/documents.rs` runs those that need machines.
 #[test]
 fn every_command_that_needs_no_machine_runs() {
     let mut ran = 0;

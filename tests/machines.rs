@@ -1,0 +1,174 @@
+//! Tests of the built program on practice machines, with real systemd, sshd, apt and etcd.
+//! `machines/suite.rs` lists them.
+//!
+//! They need root and take long, so they run only on request:
+//! `cargo test --test machines -- --ignored [FILTER]`.
+
+#![expect(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::print_stdout,
+    reason = "tests without the usual harness, which clippy does not see as tests"
+)]
+
+#[expect(clippy::unwrap_used, reason = "as above")]
+#[allow(dead_code, reason = "`tests/simulation.rs` uses all of it")]
+#[path = "simulation/model.rs"]
+mod simulation;
+
+mod machines {
+    pub(crate) mod suite;
+
+    pub(crate) mod backup {
+        pub(crate) mod defragment;
+        pub(crate) mod restore;
+        pub(crate) mod save;
+        pub(crate) mod schedule;
+    }
+
+    pub(crate) mod health {
+        pub(crate) mod check;
+        pub(crate) mod data;
+        pub(crate) mod diagnosis;
+        pub(crate) mod latency;
+        pub(crate) mod node_diff;
+        pub(crate) mod status;
+    }
+
+    pub(crate) mod reconcile {
+        pub(crate) mod campaign;
+        pub(crate) mod changes;
+        pub(crate) mod data_safety;
+        pub(crate) mod existing;
+        pub(crate) mod model_conformance;
+        pub(crate) mod outage;
+        pub(crate) mod recover;
+        pub(crate) mod repair;
+        pub(crate) mod rollback;
+        pub(crate) mod small_clusters;
+        pub(crate) mod takeover;
+        pub(crate) mod upgrade;
+    }
+
+    pub(crate) mod safety {
+        pub(crate) mod crash;
+        pub(crate) mod foreign;
+        pub(crate) mod hostile;
+        pub(crate) mod locking;
+        pub(crate) mod node;
+        pub(crate) mod refusal;
+        pub(crate) mod secret;
+    }
+
+    pub(crate) mod setup {
+        pub(crate) mod baseline;
+        pub(crate) mod bootstrap;
+        pub(crate) mod documents;
+        pub(crate) mod ipv6;
+        pub(crate) mod kubernetes;
+        pub(crate) mod puppet;
+        pub(crate) mod release;
+        pub(crate) mod reset;
+        pub(crate) mod rootless;
+        pub(crate) mod saved_plan;
+        pub(crate) mod script;
+    }
+
+    pub(crate) mod support {
+        pub(crate) mod background;
+        pub(crate) mod backup;
+        pub(crate) mod client;
+        pub(crate) mod firewall;
+        pub(crate) mod fixture;
+        pub(crate) mod image;
+        pub(crate) mod import;
+        pub(crate) mod lab;
+        pub(crate) mod members;
+        pub(crate) mod pool;
+        pub(crate) mod proxy;
+        pub(crate) mod releases;
+        pub(crate) mod run;
+        pub(crate) mod scenario;
+        pub(crate) mod slot;
+        pub(crate) mod unit_log;
+        pub(crate) mod user;
+    }
+
+    pub(crate) mod tui {
+        pub(crate) mod by_hand;
+        pub(crate) mod common_mistakes;
+        pub(crate) mod drill;
+        pub(crate) mod failure;
+        pub(crate) mod faults;
+        pub(crate) mod operator;
+        pub(crate) mod replay;
+        pub(crate) mod review;
+        pub(crate) mod wizard;
+    }
+}
+
+// rustfmt needs the path.
+#[path = "support"]
+mod support {
+    pub(crate) mod commands;
+    pub(crate) mod hostile;
+    #[expect(clippy::unwrap_used, reason = "as above")]
+    pub(crate) mod link;
+    pub(crate) mod quickest;
+    #[expect(dead_code, reason = "the tests of the screen use all of it, these a part")]
+    pub(crate) mod session;
+}
+
+use std::{
+    panic,
+    process::ExitCode,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+use libtest_mimic::{Arguments, Trial};
+use machines::{
+    suite,
+    support::pool::{self, Pool},
+};
+use signal_hook::{consts::TERM_SIGNALS, flag};
+
+fn main() -> ExitCode {
+    let mut args = Arguments::from_args();
+    args.test_threads.get_or_insert_with(pool::capacity);
+    let (pool, interrupted) = (Arc::new(Pool::new()), interrupt_flag());
+    let mut tests = suite::tests();
+    // Between the others, each test that runs alone would wait for all labs to finish.
+    tests.sort_by_key(|test| test.fixture.alone);
+    let trials = tests.into_iter().map(|test| {
+        let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
+        let trial = Trial::test(test.name.clone(), move || {
+            if quorate::practice::needs_root() {
+                return Err("practice machines need root".into());
+            }
+            if interrupted.load(Ordering::Relaxed) {
+                return Err("interrupted".into());
+            }
+            pool.run(&test).map_err(|payload| panic::resume_unwind(payload))
+        });
+        trial.with_ignored_flag(true)
+    });
+    let conclusion = libtest_mimic::run(&args, trials.collect());
+    pool.print_slowest(10);
+    if conclusion.num_ignored > 0 {
+        println!("To run the tests on machines, as root: cargo test --test machines -- --ignored");
+    }
+    conclusion.exit_code()
+}
+
+/// After one Ctrl-C, the running tests end and their labs are deleted. A second one exits at once.
+fn interrupt_flag() -> Arc<AtomicBool> {
+    let interrupted = Arc::default();
+    for &signal in TERM_SIGNALS {
+        flag::register_conditional_default(signal, Arc::clone(&interrupted)).expect("a handler");
+        flag::register(signal, Arc::clone(&interrupted)).expect("a handler");
+    }
+    interrupted
+}

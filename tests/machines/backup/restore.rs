@@ -1,0 +1,185 @@
+//! `quorate restore`, and the restore with which `recover` protects clients.
+
+use std::{env, fs, path::Path, process::Command, time::Duration};
+
+use tempfile::TempDir;
+
+use crate::machines::support::{
+    background::BackgroundRun,
+    backup::{Backup, assert_watch_is_compacted},
+    lab::{Lab, NODES, wait_until},
+    releases::{VERSION, releases},
+    run::RunOutput,
+    scenario::{N1, N2, N3, Scenario},
+};
+
+/// Prints a snapshot of a new cluster of one, which runs in a network of its own.
+const OTHER_SNAPSHOT: &str = r#"cd "$(mktemp -d)" && exec env -i PATH="$PATH" unshare --net sh -ec '
+ip link set lo up
+etcd --name other >log 2>&1 &
+trap "kill $!; wait; rm -r $PWD" EXIT
+etcdctl --dial-timeout 30s --command-timeout 30s put writes/other value >&2
+etcdctl snapshot save other.db >&2
+cat other.db'
+"#;
+
+pub(crate) fn fresh_disks_get_every_key_with_the_package(lab: &Lab) {
+    let (restore, _) = restore_on_fresh_disks(&Scenario::prepared(lab));
+    // Debian 12's etcd cannot bump the revision.
+    restore.assert_prints("restart all Kubernetes API servers");
+}
+
+/// `QUORATE_ETCD` names another release in `QUORATE_RELEASES`.
+pub(crate) fn fresh_disks_get_every_key_with_a_release(lab: &Lab) {
+    let version = env::var("QUORATE_ETCD").map_or(VERSION, |version| version.leak());
+    let cluster = Scenario::release(lab, 3, version);
+    let (restore, revision) = restore_on_fresh_disks(&cluster);
+    assert!(!restore.output().contains("API servers"), "{}", restore.output());
+    assert_watch_is_compacted(&cluster, revision);
+}
+
+/// Returns the restore's output, and the last revision before the disks were lost.
+fn restore_on_fresh_disks(cluster: &Scenario<'_>) -> (RunOutput, u64) {
+    let backup = Backup::take(cluster, &["--rehearse"]);
+    assert_eq!(backup.json["rehearsal"]["revision"], backup.json["backup"]["revision"]);
+    let lock = Path::new(cluster.save()).with_extension("lock");
+    let (old_lock, revision) = (fs::read(&lock).expect("cluster.lock"), cluster.revision());
+    for node in &cluster.nodes {
+        cluster.lab().practice(&["new", node, "--yes"]).assert_exit(0);
+    }
+    cluster.run(&["up"]).assert_exit(3).assert_prints("quorate restore");
+    let restore = cluster.run(&backup.restore_command());
+    restore.assert_exit(0);
+    backup.assert_restored(cluster);
+    assert_ne!(fs::read(&lock).expect("cluster.lock"), old_lock);
+    cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
+    (restore, revision)
+}
+
+pub(crate) fn a_restore_that_is_killed_at_ten_moments_finishes_when_run_again(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let backup = Backup::take(&cluster, &[]);
+    let tasks = ["configure.restore", "configure.replace-data", "start.started", "start.restored"];
+    let at_starts = tasks.into_iter().flat_map(|task| [(task, 1, 0), (task, 3, 0)]);
+    let inside_tasks = [("configure.replace-data", 3, 100), ("start.started", 3, 300)];
+    for (task, nodes, delay_ms) in at_starts.chain(inside_tasks) {
+        let mut run = BackgroundRun::start(lab, &backup.restore_command(), cluster.save());
+        let is_due =
+            run.wait_until(|tasks| tasks.iter().filter(|t| t.task == task).count() >= nodes);
+        let is_running = is_due && run.wait_for(Duration::from_millis(delay_ms));
+        assert!(is_running, "the restore ended before {task}:\n{}", run.output());
+        run.kill();
+        cluster.run(&backup.restore_command()).assert_exit(0);
+        backup.assert_restored(&cluster);
+        Backup::write_later_key(&cluster);
+    }
+}
+
+pub(crate) fn a_member_that_was_off_never_serves_its_old_data(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let backup = Backup::take(&cluster, &[]);
+    let restore = backup.restore_command();
+    let restore_without = [&restore[..], &["--gone", N3]].concat();
+    lab.power_off(N3);
+    cluster.run_sparing(&[N1, N2], &restore).assert_exit(3).assert_prints("--gone icc-etcd-3");
+
+    // The restore stops halfway: N2 cannot record it, and so keeps its old data.
+    let obstacle = "/var/lib/quorate-node/restored.new";
+    lab.run_on(N2, &format!("mkdir -p {obstacle}\n"));
+    cluster.run(&restore_without).assert_exit(1).assert_prints("quorate restore");
+    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(3).assert_prints("restore was interrupted");
+    lab.run_on(N2, &format!("rmdir {obstacle}\n"));
+    cluster.run(&restore_without).assert_exit(0).assert_prints("The old data stays on icc-etcd-3");
+
+    lab.up();
+    let journal = "journalctl -b -u etcd | grep -qi 'cluster ID mismatch'\n";
+    wait_until("the others reject it", || lab.try_run_on(N3, journal).status.success());
+    assert_eq!(cluster.post(N3, "kv/range", r#"{"key":"aw=="}"#), None);
+    cluster.refuses(&["up"]).assert_prints("--move-aside icc-etcd-3");
+    cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).assert_exit(0);
+    backup.assert_restored(&cluster);
+}
+
+pub(crate) fn every_obstacle_is_refused_before_a_member_stops(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    lab.run_on(N1, "for n in $(seq 8); do head -c 1000000 /dev/zero | etcdctl put big-$n; done\n");
+    let backup = Backup::take(&cluster, &[]);
+    let (dir, good) = (TempDir::new().expect("a folder"), fs::read(&backup.path).expect("a file"));
+    let file = dir.path().join("snapshot.db").display().to_string();
+    let refuses = |bytes: &[u8], options: &[&str]| {
+        fs::write(&file, bytes).expect("a file");
+        cluster.refuses(&[&["restore", &file], options].concat())
+    };
+    let confirm = ["--confirm", "practice"];
+    refuses(&good[..=good.len() / 2], &confirm).assert_prints("is truncated");
+    let mut flipped = good.clone();
+    flipped[good.len() / 2] ^= 1;
+    refuses(&flipped, &confirm).assert_prints("does not match its SHA-256");
+    refuses(&newer_snapshot(dir.path()), &confirm).assert_prints("the snapshot is from etcd 3.6");
+    refuses(&good, &["--confirm", "other"]).assert_prints("is not practice");
+    // `--yes` does not confirm a restore.
+    let unconfirmed = refuses(&good, &[]);
+    unconfirmed.assert_prints("writes to be lost").assert_prints("--confirm practice");
+    assert!(!unconfirmed.output().contains("another cluster"), "{}", unconfirmed.output());
+    // The path skips quorate's wrapper for etcdctl, which would ask the cluster.
+    refuses(&lab.try_run_on(N1, &format!("PATH=/usr/bin\n{OTHER_SNAPSHOT}")).stdout, &[])
+        .assert_prints("The snapshot is from another cluster")
+        .assert_prints("other (http://localhost:2380)");
+
+    // 310 MB are enough for etcd, but not for the snapshot and the restored data as well.
+    lab.run_on(
+        N3,
+        "set -e; systemctl stop etcd; cd /var/lib; mv etcd/member /srv\n\
+         mount -t tmpfs -o size=1g,mode=700,uid=etcd,gid=etcd tmpfs etcd; mv /srv/member etcd\n\
+         systemctl start etcd; mount -o remount,size=$(($(du -sm etcd | cut -f1) + 310))m etcd\n",
+    );
+    refuses(&good, &confirm).assert_prints("icc-etcd-3 has").assert_prints("the restore needs");
+    lab.run_on(N3, "mount -o remount,size=1g /var/lib/etcd\n");
+
+    lab.run_on(
+        N1,
+        "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
+    );
+    cluster.refuses(&["defrag"]).assert_prints("grant-role kubernetes root");
+    cluster.refuses(&["backup"]).assert_prints("grant it the role root");
+    let denied = refuses(&good, &confirm);
+    for remedy in ["user add kubernetes --no-password", "user grant-role kubernetes root"] {
+        denied.assert_prints(remedy);
+        lab.run_on(N1, &format!("etcdctl --user root:pw {remedy}\n"));
+    }
+    cluster.run(&["backup", "--rehearse"]).assert_exit(0).assert_prints("Authentication is on");
+    // Without its metadata file, this is what `etcdctl snapshot save` makes.
+    cluster.run(&["restore", &file, "--confirm", "practice"]).assert_exit(0);
+    backup.assert_restored(&cluster);
+}
+
+fn newer_snapshot(dir: &Path) -> Vec<u8> {
+    let archive = releases().join(format!("v{VERSION}/etcd-v{VERSION}-linux-amd64.tar.gz"));
+    let script =
+        format!("tar -xzf \"$1\" -C \"$2\" --strip-components 1; PATH=$2:$PATH\n{OTHER_SNAPSHOT}");
+    let output = Command::new("sh").args(["-c", &script, "sh"]).args([&archive, dir]).output();
+    output.expect("sh").stdout
+}
+
+pub(crate) fn recover_saves_a_backup_and_invalidates_caches(lab: &Lab) {
+    let cluster = Scenario::release(lab, 5, VERSION);
+    let client = cluster.client();
+    client.finish(lab, N2);
+    let read_keys = "etcdctl get writes/ --prefix\n";
+    let keys = cluster.on(&[N1, N2], read_keys);
+    // Clients see a write that the survivors never get. One survivor runs again, without a quorum.
+    let revision = cluster.revision() + 1;
+    cluster.on(&[N1, N2], "systemctl stop etcd\n");
+    cluster.await_serving(&NODES[2..]);
+    lab.run_on(N3, "etcdctl put writes/unseen lost\n");
+    cluster.on(&NODES[2..], "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    lab.run_on(N2, "systemctl start --no-block etcd\n");
+
+    let recover = cluster.run(&["recover"]);
+    assert!(!recover.assert_exit(0).output().contains("API servers"), "{}", recover.output());
+    assert_eq!(cluster.on(&[N1, N2], read_keys), keys);
+    assert_watch_is_compacted(&cluster, revision);
+    cluster.assert_hashes_agree();
+    cluster.run(&["backup", "--list"]).assert_exit(0).assert_prints("_before-recover.db");
+    cluster.run_sparing(&cluster.nodes, &["up"]).assert_exit(0).assert_prints("No changes");
+}

@@ -1,0 +1,93 @@
+//! "Agree" includes the data.
+
+use std::{
+    io::{Seek, Write},
+    process::Command,
+};
+
+use crate::machines::support::{
+    lab::{Lab, wait_until},
+    scenario::{N1, N2, N3, Scenario},
+};
+
+const REJOIN: &str = "quorate up practice --move-aside icc-etcd-3";
+
+pub(crate) fn promise_9_a_member_with_other_data_is_named_and_joins_again(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    let rejoin = || cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]);
+    let check = cluster.run(&["check"]).output();
+    assert!(!check.contains("could not be compared"), "{check}");
+    cluster.run_sparing(&cluster.nodes, &["up", "--move-aside", N3]).assert_exit(0);
+
+    lab.run_on(
+        N3,
+        "set -e; etcdctl put k AAAA1000; systemctl stop etcd\n\
+         sed -i s/AAAA1000/AAAA9000/g /var/lib/etcd/member/snap/db; systemctl start etcd\n",
+    );
+    cluster.await_serving(&cluster.nodes);
+    for command in ["check", "up"] {
+        let run = cluster.run_sparing(&cluster.nodes, &[command]);
+        run.assert_exit(1).assert_prints("The data of icc-etcd-3 differs").assert_prints(REJOIN);
+    }
+    cluster.refuses(&["up", "--move-aside", N1]).assert_prints(REJOIN);
+    rejoin().assert_exit(0);
+    assert_eq!(lab.run_on(N3, "etcdctl get k --print-value-only\n"), "AAAA1000");
+    lab.run_on(N3, "grep -q AAAA9000 /var/lib/etcd.2*/member/snap/db\n");
+
+    // A snapshot that is restored on one node becomes a cluster of its own.
+    lab.run_on(
+        N3,
+        "set -e; etcdctl snapshot save /srv/db; systemctl stop etcd\n\
+         etcdctl snapshot restore /srv/db --data-dir /srv/new; rm -r /var/lib/etcd/member\n\
+         mv /srv/new/member /var/lib/etcd; chown -R etcd: /var/lib/etcd; systemctl start etcd\n",
+    );
+    cluster.await_serving(&cluster.nodes);
+    cluster.run(&["status"]).assert_exit(4).assert_prints("icc-etcd-3 runs a separate cluster");
+    let check = cluster.run(&["check"]);
+    check.assert_exit(1).assert_prints(REJOIN);
+    assert_eq!(
+        check.stdout.matches("    to fix ").count(),
+        1 + slow_disks(&check.stdout),
+        "{}",
+        check.stdout
+    );
+    rejoin().assert_exit(0);
+    cluster.assert_hashes_agree();
+    cluster.assert_healthy(client);
+}
+
+/// Machines that share a disk may get this warning at any time.
+fn slow_disks(output: &str) -> usize {
+    output.matches("writes to the log takes longer than").count()
+}
+
+pub(crate) fn a_nearly_full_database_is_a_warning_and_a_metric(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    cluster.settings = "quota-backend-bytes = 16777216";
+    cluster.run(&["up"]).assert_exit(0);
+    wait_until("the database is nearly full", || {
+        lab.run_on(N1, "for n in 1 2 3; do head -c 300000 /dev/zero | etcdctl put k; done\n");
+        cluster.run(&["status"]).code == 4
+    });
+    for command in ["status", "check"] {
+        let run = cluster.run(&[command]);
+        run.assert_exit(4).assert_prints("% of its quota");
+        run.assert_prints("quorate defrag practice --compact");
+    }
+    let metrics = cluster.run(&["status", "--prometheus"]);
+    metrics.assert_exit(0).assert_prints("quorate_failures_tolerated{cluster=\"practice\"} 1\n");
+    metrics.assert_prints("_quota_bytes{cluster=\"practice\",member=\"icc-etcd-3\"} 16777216\n");
+    assert_promtool_accepts(&metrics.stdout);
+
+    cluster.run(&["defrag", "--compact"]).assert_exit(0);
+    cluster.run(&["status"]).assert_exit(0);
+}
+
+fn assert_promtool_accepts(metrics: &str) {
+    let mut input = tempfile::tempfile().expect("a file");
+    input.write_all(metrics.as_bytes()).and_then(|()| input.rewind()).expect("the metrics");
+    let mut promtool = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/promtool"));
+    let output = promtool.args(["check", "metrics"]).stdin(input).output().expect("promtool");
+    assert!(output.status.success(), "{output:?}");
+}

@@ -1,0 +1,91 @@
+//! `status` does not take "could not ask" for "down".
+
+use std::fs;
+
+use crate::machines::support::{
+    firewall::Firewall,
+    lab::{Lab, wait_until},
+    members::Members,
+    releases::{VERSION, releases},
+    scenario::{N1, N3, Scenario},
+};
+
+pub(crate) fn a_firewall_authentication_or_a_disabled_gateway_is_no_outage(lab: &Lab) {
+    let file = Members::first(lab, 3);
+    let source = releases().join(format!("v{VERSION}"));
+    file.set_etcd_options(&format!("version = \"{VERSION}\"\nsource = \"{}\"\n", source.display()));
+    file.up(lab, &[]).assert_exit(0);
+    let status = || lab.quorate(&["status", file.file()]);
+    let without_login = || {
+        let [known, aside] = ["known_hosts", "aside"].map(|name| lab.dir().join(name));
+        fs::rename(&known, &aside).expect("the host keys");
+        let status = status();
+        fs::rename(&aside, &known).expect("the host keys");
+        status
+    };
+
+    let reject = |node| Firewall::new(lab, node, &["tcp dport 2379 reject"]);
+    let firewalls: Vec<_> = lab.nodes().into_iter().map(reject).collect();
+    status()
+        .assert_exit(0)
+        .assert_prints("All three members are up")
+        .assert_prints("cannot be reached from this computer");
+    drop(firewalls);
+
+    lab.run_on(
+        "icc-etcd-3",
+        "echo ETCD_ENABLE_GRPC_GATEWAY=false >>/etc/default/etcd; systemctl restart etcd\n",
+    );
+    wait_until("it serves", || lab.try_run_on("icc-etcd-3", "etcdctl get key\n").status.success());
+    status().assert_exit(0).assert_prints("All three members are up");
+
+    lab.run_on(
+        "icc-etcd-1",
+        "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
+    );
+    status()
+        .assert_exit(0)
+        .assert_prints("All three members are up")
+        .assert_prints("Authentication is enabled");
+    without_login().assert_exit(3).assert_prints("etcd answers");
+
+    lab.run_on_all("systemctl stop etcd\n");
+    status().assert_exit(1).assert_prints("none of three members is up");
+    without_login().assert_exit(1).assert_prints("none of three members is up");
+}
+
+pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    // On a busy computer, the starts can be too far apart to count as one.
+    wait_until("all members have started together", || {
+        cluster.restart_all();
+        cluster.await_serving(&cluster.nodes);
+        let check = cluster.run(&["check"]);
+        check.assert_healthy();
+        check.output().contains("All three members started within ")
+    });
+
+    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    let remove =
+        format!("etcdctl member remove $(etcdctl member list | grep {N3} | cut -d, -f1)\n");
+    let url = format!("https://{}:2380", lab.address(N3));
+    wait_until(&remove, || lab.try_run_on(N1, &remove).status.success());
+    let (add, mut settings) =
+        (format!("etcdctl member add {N3} --learner --peer-urls {url}\n"), Vec::new());
+    wait_until(&add, || {
+        let output = lab.try_run_on(N1, &add);
+        settings = output.stdout;
+        output.status.success()
+    });
+    let settings = String::from_utf8_lossy(&settings);
+    lab.run_on(
+        N3,
+        &format!("grep ^ETCD_ >>/etc/default/etcd <<'EOF'\n{settings}EOF\nsystemctl start etcd\n"),
+    );
+    let status = cluster.run(&["status"]);
+    status.assert_exit(4).assert_prints("icc-etcd-3 is a learner");
+    assert!(!status.output().contains("no quorum"), "{}", status.output());
+    cluster.run(&["check"]).assert_exit(4).assert_prints("To promote it: quorate up");
+    cluster.run(&["up"]).assert_exit(0);
+    cluster.run(&["status"]).assert_exit(0);
+}

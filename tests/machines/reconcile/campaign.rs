@@ -1,0 +1,318 @@
+//! The fault campaign: a random change meets a random fault at a random moment.
+//!
+//! Each round is a test with a fresh lab, named after its seed. The seed fixes every choice, but
+//! not the machines' timing. `QUORATE_CAMPAIGN_SEED` is the first seed, and
+//! `QUORATE_CAMPAIGN_ROUNDS` the number of rounds.
+
+use std::{
+    env, thread,
+    time::{Duration, SystemTime},
+};
+
+use crate::{
+    machines::support::{
+        background::{BackgroundRun, REHEARSAL, SWITCH, TaskStart},
+        backup::Backup,
+        firewall::Firewall,
+        fixture::{Fixture, bare, cluster},
+        lab::{Lab, NODES},
+        pool::Test,
+        releases::{PREVIOUS, VERSION},
+        run::RunOutput,
+        scenario::{PORT_IN_USE, SETTING, Scenario, VARIABLE, advised_options},
+        unit_log::{self, HOLD, Outage, UnitLog},
+    },
+    simulation::random::Random,
+};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Change {
+    Setting,
+    BadSetting,
+    Upgrade,
+    NewCa,
+    Add,
+    Remove(&'static str),
+    Restore,
+    Defragment,
+}
+
+/// Seeds from this one on choose a restore or a defragmentation, and lower ones a change to the file.
+const FIRST_MAINTENANCE_SEED: u64 = 1000;
+/// Each of these has another change.
+const DEFAULT_SEEDS: [u64; 5] = [38, 39, 40, 1000, 1001];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    MemberKilled,
+    MachineOff,
+    /// With `ssh`, quorate loses the machine too.
+    LinkCut {
+        ssh: bool,
+    },
+    QuorateKilled,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Round {
+    seed: u64,
+    members: usize,
+    /// `None` is Debian's package.
+    release: Option<&'static str>,
+    change: Change,
+    fault: Fault,
+    victim: &'static str,
+    /// The fault comes `delay` after this many milestones, which spreads faults over the whole
+    /// run on a computer of any speed.
+    milestones: usize,
+    delay: Duration,
+    duration: Duration,
+}
+
+pub(crate) fn rounds() -> Vec<Test> {
+    let number = |name| env::var(name).ok().map(|n| n.parse::<u64>().expect(name));
+    let seeds = match (number("QUORATE_CAMPAIGN_SEED"), number("QUORATE_CAMPAIGN_ROUNDS")) {
+        (None, None) => DEFAULT_SEEDS.to_vec(),
+        (first, rounds) => {
+            let first = first.unwrap_or(DEFAULT_SEEDS[0]);
+            (first..first + rounds.unwrap_or(3)).collect()
+        }
+    };
+    let test = |round: Round| Test {
+        name: format!("reconcile::campaign::seed_{}", round.seed),
+        fixture: round.fixture(),
+        body: Box::new(move |lab| round.play(lab)),
+    };
+    seeds.into_iter().map(Round::new).map(test).collect()
+}
+
+fn is_milestone(start: &TaskStart) -> bool {
+    let maintenance = ["configure.restore", "configure.replace-data", "configure.defragment"];
+    [REHEARSAL, SWITCH].iter().chain(&maintenance).any(|task| *task == start.task)
+        || start.task.starts_with("members.")
+}
+
+impl Round {
+    fn new(seed: u64) -> Self {
+        let mut random = Random::new(seed);
+        let members = if random.one_in(6) { 5 } else { 3 };
+        let (change, members, milestones) = match random.below(6) {
+            _ if seed >= FIRST_MAINTENANCE_SEED && seed.is_multiple_of(2) => {
+                (Change::Restore, members, 4 * members)
+            }
+            _ if seed >= FIRST_MAINTENANCE_SEED => (Change::Defragment, members, members),
+            0 => (Change::Setting, members, 2 * members),
+            1 => (Change::BadSetting, members, 2),
+            2 => (Change::Upgrade, members, 2 * members),
+            3 => (Change::NewCa, members, 4 * members),
+            4 => (Change::Add, 3, 3),
+            _ => (Change::Remove(NODES[random.below(members)]), members, 1),
+        };
+        let fault = match random.below(4) {
+            0 => Fault::MemberKilled,
+            1 => Fault::MachineOff,
+            2 => Fault::LinkCut { ssh: random.one_in(2) },
+            _ => Fault::QuorateKilled,
+        };
+        let release = if change == Change::Upgrade { PREVIOUS } else { VERSION };
+        Self {
+            seed,
+            members,
+            release: random.one_in(2).then_some(release),
+            change,
+            fault,
+            victim: NODES[random.below(members + usize::from(change == Change::Add))],
+            milestones: random.below(milestones + 1),
+            delay: Duration::from_millis(random.below(800) as u64),
+            duration: Duration::from_millis(2000 + random.below(8000) as u64),
+        }
+    }
+
+    fn fixture(&self) -> Fixture {
+        let machines = if self.change == Change::Add { 5 } else { self.members };
+        self.release.map_or(cluster(self.members).machines(machines), |_| bare(machines))
+    }
+
+    fn play(&self, lab: &Lab) {
+        let mut story = Story { round: *self, began: SystemTime::now(), lines: Vec::new() };
+        let mut cluster = match self.release {
+            Some(version) => Scenario::release(lab, self.members, version),
+            None => Scenario::prepared(lab),
+        };
+        let voters = cluster.nodes.clone();
+        unit_log::install(&cluster, &voters);
+        let backup = (self.change == Change::Restore).then(|| Backup::take(&cluster, &[]));
+        let (new_ca, mut command) = (cluster.new_ca(), vec!["up"]);
+        match self.change {
+            Change::Setting => cluster.settings = SETTING,
+            Change::BadSetting => cluster.settings = PORT_IN_USE,
+            Change::Upgrade => cluster.version = Some(self.release.map_or(PREVIOUS, |_| VERSION)),
+            Change::NewCa => new_ca.path().clone_into(&mut cluster.certificates),
+            Change::Add => cluster.nodes.push(NODES[self.members]),
+            Change::Remove(node) => {
+                cluster.nodes = cluster.others(node);
+                command.extend(["--remove", node]);
+            }
+            Change::Restore => command = backup.iter().flat_map(Backup::restore_command).collect(),
+            Change::Defragment => command = vec!["defrag", "--compact"],
+        }
+        // A restore stops all members and discards writes on purpose, so its client starts afterwards.
+        let client = backup.is_none().then(|| cluster.client());
+
+        let mut up = BackgroundRun::start(lab, &command, cluster.save());
+        up.wait_until(|tasks| tasks.iter().filter(|t| is_milestone(t)).count() >= self.milestones);
+        let hit = up.wait_for(self.delay);
+        let outage = self.inject(lab, &mut up, &mut story);
+        let first = up.finish();
+        story.add_run(&first);
+        for start in up.tasks.iter().filter(|start| is_milestone(start)) {
+            story.lines.push((start.at, format!("{}: task {}", start.node, start.task)));
+        }
+        let code = self.follow_advice(&mut cluster, &first, &command, &mut story);
+
+        let log = UnitLog::read(&cluster, &voters);
+        for entry in &log.entries {
+            story.lines.push((entry.at, format!("{}: {:?}", entry.node, entry.transition)));
+        }
+        if let Some(stop) = log.unsafe_stop(outage.as_ref(), &up.tasks).filter(|_| backup.is_none())
+        {
+            panic!("the quorum needed {} at {:.1} s", stop.node, story.seconds(stop.at));
+        }
+        assert_eq!(code, 0, "following the advice finishes the change");
+        self.assert_applied(&cluster, &log);
+        if let Some(backup) = &backup {
+            backup.assert_restored(&cluster);
+        }
+        let client = client.unwrap_or_else(|| cluster.client());
+        story.add("all members restart");
+        cluster.restart_all();
+        cluster.assert_healthy(client);
+        cluster.assert_hashes_agree();
+        let moment = if hit { "during" } else { "after" };
+        println!(
+            "seed {}: {:?} {moment} {:?}, exit {}",
+            self.seed, self.fault, self.change, first.code
+        );
+    }
+
+    /// Lifts the fault again after its duration, or when quorate ends.
+    fn inject(&self, lab: &Lab, up: &mut BackgroundRun, story: &mut Story) -> Option<Outage> {
+        let node = self.victim;
+        let mut endure = || {
+            let start = story.add("the fault has landed");
+            up.wait_for(self.duration);
+            start..story.add("the fault is lifted")
+        };
+        let time;
+        match self.fault {
+            Fault::QuorateKilled => {
+                up.kill();
+                return None;
+            }
+            Fault::MemberKilled => {
+                lab.run_on(node, &format!(": >{HOLD}; systemctl kill -s KILL etcd || :\n"));
+                time = endure();
+                lab.run_on(node, &format!("rm {HOLD}\n"));
+            }
+            Fault::MachineOff => {
+                lab.power_off(node);
+                time = endure();
+                lab.up();
+            }
+            Fault::LinkCut { ssh } => {
+                let _cut =
+                    Firewall::new(lab, node, &[if ssh { "drop" } else { "tcp dport != 22 drop" }]);
+                time = endure();
+            }
+        }
+        Some(Outage { node, time })
+    }
+
+    /// Corrects a bad file, and runs the command again with the printed options. Returns the last exit code.
+    fn follow_advice(
+        &self,
+        cluster: &mut Scenario<'_>,
+        first: &RunOutput,
+        command: &[&str],
+        story: &mut Story,
+    ) -> i32 {
+        let was_killed = self.fault == Fault::QuorateKilled && first.code == 128 + 9;
+        assert!(was_killed || [0, 1, 3].contains(&first.code), "exit code {}", first.code);
+        assert!(!first.output().contains("quorate recover"), "no disk was lost");
+        if self.change == Change::BadSetting {
+            assert_ne!(first.code, 0, "etcd cannot start with this setting");
+            cluster.settings = "";
+        }
+        if first.code == 0 {
+            return 0;
+        }
+        let advised = advised_options(first);
+        let advised: Vec<_> = advised.iter().flatten().map(String::as_str).collect();
+        let runs = cluster.run_as_advised(&[command, &advised].concat());
+        for run in &runs {
+            story.add_run(run);
+        }
+        runs.last().expect("a run").code
+    }
+
+    /// `assert_healthy` checks the member list.
+    fn assert_applied(&self, cluster: &Scenario<'_>, log: &UnitLog) {
+        cluster.await_serving(&cluster.nodes);
+        match self.change {
+            Change::Add | Change::Remove(_) | Change::Restore => return,
+            Change::Defragment => {
+                let history = r#"{"key":"aw==","revision":2}"#;
+                return assert_eq!(cluster.post(cluster.nodes[0], "kv/range", history), None);
+            }
+            Change::BadSetting => return assert_eq!(cluster.running_with("METRICS_URLS"), 0),
+            Change::Setting => assert_eq!(cluster.running_with(VARIABLE), self.members),
+            Change::Upgrade => cluster.assert_version(cluster.version.expect("a version")),
+            Change::NewCa => {
+                let counts = cluster.on(&cluster.nodes, "grep -c BEGIN /etc/etcd/ca.pem\n");
+                assert_eq!(counts, vec!["1"; self.members], "only the new CA is trusted");
+            }
+        }
+        assert!(log.has_restart_of_all(), "the record misses a restart");
+    }
+}
+
+/// The timeline of a round, printed if the round fails.
+struct Story {
+    round: Round,
+    began: SystemTime,
+    lines: Vec<(SystemTime, String)>,
+}
+
+impl Story {
+    fn add(&mut self, line: &str) -> SystemTime {
+        let now = SystemTime::now();
+        self.lines.push((now, line.to_owned()));
+        now
+    }
+
+    fn add_run(&mut self, run: &RunOutput) {
+        self.add(&format!("quorate has exited with {}:\n{}", run.code, run.output()));
+    }
+
+    fn seconds(&self, at: SystemTime) -> f32 {
+        at.duration_since(self.began).unwrap_or_default().as_secs_f32()
+    }
+}
+
+impl Drop for Story {
+    fn drop(&mut self) {
+        if !thread::panicking() {
+            return;
+        }
+        self.lines.sort_by_key(|(at, _)| *at);
+        let lines =
+            self.lines.iter().map(|(at, line)| format!("{:6.1} s  {line}\n", self.seconds(*at)));
+        println!(
+            "{:?}\n{}To repeat it: QUORATE_CAMPAIGN_SEED={} QUORATE_CAMPAIGN_ROUNDS=1 \
+             cargo test --test machines -- --ignored campaign",
+            self.round,
+            lines.collect::<String>(),
+            self.round.seed
+        );
+    }
+}

@@ -1,0 +1,132 @@
+//! Nobody can write any more, although all machines run: `up` ends that, too.
+
+use std::{fs, net::IpAddr, path::Path};
+
+use openssl::{
+    asn1::Asn1Time,
+    hash::MessageDigest,
+    pkey::PKey,
+    x509::{
+        X509, X509Builder,
+        extension::{ExtendedKeyUsage, SubjectAlternativeName},
+    },
+};
+
+use crate::machines::support::{
+    lab::{Lab, wait_until},
+    members::Members,
+};
+
+const ETCDCTL: &str = ". /etc/profile.d/etcdctl.sh; etcdctl";
+
+fn can_write(lab: &Lab) -> bool {
+    lab.try_run_on("icc-etcd-1", &format!("{ETCDCTL} put key value\n")).status.success()
+}
+
+pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
+    let five = Members::first(lab, 5);
+    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
+    five.up(lab, &[]).assert_exit(0);
+    let fill = format!(
+        "{ETCDCTL} version >/dev/null\n\
+         for n in $(seq 20); do head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put big-$n || exit 0; done\n\
+         exit 1\n"
+    );
+    lab.run_on("icc-etcd-1", &fill);
+    assert!(!can_write(lab));
+    five.check(lab).assert_exit(1).assert_prints("is full");
+    five.up(lab, &[]).assert_exit(1).assert_prints("quota-backend-bytes");
+    assert!(!can_write(lab), "the same quota would soon be reached again");
+
+    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 268435456\n");
+    five.up(lab, &[]).assert_exit(0);
+    assert!(can_write(lab));
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    five.reset(lab);
+}
+
+/// A certificate like that one, which has just expired.
+fn expired(ca: &X509, ca_key: &[u8], like: &X509) -> Vec<u8> {
+    let ca_key = PKey::private_key_from_pem(ca_key).expect("the CA's key");
+    let now = jiff::Timestamp::now().as_second();
+    let at = |unix: i64| Asn1Time::from_unix(unix).expect("a time");
+    let mut names = SubjectAlternativeName::new();
+    for name in like.subject_alt_names().expect("names") {
+        if let Some(bytes) = name.ipaddress() {
+            let ip = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+            let ip = ip.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
+            names.ip(&ip.expect("an address").to_string());
+        }
+    }
+    let mut new = X509Builder::new().expect("a certificate");
+    new.set_version(2).expect("its version");
+    new.set_serial_number(like.serial_number()).expect("its number");
+    new.set_subject_name(like.subject_name()).expect("its name");
+    new.set_issuer_name(ca.subject_name()).expect("its issuer");
+    new.set_pubkey(&like.public_key().expect("its key")).expect("its key");
+    new.set_not_before(&at(now - 3600)).expect("its first second");
+    new.set_not_after(&at(now - 1)).expect("its last second");
+    let names = names.build(&new.x509v3_context(Some(ca), None)).expect("its addresses");
+    new.append_extension(names).expect("its addresses");
+    let usage = ExtendedKeyUsage::new().server_auth().client_auth().build().expect("its uses");
+    new.append_extension(usage).expect("its uses");
+    new.sign(&ca_key, MessageDigest::sha256()).expect("a signature");
+    new.build().to_pem().expect("its text")
+}
+
+pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
+    let five = Members::first(lab, 5);
+    let read = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
+    let x509 = |pem: &[u8]| X509::from_pem(pem).expect("a certificate");
+    let good = five.issue(lab, &[]);
+    five.use_certificates(lab, good.path());
+    five.up(lab, &[]).assert_exit(0);
+    assert!(can_write(lab));
+    let (ca, like) = (read(lab.dir(), "ca.pem"), read(good.path(), "kubernetes.pem"));
+    let old = expired(&x509(&ca), &read(lab.dir(), "ca-key.pem"), &x509(&like));
+    let folder = tempfile::TempDir::new().expect("a directory");
+    for name in ["ca.pem", "kubernetes-key.pem"] {
+        fs::copy(good.path().join(name), folder.path().join(name)).expect("a copy");
+    }
+    fs::write(folder.path().join("kubernetes.pem"), &old).expect("a certificate");
+    five.set_etcd_options("");
+    five.use_certificates(lab, folder.path());
+    // As if the year were over. Connections that are open go on. After a restart, nobody finds anybody.
+    let old = String::from_utf8(old).expect("text");
+    lab.run_on_all(&format!(
+        "cat >/etc/etcd/kubernetes.pem <<'END'\n{old}END\nsystemctl restart --no-block etcd\n"
+    ));
+    wait_until("nobody can write", || !can_write(lab));
+    five.check(lab).assert_prints("expired");
+    five.set_etcd_options("");
+    five.use_certificates(lab, good.path());
+    five.up(lab, &[]).assert_exit(0);
+    assert!(can_write(lab));
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+}
+
+/// They all get other addresses at once, and later the old ones again.
+pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
+    let five = Members::prepared(lab);
+    let nodes: Vec<_> = (1..=5).map(|n| format!("icc-etcd-{n}")).collect();
+    let ids = format!("{ETCDCTL} member list | cut -d, -f1,3 | sort\n");
+    let before = lab.run_on("icc-etcd-1", &ids);
+    let old: Vec<_> = nodes.iter().map(|node| lab.address(node)).collect();
+    let new: Vec<_> = nodes.iter().map(|node| lab.other_address(node)).collect();
+    let move_all = |from: &[String], to: &[String]| {
+        for ((node, from), to) in nodes.iter().zip(from).zip(to) {
+            lab.change_address(node, from, to);
+        }
+    };
+    move_all(&old, &new);
+    nodes.iter().zip(&new).for_each(|(node, address)| five.set_address(lab, node, address));
+    let certificates = five.issue(lab, &[]);
+    five.use_certificates(lab, certificates.path());
+    five.up(lab, &["--accept-new-host-keys"]).assert_exit(0).assert_prints("its old address back");
+    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+
+    move_all(&new, &old);
+    five.set_etcd_options("");
+    five.up(lab, &[]).assert_exit(0);
+    assert_eq!(lab.run_on("icc-etcd-1", &ids), before, "the same members");
+}

@@ -1,0 +1,127 @@
+//! Repairs that need the operator: quorate names the cause, and its remedy works.
+
+use crate::machines::support::{
+    lab::Lab,
+    releases::{PREVIOUS, VERSION},
+    scenario::{N1, N2, N3, Scenario},
+};
+
+pub(crate) fn a_member_with_damaged_data_is_named_and_joins_again(lab: &Lab) {
+    let cluster = Scenario::release(lab, 3, VERSION);
+    let client = cluster.client();
+    let damages = [
+        // bbolt's meta pages, then its data pages under a unit that keeps restarting, then the WAL.
+        ("of=snap/db bs=4096 count=4", ":"),
+        ("of=snap/db bs=4096 seek=2 count=40", "systemctl start --no-block etcd"),
+        ("of=$(ls wal/*.wal | tail -n 1) bs=200 seek=3 count=1", ":"),
+    ];
+    for (round, (place, then)) in damages.into_iter().enumerate() {
+        client.await_writes();
+        lab.run_on(
+            N3,
+            &format!(
+                "set -e; systemctl stop etcd; cd /var/lib/etcd/member; : >damaged-{round}\n\
+                 yes | dd {place} conv=notrunc iflag=fullblock; {then}\n"
+            ),
+        );
+        let up = cluster.run_sparing(&[N1, N2], &["up"]);
+        up.assert_prints("damaged").assert_prints(&format!("--move-aside {N3}"));
+        // Some damage shows only when etcd starts.
+        assert!([1, 3].contains(&up.code), "{}", up.output());
+        cluster.run_sparing(&[N1, N2], &["up", "--move-aside", N3]).assert_exit(0);
+        assert_ne!(
+            lab.run_on(N3, &format!("find /var/lib -name damaged-{round}\n")),
+            "",
+            "it is kept"
+        );
+    }
+    cluster.assert_healthy(client);
+}
+
+pub(crate) fn a_member_whose_log_is_truncated_is_named_and_joins_again(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    // The restart also makes it a follower, so the leader remembers how long its log was.
+    lab.run_on(
+        N3,
+        "set -e; systemctl stop etcd; cp -a /var/lib/etcd/member /srv; systemctl start etcd\n",
+    );
+    client.await_writes();
+    lab.run_on(
+        N3,
+        "set -e; systemctl stop etcd; cd /var/lib/etcd; rm -r member; mv /srv/member .\n",
+    );
+    let up = cluster.run_sparing(&[N1, N2], &["up"]);
+    up.assert_exit(1).assert_prints("damaged").assert_prints(&format!("--move-aside {N3}"));
+    cluster
+        .run_sparing(&[N1, N2], &["up", "--move-aside", N3])
+        .assert_exit(0)
+        .assert_prints("Change 1 of 3: Remove icc-etcd-3's old entry (2 of 3 up, 2 needed)")
+        .assert_prints(
+            "Change 3 of 3: Promote icc-etcd-3 to a voting member (2 of 2 up, 2 needed)",
+        );
+    cluster.assert_healthy(client);
+}
+
+pub(crate) fn a_disk_that_is_not_mounted_is_not_lost_data(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    let id = || cluster.status(N3)["header"]["member_id"].clone();
+    let before = id();
+    lab.run_on(
+        N3,
+        "set -e; systemctl stop etcd; install -d -m 700 -o etcd -g etcd /srv/disk\n\
+         mv /var/lib/etcd/member /srv/disk\n\
+         echo '/srv/disk /var/lib/etcd none bind,noauto 0 0' >>/etc/fstab\n",
+    );
+    cluster.refuses(&["up"]).assert_prints("not mounted");
+    lab.run_on(N3, "test ! -e /var/lib/etcd/member && mount /var/lib/etcd\n");
+    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(0);
+    assert_eq!(id(), before);
+    cluster.assert_healthy(client);
+}
+
+pub(crate) fn a_corrupt_alarm_is_never_cleared(lab: &Lab) {
+    let cluster = Scenario::release(lab, 3, VERSION);
+    let client = cluster.client();
+    let id = &cluster.status(N3)["header"]["member_id"];
+    for alarm in ["CORRUPT", "NOSPACE"] {
+        let body = format!(r#"{{"action":"ACTIVATE","memberID":{id},"alarm":"{alarm}"}}"#);
+        cluster.post(N1, "maintenance/alarm", &body).expect("an alarm");
+    }
+    cluster.refuses(&["up"]).assert_prints("CORRUPT");
+    let alarms = lab.run_on(N1, "etcdctl alarm disarm\n");
+    assert!(alarms.contains("CORRUPT") && alarms.contains("NOSPACE"), "{alarms}");
+    cluster.assert_healthy(client);
+}
+
+/// The client cannot write while authentication is on: etcd's gateway refuses its common name.
+pub(crate) fn with_authentication_a_member_change_needs_the_root_role(lab: &Lab) {
+    let mut cluster = Scenario::prepared(lab);
+    let client = cluster.client();
+    // Requests run on the first node, and a follower cannot forward a promotion with its credentials.
+    let leader = cluster.leader();
+    if leader != N2 {
+        lab.run_on(
+            leader,
+            &format!("etcdctl move-leader $(etcdctl member list | grep {N2} | cut -d, -f1)\n"),
+        );
+    }
+    lab.run_on(
+        N1,
+        "etcdctl user add root:pw && etcdctl user grant-role root root && etcdctl auth enable\n",
+    );
+    lab.run_on(N3, "systemctl stop etcd; rm -r /var/lib/etcd/member\n");
+    let up = cluster.refuses(&["up"]);
+    for remedy in ["user add kubernetes --no-password", "user grant-role kubernetes root"] {
+        up.assert_prints(remedy);
+        lab.run_on(N1, &format!("etcdctl --user root:pw {remedy}\n"));
+    }
+    cluster.run_sparing(&[N1, N2], &["up"]).assert_exit(0);
+
+    // etcd does not support a rolling upgrade from 3.4 with authentication on.
+    cluster.version = Some(PREVIOUS);
+    cluster.refuses(&["up"]).assert_prints("uthentication");
+    lab.run_on(N1, "etcdctl --user root:pw auth disable\n");
+    cluster.assert_healthy(client);
+}

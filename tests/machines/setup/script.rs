@@ -1,0 +1,82 @@
+//! The plan: at once and without asking anybody, and as a script that plain `ssh` runs.
+
+use std::{
+    fs,
+    process::{Command, Stdio},
+    time::{Duration, Instant},
+};
+
+use quorate::event::{RunEvent, TaskOutcome};
+use tempfile::TempDir;
+
+use crate::{
+    machines::support::{
+        lab::Lab,
+        run::{RunOutput, task_outcomes},
+    },
+    support::quickest::quickest,
+};
+
+pub(crate) fn a_plan_of_machines_out_of_reach_is_there_at_once(lab: &Lab) {
+    let dir = TempDir::new().expect("a directory");
+    let file = dir.path().join("cluster.toml");
+    let text = fs::read_to_string(lab.file()).expect("the cluster file");
+    fs::write(
+        &file,
+        text.replace(&format!("\"{}.", lab.subnet().trim_end_matches(".0")), "\"141.22.30."),
+    )
+    .expect("a file");
+    let plan = || lab.quorate(&["plan", file.to_str().expect("a path")]);
+    let ran = plan();
+    // The lab's own table.
+    for id in ["f15071bb2bcc0510", "ca225d371e604f6c", "3d9ce7c381e7f003", "3d0fa8ceae1b7a61"] {
+        ran.assert_exit(0).assert_prints(&format!("| {id} | started | icc-etcd-"));
+    }
+    ran.assert_prints("| f65430d6c44d7a2a | started | icc-etcd-5 | https://141.22.30.36:2380 |");
+    quickest(Duration::from_secs(1), || plan().elapsed);
+}
+
+pub(crate) fn promise_1_the_text_is_the_command_and_its_script_makes_the_same_cluster(lab: &Lab) {
+    let dir = TempDir::new().expect("a directory");
+    let script = dir.path().join("cluster.sh");
+    let plan = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
+    fs::write(&script, &plan.assert_exit(0).stdout).expect("the script");
+    for line in lab.key_lines() {
+        assert!(!plan.stdout.contains(&line), "the key itself is in the script");
+    }
+    let run = || {
+        let (began, mut sh) = (Instant::now(), Command::new("sh"));
+        let output = sh.arg(&script).stdin(Stdio::null()).output().expect("sh");
+        RunOutput::new(&output, began.elapsed())
+    };
+    run().assert_exit(0).assert_prints("| STATUS  |");
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_prints("practice is up");
+    let before = lab.fingerprints();
+    run().assert_exit(0);
+    assert_eq!(lab.fingerprints(), before, "the script again");
+    let up = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
+    for (task, outcome) in task_outcomes(&up.assert_exit(0).events()) {
+        assert_eq!(outcome, TaskOutcome::Unchanged, "{task}");
+    }
+
+    // What is run on machines like those of the plan is, byte for byte, what the script shows.
+    lab.reset(true);
+    let up = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
+    let mut compared = 0;
+    for event in up.assert_exit(0).events() {
+        let RunEvent::Planned { tasks, .. } = event else { continue };
+        for task in tasks {
+            for text in [task.holds, task.change] {
+                // The key's content has its own way into the script.
+                let parts = text.split("<kubernetes-key.pem: ");
+                let parts =
+                    parts.map(|part| part.split_once("…>\n").map_or(part, |(_, rest)| rest));
+                for part in parts {
+                    assert!(plan.stdout.contains(part), "{} is not in the script: {part}", task.id);
+                    compared += 1;
+                }
+            }
+        }
+    }
+    assert!(compared > 5 * 20, "{compared}");
+}

@@ -1,0 +1,335 @@
+//! Steps done by hand on practice machines: with hints and undo, in a small window, and in plain
+//! mode.
+
+use std::{
+    fs,
+    path::Path,
+    time::{Duration, Instant},
+};
+
+use quorate::{
+    cluster::file,
+    engine::Vault,
+    event::Step,
+    steps::{Facts, NodeContext, NodeInputs, tasks, training::checklist::checklist_item},
+};
+use tempfile::TempDir;
+
+use crate::{
+    machines::support::{lab::Lab, run::read_run_log},
+    support::session::{Session, TIMEOUT},
+};
+
+/// The timeout factor for a whole step on a busy computer.
+pub(super) const STEP_TIMEOUT_FACTOR: u32 = 12;
+pub(super) const F2: &str = "\x1bOQ";
+pub(super) const F3: &str = "\x1bOR";
+pub(super) const DOWN: &str = "\x1b[B";
+
+/// Starts `up` in guided mode, and continues to the Certificates step.
+pub(super) fn start_guided(lab: &Lab, state: &Path, size: (u16, u16)) -> Session {
+    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let state = state.display().to_string();
+    let args = ["up", &lab.file()];
+    let mut session = Session::start_with_env(program, &args, size, &[("QUORATE_STATE", &state)]);
+    session.wait_longer("Enter guided", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_for("▸ Next: Certificates");
+    session.press("\r");
+    session
+}
+
+/// Runs the current step on the remaining nodes, and opens the lesson of step `next`.
+pub(super) fn run_step(session: &mut Session, next: &str) {
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer(&format!("▸ Next: {next}"), STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+}
+
+/// Runs the last step, checks the result, and quits.
+pub(super) fn finish_run(mut session: Session) {
+    session.wait_longer("▸ Run it on ", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
+    assert!(session.text().contains("PRACTICE · HEALTHY"), "{}", session.text());
+    session.press("q");
+    let (code, screen) = session.wait_for_exit();
+    assert_eq!(code, 0, "{screen}");
+    assert!(screen.contains("healthy: 5 of 5 members up"), "{screen}");
+    session.assert_terminal_restored();
+}
+
+/// Opens the shell pane from the guided page.
+pub(super) fn open_shell(session: &mut Session) {
+    session.wait_longer("Do it by hand on ", STEP_TIMEOUT_FACTOR);
+    session.choose(DOWN, "Enter open a shell");
+    session.press("\r");
+    session.wait_longer("root@icc-etcd-1:~#", STEP_TIMEOUT_FACTOR);
+}
+
+/// Waits until the shell reads input again. Earlier type-ahead may be discarded.
+pub(super) fn wait_for_prompt(session: &mut Session) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !session.text().contains("at-prompt") {
+        assert!(Instant::now() < deadline, "no prompt on\n{}", session.text());
+        // The quotes keep the echoed command from matching.
+        session.press("clear; echo at-pro''mpt\r");
+        let retry_at = Instant::now() + Duration::from_secs(1);
+        while !session.text().contains("at-prompt") && Instant::now() < retry_at {
+            session.read(Duration::from_millis(50));
+        }
+    }
+}
+
+pub(super) fn leave_shell(session: &mut Session) {
+    session.press(F2);
+    session.wait_for("Enter continue");
+    session.press("\r");
+}
+
+/// Joins the hint commands of the named tasks into one line.
+pub(super) fn hint_commands(lab: &Lab, step: Step, names: &[&str]) -> String {
+    let text = fs::read_to_string(lab.file()).expect("the cluster file");
+    let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
+    let vault = Vault::open(&cluster, &std::sync::Arc::default()).expect("its certificates");
+    let member = cluster.members.first().expect("a member");
+    let files = vault.files_for(&member.name).expect("its own");
+    // As on a fresh disk: apt has no lists yet.
+    let facts = &Facts { has_apt_lists: false, ..Facts::assumed(lab.release()) };
+    let all = tasks(
+        step,
+        &NodeContext { cluster: &cluster, member, files, facts, inputs: &NodeInputs::default() },
+    );
+    let line = |name: &&str| {
+        let task = all.iter().find(|task| task.id.name == *name).expect("a task of that name");
+        checklist_item(&task.plan()).and_then(|tick| tick.command).expect("a line")
+    };
+    names.iter().map(line).collect::<Vec<_>>().join("; ")
+}
+
+/// Returns the planned content of `path`, as `x` shows it.
+fn file(lab: &Lab, path: &str) -> String {
+    let run = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);
+    let text = run.assert_exit(0).stdout.clone();
+    let name = Path::new(path).file_name().expect("a name").to_string_lossy().into_owned();
+    let offset = text.find(&format!(".{name}.new")).expect("the file is written");
+    let doc =
+        text.get(offset..).and_then(|t| t.split_once("<<'EOF'\n")).expect("a here-document").1;
+    doc.split_once("\nEOF\n").expect("its end").0.to_owned()
+}
+
+/// Writes a file with a here-document, sent as a bracketed paste.
+fn paste(session: &mut Session, path: &str, content: &str) {
+    session.press(&format!("\x1b[200~cat >{path} <<'EOF'\n{content}\nEOF\x1b[201~\r"));
+}
+
+pub(crate) fn icc_etcd_1_by_hand_through_all_steps_and_the_rest_by_enter(lab: &Lab) {
+    let state = TempDir::new().expect("a folder");
+    let mut session = start_guided(lab, state.path(), (80, 24));
+    open_shell(&mut session);
+    session.wait_longer("✗ key copied, private", STEP_TIMEOUT_FACTOR);
+    use_hints_and_undo(&mut session);
+    // Input at a password prompt must not be logged.
+    session.press("stty -echo; echo go''on; read secret; stty echo\r");
+    session.wait_for("goon");
+    session.press("hunter2-is-typed\r");
+    wait_for_prompt(&mut session);
+    let certificates = |names: &[&str]| hint_commands(lab, Step::Certificates, names) + "\r";
+    session.press(&certificates(&["directory", "ca", "certificate"]));
+    session.wait_longer("✓ kubernetes.pem copied", STEP_TIMEOUT_FACTOR);
+    session.press(&certificates(&["key"]));
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    session.wait_for("✓ by you");
+    assert!(session.text().contains("as you did on icc-etcd-1"), "{}", session.text());
+    run_step(&mut session, "Install");
+
+    let install = |names: &[&str]| format!("clear; {}\r", hint_commands(lab, Step::Install, names));
+    open_shell(&mut session);
+    session.wait_longer("✗ etcd is installed", STEP_TIMEOUT_FACTOR);
+    session.press(&install(&["lists", "hold-back"]));
+    session.wait_longer("✓ apt has package lists", STEP_TIMEOUT_FACTOR);
+    session.press(&install(&["packages"]));
+    session.wait_longer("✓ etcd is installed", STEP_TIMEOUT_FACTOR);
+    session.press(&install(&["release"]));
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    run_step(&mut session, "Configure");
+
+    open_shell(&mut session);
+    session.wait_longer("✗ settings as planned", STEP_TIMEOUT_FACTOR);
+    configure_by_hand(lab, &mut session);
+    leave_shell(&mut session);
+    run_step(&mut session, "Start");
+
+    open_shell(&mut session);
+    session.wait_longer("· has a leader", STEP_TIMEOUT_FACTOR);
+    session.press(&(hint_commands(lab, Step::Start, &["loaded", "enabled", "ready"]) + "\r"));
+    session.wait_longer("Not stuck: waiting for the others", STEP_TIMEOUT_FACTOR);
+    session.press(F2);
+    session.wait_longer("Enter start the other four", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    session.wait_for("Enter continue");
+    session.press("\r");
+    session.wait_longer("▸ Next: Verify", STEP_TIMEOUT_FACTOR);
+    assert!(session.text().contains("✓ by you"), "{}", session.text());
+    session.press("\r");
+    finish_run(session);
+    let log = read_run_log(state.path());
+    let node = "icc-etcd-1";
+    for step in ["certificates", "install", "configure", "start"] {
+        let by = |line: &&str| {
+            line.contains(&format!(r#""step":"{step}""#))
+                && line.contains(r#""is":"step_ended""#)
+                && line.contains(node)
+                && line.contains(r#""by":"person""#)
+        };
+        assert_eq!(log.lines().filter(by).count(), 1, "{step}");
+    }
+    assert_eq!(log.matches(r#""is":"hinted""#).count(), 3);
+    assert_eq!(log.matches(r#""is":"step_undone""#).count(), 1);
+    assert!(!log.contains("hunter2"), "what was typed is in the log");
+    if let Ok(keep) = std::env::var("QUORATE_KEEP_LOG") {
+        fs::write(keep, &log).expect("the log is kept");
+    }
+}
+
+/// Presses F3 and Enter until the checklist is done, or etcd waits for the other members.
+fn complete_with_f3(session: &mut Session) {
+    let is_finished = |screen: &str| {
+        screen.contains("All done.")
+            || screen.contains("✓ starts at boot") && screen.contains("Not stuck")
+    };
+    let is_at_prompt = |screen: &str| {
+        let prompt = screen.lines().rfind(|line| line.contains("root@icc-etcd-1:"));
+        prompt.is_some_and(|line| line.trim_end_matches([' ', '█']).ends_with('#'))
+    };
+    let mut attempted = None;
+    loop {
+        session.wait_until("the next check passes", STEP_TIMEOUT_FACTOR, |screen| {
+            is_finished(screen)
+                || screen.contains("Checked every 2 s.")
+                    && first_failing_check(screen).is_some_and(|check| Some(check) != attempted)
+                    && is_at_prompt(screen)
+        });
+        if is_finished(&session.text()) {
+            return;
+        }
+        attempted = first_failing_check(&session.text());
+        session.press(&format!("{F3}\r"));
+    }
+}
+
+fn first_failing_check(screen: &str) -> Option<String> {
+    screen.lines().find_map(|line| Some(line.strip_prefix("   ✗ ")?.chars().take(24).collect()))
+}
+
+/// A whole lab: the setup by hand, then the faults, then the report.
+pub(crate) fn f3_and_enter_complete_every_step_and_repair_every_fault(lab: &Lab) {
+    lab.run_on("icc-etcd-1", "command -v nano && command -v vi && command -v less\n");
+    let state = TempDir::new().expect("a folder");
+    let mut session = start_guided(lab, state.path(), (80, 24));
+    for next in ["Install", "Configure", "Start"] {
+        open_shell(&mut session);
+        complete_with_f3(&mut session);
+        leave_shell(&mut session);
+        run_step(&mut session, next);
+    }
+    open_shell(&mut session);
+    complete_with_f3(&mut session);
+    session.press(F2);
+    for offer in ["Enter start the other four", "Enter continue", "▸ Next: Verify"] {
+        session.wait_longer(offer, STEP_TIMEOUT_FACTOR);
+        session.press("\r");
+    }
+    open_shell(&mut session);
+    complete_with_f3(&mut session);
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_healthy();
+    leave_shell(&mut session);
+    finish_run(session);
+    super::faults::every_fault_is_repaired_and_reported(lab, state.path());
+}
+
+/// Uses each of the three hint levels once, undoes the step, and inspects the checks.
+fn use_hints_and_undo(session: &mut Session) {
+    session.press(F2);
+    for (offered, expected) in [
+        ("h hint", "Hint: mkdir creates a directory"),
+        ("h the whole line", "Line: mkdir -p /etc/etcd"),
+        ("h do it for you", "✓ key copied, private"),
+    ] {
+        session.wait_for(offered);
+        session.press("h");
+        session.wait_longer(expected, STEP_TIMEOUT_FACTOR);
+    }
+    session.wait_for("All done.");
+    session.press("v");
+    session.wait_for("exit 0: yes");
+    session.press("\x1b");
+    session.wait_for("Enter continue");
+    session.press("u");
+    session.wait_for("Undo this step?");
+    session.press(&format!("{DOWN}\r"));
+    // During the undo, the key's row already shows this message, left over from the first check.
+    // The checklist is then empty until the next check, and `v` is ignored. So wait for that check.
+    session.wait_until("the first check after the undo", STEP_TIMEOUT_FACTOR, |screen| {
+        screen.contains("kubernetes-key.pem does not exist")
+            && screen.contains("done on icc-etcd-1. Checked every 2 s.")
+    });
+    session.press("v");
+    session.wait_for("exit 1: no");
+    session.wait_for("| [ -f /etc/etcd/ca.pem ]");
+    session.press("\x1b");
+    session.wait_for("h hint");
+    session.press(F2);
+    wait_for_prompt(session);
+}
+
+/// Does the Configure step by hand, pasting the two files as `x` shows them.
+pub(super) fn configure_by_hand(lab: &Lab, session: &mut Session) {
+    session
+        .press(&format!("clear; {}\r", hint_commands(lab, Step::Configure, &["key", "data-dir"])));
+    session.wait_longer("2 of 4 done", STEP_TIMEOUT_FACTOR);
+    for path in ["/etc/profile.d/etcdctl.sh", "/etc/default/etcd"] {
+        let content = file(lab, path);
+        paste(session, path, &content);
+    }
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+}
+
+/// Returns the index of the first row that contains `text`.
+#[track_caller]
+fn row(session: &Session, text: &str) -> usize {
+    let shows = session.text();
+    shows.lines().position(|line| line.contains(text)).unwrap_or_else(|| panic!("{text}:\n{shows}"))
+}
+
+pub(crate) fn in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt(lab: &Lab) {
+    let state = TempDir::new().expect("a folder");
+    let line = "mkdir -p /etc/etcd; cp *.pem /etc/etcd/";
+    let mut session = start_guided(lab, state.path(), (60, 16));
+    open_shell(&mut session);
+    session.wait_longer("✗ /etc/etcd exists", STEP_TIMEOUT_FACTOR);
+    assert!(row(&session, line) < row(&session, "root@icc-etcd-1:~#"));
+    session.press(&format!("{line}\r"));
+    session.wait_longer("All done.", STEP_TIMEOUT_FACTOR);
+    leave_shell(&mut session);
+    session.wait_for("✓ by you");
+
+    // Plain mode: first on a node that still needs the step, then on one that has finished it.
+    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    for (node, title, tick) in [
+        ("icc-etcd-2", "Step 2 of 6: Certificates, on icc-etcd-2", "✗ key copied, private"),
+        ("icc-etcd-1", "Step 3 of 6: Install, on icc-etcd-1", "✗ etcd is installed"),
+    ] {
+        let args = ["shell", node, &lab.file(), "--plain"];
+        let mut shell = Session::start(program, &args, (80, 24));
+        shell.wait_longer(&format!("root@{node}:~#"), STEP_TIMEOUT_FACTOR);
+        assert!(row(&shell, title) < row(&shell, tick));
+        assert!(row(&shell, tick) < row(&shell, &format!("root@{node}:~#")));
+        shell.press("exit\r");
+        assert_eq!(shell.wait_for_exit().0, 0, "{}", shell.text());
+    }
+}

@@ -1,0 +1,204 @@
+//! Drills on practice machines. The write gap is measured, no write is lost, and all members
+//! restart even if quorate is killed.
+
+use std::path::Path;
+
+use quorate::event::{RunEvent, drill::Drilled};
+use rustix::process::Signal;
+use tempfile::TempDir;
+
+use crate::{
+    machines::support::{
+        lab::{Lab, NODES, wait_until},
+        run::{parse_log, read_run_log},
+    },
+    support::session::Session,
+};
+
+/// The timeout factor for an election, a start or a timer on a busy computer.
+const STEP_TIMEOUT_FACTOR: u32 = 12;
+const RIGHT: &str = "\x1b[C";
+const ACTIVE: &str = "systemctl is-active etcd || :\n";
+const TIMER: &str = "systemctl is-active quorate-drill.timer || :\n";
+
+/// Opens the result page of a running cluster, with its logs in `state`.
+fn open_cluster(lab: &Lab, state: &Path) -> Session {
+    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let words = ["up", &lab.file()];
+    let state = state.display().to_string();
+    let mut session =
+        Session::start_with_env(program, &words, (80, 24), &[("QUORATE_STATE", &state)]);
+    session.wait_longer("Enter run all", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("Your cluster is up.", STEP_TIMEOUT_FACTOR);
+    session
+}
+
+/// Opens the drill, and stops the first member.
+fn first_stop(session: &mut Session) {
+    session.wait_for("Enter drill");
+    session.press("\r");
+    session.wait_for("Enter stop it");
+    session.press("\r");
+    session.wait_longer("1 stopped by you", STEP_TIMEOUT_FACTOR);
+    session.wait_longer("without a leader:", STEP_TIMEOUT_FACTOR);
+}
+
+/// Returns the drill events of the only run log in `state`.
+fn drill_events(state: &Path) -> Vec<(u64, Drilled)> {
+    let drilled =
+        parse_log(&read_run_log(state)).into_iter().filter_map(|stamped| match stamped.event {
+            RunEvent::Drill { what } => Some((stamped.ms, what)),
+            _ => None,
+        });
+    drilled.collect()
+}
+
+/// Asserts that no acknowledged write was lost, and returns their number.
+#[track_caller]
+fn assert_no_write_lost(happened: &[(u64, Drilled)]) -> u64 {
+    let checked = happened.iter().find_map(|(_, what)| match what {
+        Drilled::Checked { written, lost, cleaned, .. } => Some((*written, *lost, *cleaned)),
+        _ => None,
+    });
+    let (written, lost, cleaned) = checked.expect("the writes are read back");
+    assert_eq!((lost, cleaned), (0, true));
+    written
+}
+
+fn assert_all_members_up(lab: &Lab) {
+    for node in NODES {
+        assert_eq!(lab.run_on(node, ACTIVE), "active", "{node}");
+        assert_eq!(lab.run_on(node, TIMER), "inactive", "{node}");
+    }
+    lab.quorate(&["check", &lab.file(), "--plain"]).assert_prints("practice is up");
+}
+
+pub(crate) fn the_leader_dies_the_gap_is_measured_and_no_write_is_lost(lab: &Lab) {
+    let state = TempDir::new().expect("a folder");
+    let mut session = open_cluster(lab, state.path());
+    first_stop(&mut session);
+    let stopped = |node: &&&str| lab.run_on(node, ACTIVE) != "active";
+    let gone: Vec<_> = NODES.iter().filter(stopped).collect();
+    let [gone] = gone.as_slice() else { panic!("one is stopped: {gone:?}") };
+    assert_eq!(lab.run_on(gone, TIMER), "active");
+    session.choose("\x1b[D", "Enter restart");
+    session.press("\r");
+    session.wait_longer("back, caught up", STEP_TIMEOUT_FACTOR);
+    session.choose(RIGHT, "Enter end the drill");
+    session.press("\r");
+    session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
+    session.wait_for("Esc back");
+    session.press("\x1b");
+    session.wait_for("Your cluster is up.");
+    session.press("q");
+    let (code, screen) = session.wait_for_exit();
+    assert_eq!(code, 0, "{screen}");
+
+    let happened = drill_events(state.path());
+    let stop = happened.iter().find_map(|(ms, what)| match what {
+        Drilled::Stopping { led: true, .. } => Some(*ms),
+        _ => None,
+    });
+    let stop = stop.expect("the leader was stopped");
+    let gap = happened.iter().filter_map(|(ms, what)| match what {
+        Drilled::Gap { ms: took, waited } if *ms > stop => Some((*took, *waited)),
+        _ => None,
+    });
+    let (took, waited) = gap.max().expect("a gap");
+    // The election timeout is 1 to 2 s. Load can only lengthen the gap.
+    assert!(took >= 500, "{took} ms");
+    assert!(waited >= took / 100 / 2, "{waited} waited in {took} ms");
+    let written = assert_no_write_lost(&happened);
+    let counts = |what: &Drilled| match what {
+        Drilled::Pulse(pulse) => pulse.written,
+        _ => 0,
+    };
+    assert!(written >= happened.iter().map(|(_, what)| counts(what)).sum::<u64>());
+    assert_all_members_up(lab);
+    let keys = "etcdctl get --prefix quorate/drill/ --keys-only --limit 1\n";
+    let keys =
+        lab.run_on("icc-etcd-1", &format!(". /etc/profile.d/etcdctl.sh; ETCDCTL_API=3 {keys}"));
+    assert_eq!(keys, "", "the keys are taken away");
+}
+
+pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
+    let state = TempDir::new().expect("a folder");
+    let mut session = open_cluster(lab, state.path());
+    // A drill can follow a check, too.
+    session.press("r");
+    session.wait_longer("All five members are up.", STEP_TIMEOUT_FACTOR);
+    first_stop(&mut session);
+    session.signal(Signal::KILL);
+    let gone =
+        NODES.iter().find(|node| lab.run_on(node, ACTIVE) != "active").expect("one is stopped");
+    wait_until("its timer starts it", || lab.run_on(gone, ACTIVE) == "active");
+    assert_all_members_up(lab);
+}
+
+/// On practice machines, typing the member's name allows losing the quorum. Writes then fail until
+/// the members are back, but serializable reads still work.
+pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
+    let state = TempDir::new().expect("a folder");
+    let mut session = open_cluster(lab, state.path());
+    session.choose(RIGHT, "Enter break it");
+    session.press("\r");
+    session.wait_for("▸ Stop members one by one");
+    session.press("\r");
+    session.wait_for("Enter stop it");
+    session.press("\r");
+    for (gone, nth) in [(1, "second"), (2, "third")] {
+        session.wait_longer(&format!("{gone} stopped by you"), STEP_TIMEOUT_FACTOR);
+        session.wait_longer(&format!("Stop a {nth} member"), STEP_TIMEOUT_FACTOR);
+        session.wait_longer("without a leader:", STEP_TIMEOUT_FACTOR);
+        session.choose(RIGHT, "Enter stop another");
+        session.press("\r");
+    }
+    session.wait_for("Stop another member and lose the quorum?");
+    let screen = session.text();
+    let name = NODES.iter().find(|node| screen.contains(&format!("To confirm, type {node}")));
+    let name = name.unwrap_or_else(|| panic!("a name on\n{screen}"));
+    session.press("icc-etcd\r");
+    session.wait_for(&format!("That is not {name}."));
+    assert_eq!(lab.run_on(name, ACTIVE), "active");
+    session.press(&format!("{}\r", name.trim_start_matches("icc-etcd")));
+    session.wait_longer("3 stopped by you", STEP_TIMEOUT_FACTOR);
+    session.wait_until("ten local reads, and no write", STEP_TIMEOUT_FACTOR, |shows| {
+        let output = shows.split_once("Local reads still work: ").map(|(_, output)| output);
+        output.and_then(|s| s.split(' ').next()?.parse::<u32>().ok()).is_some_and(|n| n >= 10)
+    });
+    session.wait_longer("no majority, so no leader", STEP_TIMEOUT_FACTOR);
+    session.choose("\x1b[D", "Enter restart");
+    session.press("\r");
+    // All members are back, with or without a prompt.
+    session.wait_longer("Enter end the drill", STEP_TIMEOUT_FACTOR);
+    session.press("\r");
+    session.wait_longer("None was lost", STEP_TIMEOUT_FACTOR);
+    session.wait_for("Esc back");
+    session.press("\x1b");
+    session.wait_for("Your cluster is up.");
+    session.press("q");
+    assert_eq!(session.wait_for_exit().0, 0);
+
+    let happened = drill_events(state.path());
+    let told = |ask: fn(&Drilled) -> bool| {
+        happened.iter().filter(move |(_, what)| ask(what)).map(|(ms, _)| *ms)
+    };
+    let third = told(|what| matches!(what, Drilled::Stopped { .. })).max().expect("stopped");
+    let back = |what: &Drilled| matches!(what, Drilled::Starting { .. } | Drilled::Back { .. });
+    let back = told(back).find(|ms| *ms > third).expect("brought back");
+    let pulses = happened.iter().filter_map(|(ms, what)| match what {
+        // Requests in flight when the third member stopped may still be reported.
+        Drilled::Pulse(pulse) if *ms > third + 500 && *ms < back => Some(pulse),
+        _ => None,
+    });
+    // On a slow computer, the first member's timer may restore the quorum earlier.
+    let without = pulses.take_while(|pulse| (pulse.written, pulse.read) == (0, 0));
+    let (tenths, plain) = without.fold((0, 0), |(n, plain), pulse| {
+        assert_eq!(pulse.wrong, 0, "no quorum, no answer");
+        (n + 1, plain + pulse.plain)
+    });
+    assert!(tenths >= 5 && plain >= 5, "{plain} plain reads, {tenths} tenths of a second");
+    assert_no_write_lost(&happened);
+    assert_all_members_up(lab);
+}

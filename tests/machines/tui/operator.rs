@@ -1,0 +1,166 @@
+//! An operator opens and changes a running cluster in the wizard, at 80×24.
+
+use std::{fs, path::Path, process::Command};
+
+use super::review::{home, wizard};
+use crate::{
+    machines::support::{
+        import::assert_status_and_backup,
+        lab::{Lab, program},
+        releases::{PREVIOUS, VERSION, releases},
+        scenario::{N1, Scenario, VARIABLE},
+    },
+    support::session::Session,
+};
+
+const UP: &str = "\x1b[A";
+const DOWN: &str = "\x1b[B";
+const RIGHT: &str = "\x1b[C";
+const ESC: &str = "\x1b";
+const CLUSTER_PAGE: &str = "Make changes";
+
+/// Answers the questions of a change, and waits for its plan.
+fn plan(session: &mut Session, change: &str, answers: &[&str], edit: &str, planned: &str) {
+    session.choose(RIGHT, "▸ Make changes");
+    session.press("\r");
+    session.wait_for("Apply the cluster file");
+    session.choose(DOWN, &format!("▸ {change}"));
+    session.press("\r");
+    session.wait_for("The plan comes first.");
+    session.press(&answers.join("\r"));
+    session.wait_for(edit);
+    session.press("\r");
+    session.wait_longer("▸ Run all steps", 6);
+    assert!(session.text().contains(planned), "{planned}\n{}", session.text());
+}
+
+fn run(session: &mut Session, members: usize) {
+    session.press("\r");
+    session.wait_for("Change these machines now?");
+    session.press(&format!("{DOWN}\r"));
+    session.wait_longer("Your cluster is up.", 12);
+    session.wait_for(&format!("{members} members"));
+}
+
+pub(crate) fn a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard(lab: &Lab) {
+    let mut cluster = Scenario::file_only(lab, 3);
+    cluster.version = Some(PREVIOUS);
+    // Certificates for only three members, and the CA's key.
+    let certificates = cluster.new_ca();
+    certificates.path().clone_into(&mut cluster.certificates);
+    cluster.run(&["up"]).assert_exit(0);
+    let file = cluster.save().to_owned();
+    let read = || fs::read_to_string(&file).expect("the file");
+    let commented = read().replace("[etcd.settings]", "# Ask Kim first.\n[etcd.settings] # ours");
+    fs::write(&file, &commented).expect("a file");
+    let certificate =
+        || fs::read_to_string(certificates.path().join("kubernetes.pem")).expect("a file");
+    let (client, first_certificate) = (cluster.client(), certificate());
+
+    let mut session =
+        Session::start_with_env(&program(), &[], (80, 24), &[("QUORATE_STATE", lab.state())]);
+    session.wait_for("Enter open");
+    session.press("\r");
+    session.wait_longer(CLUSTER_PAGE, 3);
+
+    let add = |session: &mut Session, node: &str| {
+        let edit = format!("+ name = \"{node}\"");
+        plan(session, "Add a member", &["", &lab.address(node)], &edit, &format!("Add {node}"));
+    };
+    add(&mut session, "icc-etcd-4");
+    session.press(ESC);
+    session.wait_longer(CLUSTER_PAGE, 3);
+    assert_eq!((read(), certificate()), (commented.clone(), first_certificate));
+
+    fs::write(&file, format!("{commented}oops\n")).expect("a file");
+    session.press("r");
+    session.wait_for("Correct the file, then press Enter.");
+    fs::write(&file, &commented).expect("a file");
+    session.press("\r");
+    session.wait_longer(CLUSTER_PAGE, 3);
+
+    for node in ["icc-etcd-4", "icc-etcd-5"] {
+        add(&mut session, node);
+        cluster.nodes.push(node);
+        run(&mut session, cluster.nodes.len());
+    }
+    let (answers, edit) = (["snapshot-count", "5000"], "+ snapshot-count = 5000");
+    plan(&mut session, "Change a setting", &answers, edit, "snapshot-count default → 5000");
+    run(&mut session, 5);
+    assert_eq!(cluster.running_with(VARIABLE), 5);
+
+    let source = releases().join(format!("v{VERSION}")).display().to_string();
+    let edit = format!("+ version = \"{VERSION}\"");
+    plan(&mut session, "Upgrade etcd", &["", &source], &edit, "you cannot roll back");
+    run(&mut session, 5);
+    cluster.assert_version(VERSION);
+
+    let (old, pids) = (certificate(), cluster.pids());
+    plan(&mut session, "Renew certificates", &["90"], "90", "Renew the certificates");
+    run(&mut session, 5);
+    assert_ne!(certificate(), old);
+    assert_eq!(
+        cluster.on(&cluster.nodes, "cat /etc/etcd/kubernetes.pem\n"),
+        [certificate().trim(); 5]
+    );
+    assert_eq!(cluster.pids(), pids);
+
+    for node in ["icc-etcd-5", "icc-etcd-4"] {
+        let edit = format!("- name = \"{node}\"");
+        plan(&mut session, "Remove a member", &[node], &edit, &format!("Remove {node}"));
+        cluster.nodes.pop();
+        run(&mut session, cluster.nodes.len());
+    }
+    session.press("q");
+    session.wait_for_exit();
+    session.assert_terminal_restored();
+    assert_eq!(session.raw_text().matches("?1049h").count(), 1, "the shell never shows");
+    cluster.assert_healthy(client);
+    let expected =
+        commented.replace(PREVIOUS, VERSION).replace("# ours\n", "# ours\nsnapshot-count = 5000\n");
+    assert_eq!(read(), expected);
+}
+
+pub(crate) fn the_lab_built_by_hand_is_opened_from_welcome(lab: &Lab) {
+    let cluster = Scenario::file_only(lab, 3);
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/by_hand.sh");
+    let members = cluster.nodes.iter().map(|node| format!("{node}={}", lab.address(node)));
+    let built =
+        Command::new("bash").arg(script).arg(lab.dir()).args(members).output().expect("bash");
+    assert!(built.status.success(), "{built:?}");
+    let (client, before, home) = (cluster.client(), lab.fingerprints(), home(lab));
+    let dir = home.path().join("lab");
+
+    let mut session = wizard(home.path());
+    session.wait_for("Enter practice");
+    session.choose(DOWN, "▸ Open an existing cluster");
+    session.press("\r");
+    session.wait_for("SSH login");
+    session.press(&format!("{N1}\rlab\r"));
+    session.wait_longer("▸ Save without keys", 3);
+    assert!(!dir.exists());
+    session.choose(DOWN, "▸ Copy the keys and save");
+    session.press("\r");
+    session.wait_longer("Enter open", 3);
+    session.press("\r");
+    session.wait_longer("All three members are up.", 3);
+    session.press(&format!("{UP}{UP}s"));
+    session.wait_for("root@icc-etcd-2");
+    drop(session);
+
+    // The commands must not depend on the wizard's home directory.
+    let file = dir.join("cluster.toml");
+    let login = format!(
+        "[ssh]\nuser = \"root\"\nidentity = \"{0}/id_ed25519\"\nknown_hosts = \"{0}/known_hosts\"\n",
+        lab.dir().display()
+    );
+    let text = fs::read_to_string(&file).expect("the file").replace("[ssh]\n", &login);
+    let (aliases, lines): (Vec<_>, Vec<_>) =
+        text.lines().partition(|line| line.starts_with("ssh_host"));
+    assert_eq!(aliases.len(), 3, "{text}");
+    fs::write(&file, lines.join("\n")).expect("a file");
+    assert_status_and_backup(&cluster, &dir);
+    assert!(!dir.join("ca-key.pem").exists());
+    assert_eq!(lab.fingerprints(), before);
+    cluster.assert_healthy(client);
+}

@@ -1,0 +1,111 @@
+//! The last screen of a live run must equal that of its replay and its export, cell by cell.
+
+use std::{path::Path, time::Duration};
+
+use quorate::export::frames::{RenderOptions, render_still};
+use tempfile::TempDir;
+
+use crate::{
+    machines::support::{
+        lab::Lab,
+        run::{parse_log, read_run_log},
+    },
+    support::session::Session,
+};
+
+/// The timeout factor for a whole run on a busy computer.
+const RUN_TIMEOUT_FACTOR: u32 = 12;
+/// The screen counts as settled after this much silence.
+const SETTLE_TIME: Duration = Duration::from_secs(1);
+/// From this row on the page is as wide as the window.
+const BODY: usize = 21;
+
+/// Returns the width of a row without the sidebar. The sidebar differs: a replay lists chapters,
+/// and a live run names the cluster's folder.
+fn width(row: usize, columns: usize) -> usize {
+    if columns > 107 && row < BODY { columns - 40 } else { columns }
+}
+
+/// Returns the page's cells with their styles. Skips the header, progress bar, status line and key
+/// hints, which differ in a replay.
+fn page(session: &mut Session, (columns, rows): (usize, usize)) -> Vec<Vec<String>> {
+    // Nothing is animated at this point, so silence means that the frame is complete.
+    while session.read(SETTLE_TIME) {}
+    let cell = |cell: &avt::Cell| format!("{:?} {:?}", cell.char(), cell.pen());
+    let row = |(row, line): (usize, &avt::Line)| {
+        line.cells().iter().take(width(row, columns)).map(cell).collect()
+    };
+    let lines = session.screen.screen().visible_lines().enumerate();
+    lines.take(rows - 3).skip(1).map(row).collect()
+}
+
+/// The characters of the page and of the hints below it.
+fn text(session: &Session, columns: usize) -> Vec<String> {
+    let lines = session.screen.screen().visible_lines().enumerate().skip(1);
+    let row = |(row, line): (usize, &avt::Line)| {
+        line.cells().iter().take(width(row, columns)).map(avt::Cell::char).collect()
+    };
+    lines.map(row).collect()
+}
+
+/// Returns the page and key hints of the last exported frame of the only log in `state`.
+fn exported_text(state: &Path, (columns, rows): (u16, u16)) -> Vec<String> {
+    let events = parse_log(&read_run_log(state));
+    let picture = render_still(
+        &events,
+        u64::MAX,
+        &RenderOptions { columns, rows, ..RenderOptions::default() },
+    );
+    let columns = usize::from(columns);
+    let rows = picture.content.chunks(columns).enumerate().skip(1);
+    let row = |(row, cells): (usize, &[ratatui::buffer::Cell])| {
+        cells.iter().take(width(row, columns)).map(ratatui::buffer::Cell::symbol).collect()
+    };
+    rows.map(row).collect()
+}
+
+fn open(args: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
+    let program = Path::new(env!("CARGO_BIN_EXE_quorate"));
+    let state = state.display().to_string();
+    Session::start_with_env(
+        program,
+        args,
+        (columns, rows),
+        &[("QUORATE_STATE", state.as_str()), ("TZ", "UTC")],
+    )
+}
+
+/// Covers a setup and a read-only run, in a small and a large window.
+pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
+    for size @ (columns, rows) in [(80, 24), (120, 40)] {
+        lab.reset(false);
+        let cells = (usize::from(columns), usize::from(rows));
+        let state = TempDir::new().expect("a folder");
+        let mut life = open(&["up", &lab.file()], state.path(), size);
+        life.wait_longer("▸ Guided", RUN_TIMEOUT_FACTOR);
+        life.press("\x1b[D");
+        life.wait_for("Enter run all");
+        life.press("\r");
+        life.wait_longer("Your cluster is up.", RUN_TIMEOUT_FACTOR);
+        life.wait_for("Enter ");
+        let (lived, seen) = (page(&mut life, cells), text(&life, cells.0));
+        life.press("q");
+        assert_eq!(life.wait_for_exit().0, 0);
+        assert_eq!(exported_text(state.path(), size), seen);
+
+        let mut replay = open(&["replay", "last"], state.path(), size);
+        replay.wait_for("Space pause");
+        replay.press("\x1b[F");
+        replay.wait_for("Your cluster is up.");
+        replay.wait_for("The end.");
+        let again = page(&mut replay, cells);
+        for (row, (live, again)) in lived.iter().zip(&again).enumerate() {
+            let differs = live.iter().zip(again).position(|(live, again)| live != again);
+            let at = differs.map(|at| (at, &live[at], &again[at]));
+            assert_eq!(at, None, "row {}: {}\n{}", row + 1, life.text(), replay.text());
+        }
+        assert_eq!(lived.len(), again.len());
+        replay.press("q");
+        assert_eq!(replay.wait_for_exit().0, 0);
+    }
+}
