@@ -7,6 +7,7 @@
 //! exact signature.
 //!
 //! `tests/stored-by-7119d78` and `enums` do the same for what was added up to that commit.
+//! `tests/stored-by-ca5c682` has what backups, imports and the cluster page store.
 #![expect(
     deprecated,
     clippy::unwrap_used,
@@ -27,3 +28,5 @@ mod pki;
 mod stored;
 #[path = "compatibility/stored_7119d78.rs"]
 mod stored_7119d78;
+#[path = "compatibility/stored_ca5c682.rs"]
+mod stored_ca5c682;

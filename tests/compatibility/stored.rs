@@ -78,7 +78,7 @@ fn quorate(dir: &TempDir, arguments: &[&str]) -> Output {
     command.output().unwrap()
 }
 
-fn says(dir: &TempDir, arguments: &[&str]) -> String {
+pub(crate) fn says(dir: &TempDir, arguments: &[&str]) -> String {
     let Output { status, stdout, stderr } = quorate(dir, arguments);
     let error = String::from_utf8_lossy(&stderr);
     assert!(status.success(), "{arguments:?}: {status}: {error}");
