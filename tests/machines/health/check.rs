@@ -16,19 +16,19 @@ use crate::machines::support::{
 
 pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
     lab.quorate(&["check", &lab.file(), "--plain"])
-        .assert_prints("practice is up: all five members");
+        .assert_prints("practice is up: all three members");
     lab.run_on("icc-etcd-3", "systemctl stop etcd\n");
-    // What the others list, and call healthy, still has five that are "started".
+    // What the others list, and call healthy, still has three that are "started".
     let list = "bash -lc 'ETCDCTL_ENDPOINTS=https://localhost:2379 etcdctl member list'";
     let list = lab.ssh("icc-etcd-1").arg(list).output();
     let list = String::from_utf8_lossy(&list.expect("ssh").stdout).into_owned();
-    assert_eq!(list.matches(", started, ").count(), 5, "{list}");
+    assert_eq!(list.matches(", started, ").count(), 3, "{list}");
 
     let check = lab.quorate(&["check", &lab.file(), "--plain"]);
     check
         .assert_exit(1)
         .assert_prints("icc-etcd-3 does not answer")
-        .assert_prints("practice is degraded: 4 of 5 members answered. Writes still work.");
+        .assert_prints("practice is degraded: 2 of 3 members answered. Writes still work.");
     check.assert_prints("etcd is inactive");
     lab.quorate(&["members", &lab.file()])
         .assert_exit(1)
@@ -71,7 +71,7 @@ pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {
     let odd = "/usr/local/bin/odd-etcd";
     let drop_in = "/etc/systemd/system/etcd.service.d/odd.conf";
     lab.run_on(
-        "icc-etcd-5",
+        "icc-etcd-3",
         &format!(
             "cat >{odd} <<'EOF'\n\
              #!/bin/sh\n\
@@ -89,7 +89,7 @@ pub(crate) fn a_members_name_cannot_reach_the_terminal(lab: &Lab) {
         assert!(!said.contains(['\u{1b}', '\u{7}']) && !said.contains("aGk="), "{said:?}");
     }
     lab.run_on(
-        "icc-etcd-5",
+        "icc-etcd-3",
         &format!("rm {odd} {drop_in}; systemctl daemon-reload; systemctl restart etcd\n"),
     );
     wait_until("its own name", || !lab.quorate(&["members", &lab.file()]).output().contains("odd"));
@@ -136,7 +136,7 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
     );
     let sshd = |setting: &str| {
         lab.run_on(
-            "icc-etcd-4",
+            "icc-etcd-2",
             &format!("echo '{setting}' >/etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh\n"),
         )
     };
@@ -145,7 +145,7 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
     sshd("DisableForwarding yes");
     members().assert_exit(0);
     let left = "rm /etc/ssh/sshd_config.d/hard.conf; systemctl reload ssh; pgrep -x cat || :\n";
-    assert_eq!(lab.run_on("icc-etcd-4", left), "", "nothing that carried a connection is left");
+    assert_eq!(lab.run_on("icc-etcd-2", left), "", "nothing that carried a connection is left");
     lab.run_on(
         "icc-etcd-3",
         "rm -r /etc/systemd/system/etcd.service.d/gateway.conf\n\
@@ -178,7 +178,7 @@ pub(crate) fn a_healthy_cluster_is_up_whatever_its_settings(lab: &Lab) {
 /// An alarm is one member's, though each member lists those of all; up to 3.3 not even where 3.4 does.
 pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
     let prefix = if lab.release() == Release::Bullseye { "/v3beta" } else { "/v3" };
-    let status = gateway(lab, "icc-etcd-4", &format!("{prefix}/maintenance/status"), "{}");
+    let status = gateway(lab, "icc-etcd-3", &format!("{prefix}/maintenance/status"), "{}");
     let id = status.pointer("/header/member_id").and_then(|id| id.as_str()).expect("an ID");
     let alarm = |action: &str| {
         let body = format!(r#"{{"action":"{action}","memberID":"{id}","alarm":"NOSPACE"}}"#);
@@ -187,7 +187,7 @@ pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
     alarm("ACTIVATE");
     let check = lab.quorate(&["check", &lab.file(), "--plain"]);
     alarm("DEACTIVATE");
-    check.assert_exit(1).assert_prints("The database of icc-etcd-4 is full");
+    check.assert_exit(1).assert_prints("The database of icc-etcd-3 is full");
     assert!(!check.output().contains("The database of icc-etcd-1"), "{}", check.output());
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }

@@ -16,15 +16,15 @@ rm /etc/apt/apt.conf.d/95proxy
 ";
 
 pub(crate) fn the_node_that_differs_is_named_and_continues_once_it_is_fixed(lab: &Lab) {
-    lab.run_on("icc-etcd-4", BREAK);
+    lab.run_on("icc-etcd-3", BREAK);
     let up = ["up", &lab.file(), "--plain", "--yes"];
     lab.quorate(&up)
         .assert_exit(1)
-        .assert_prints("icc-etcd-4 cannot reach its package mirror")
-        .assert_prints("differs   only on icc-etcd-4: /etc/apt/apt.conf.d/95proxy (")
-        .assert_prints("differs   only on icc-etcd-4: deb http://127.0.0.1/debian bookworm main")
+        .assert_prints("icc-etcd-3 cannot reach its package mirror")
+        .assert_prints("differs   only on icc-etcd-3: /etc/apt/apt.conf.d/95proxy (")
+        .assert_prints("differs   only on icc-etcd-3: deb http://127.0.0.1/debian bookworm main")
         .assert_prints("ruled out apt's lock · disk · clock")
         .assert_prints("option    Copy packages from icc-etcd-");
-    lab.run_on("icc-etcd-4", MEND);
+    lab.run_on("icc-etcd-3", MEND);
     lab.quorate(&up).assert_exit(0).assert_prints("healthy");
 }

@@ -112,9 +112,9 @@ pub(crate) fn a_machine_that_is_off_holds_nobody_up(lab: &Lab) {
 
 /// Others set the cluster up: its peer URLs are host names, where the file has addresses.
 pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
-    let five = Members::prepared(lab);
+    let three = Members::prepared(lab);
     put(lab, "icc-etcd-1", "precious");
-    let nodes: Vec<_> = (1..=5).map(|n| format!("icc-etcd-{n}")).collect();
+    let nodes: Vec<_> = (1..=3).map(|n| format!("icc-etcd-{n}")).collect();
     let hosts = nodes.iter().map(|node| format!("{} {node}\\n", lab.address(node)));
     let hosts = format!("printf '{}' >>/etc/hosts\n", hosts.collect::<String>());
     for node in &nodes {
@@ -128,36 +128,37 @@ pub(crate) fn members_with_names_in_their_urls_are_the_same_members(lab: &Lab) {
     }
     let list = format!("{ETCDCTL} member list\n");
     let before = lab.run_on("icc-etcd-1", &list);
-    assert_eq!(before.matches("https://icc-etcd-").count(), 5, "{before}");
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    assert_eq!(before.matches("https://icc-etcd-").count(), 3, "{before}");
+    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
     assert_eq!(lab.run_on("icc-etcd-1", &list), before);
-    assert!(has(lab, "icc-etcd-5", "precious"));
-    five.reset(lab);
+    assert!(has(lab, "icc-etcd-3", "precious"));
+    three.reset(lab);
 }
 
 /// Two machines with the data of one member would both vote.
 pub(crate) fn a_copy_of_a_member_is_never_started(lab: &Lab) {
-    let five = Members::prepared(lab);
-    for n in 1..=5 {
+    let three = Members::prepared(lab);
+    for n in 1..=3 {
         lab.run_on(&format!("icc-etcd-{n}"), "systemctl stop etcd\n");
     }
     let copy = lab.run_on("icc-etcd-3", "tar -C /var/lib/etcd -czS member | base64 -w0\n");
     let unpack =
         format!("mkdir -p /var/lib/etcd; echo {copy} | base64 -d | tar -C /var/lib/etcd -xz\n");
-    lab.run_on("icc-etcd-6", &unpack);
-    let nodes: Vec<_> = (1..=6).map(|n| format!("icc-etcd-{n}")).collect();
-    five.write(lab, &nodes, "");
-    five.up(lab, &[])
+    lab.run_on("icc-etcd-4", &unpack);
+    let nodes: Vec<_> = (1..=4).map(|n| format!("icc-etcd-{n}")).collect();
+    three.write(lab, &nodes, "");
+    three
+        .up(lab, &[])
         .assert_exit(3)
         .assert_prints("icc-etcd-3")
-        .assert_prints("icc-etcd-6")
+        .assert_prints("icc-etcd-4")
         .assert_prints("same member");
-    for node in ["icc-etcd-3", "icc-etcd-6"] {
+    for node in ["icc-etcd-3", "icc-etcd-4"] {
         assert_ne!(lab.run_on(node, "systemctl is-active etcd || :\n"), "active", "{node}");
     }
-    lab.run_on("icc-etcd-6", "rm -r /var/lib/etcd/member\n");
-    five.write(lab, &nodes[..5], "");
-    five.up(lab, &[]).assert_exit(0);
+    lab.run_on("icc-etcd-4", "rm -r /var/lib/etcd/member\n");
+    three.write(lab, &nodes[..3], "");
+    three.up(lab, &[]).assert_exit(0);
 }
 
 /// Two machines have swapped their addresses, and the file follows. Of five members, the others keep the

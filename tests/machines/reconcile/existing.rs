@@ -50,7 +50,7 @@ fn write_keys(lab: &Lab) {
 }
 
 pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
-    let five = Members::first(lab, 5);
+    let three = Members::first(lab, 3);
     // Debian's package starts an etcd by itself, in a directory of its own. One is in use.
     let install = "apt-get update -q; apt-get install -y -q etcd-server etcd-client\n";
     let put = "ETCDCTL_API=3 etcdctl put precious yes\n";
@@ -58,7 +58,7 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
     lab.run_on("icc-etcd-2", install);
     let pid = "systemctl show etcd -p MainPID --value\n";
     let before = (lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid));
-    let refused = five.up(lab, &[]);
+    let refused = three.up(lab, &[]);
     refused.assert_exit(3).assert_prints("icc-etcd-1 runs an etcd that belongs to another cluster");
     assert!(
         !refused.output().contains("icc-etcd-2 runs"),
@@ -68,12 +68,12 @@ pub(crate) fn a_running_etcd_of_somebody_else_is_never_stopped(lab: &Lab) {
     assert_eq!(advised(&refused), BTreeSet::new());
     assert_eq!((lab.run_on("icc-etcd-1", pid), lab.run_on("icc-etcd-2", pid)), before);
     // Neither does a reset stop it by the way.
-    let reset = lab.quorate(&["reset", five.file(), "--plain", "--confirm", "practice"]);
+    let reset = lab.quorate(&["reset", three.file(), "--plain", "--confirm", "practice"]);
     reset.assert_exit(3).assert_prints("icc-etcd-1 runs an etcd that belongs to another cluster");
     assert_eq!(lab.run_on("icc-etcd-1", put), "OK");
 
     lab.run_on("icc-etcd-1", "systemctl stop etcd\n");
-    five.up(lab, &[]).assert_exit(0);
+    three.up(lab, &[]).assert_exit(0);
     // What it had is where it was.
     lab.run_on("icc-etcd-1", "ls /var/lib/etcd/default/member/wal\n");
 }

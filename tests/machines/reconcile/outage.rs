@@ -24,9 +24,9 @@ fn can_write(lab: &Lab) -> bool {
 }
 
 pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
-    let five = Members::first(lab, 5);
-    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
-    five.up(lab, &[]).assert_exit(0);
+    let three = Members::first(lab, 3);
+    three.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 8388608\n");
+    three.up(lab, &[]).assert_exit(0);
     let fill = format!(
         "{ETCDCTL} version >/dev/null\n\
          for n in $(seq 20); do head -c 1000000 /dev/zero | tr '\\0' x | etcdctl put big-$n || exit 0; done\n\
@@ -34,15 +34,15 @@ pub(crate) fn a_full_database_gets_a_larger_quota(lab: &Lab) {
     );
     lab.run_on("icc-etcd-1", &fill);
     assert!(!can_write(lab));
-    five.check(lab).assert_exit(1).assert_prints("is full");
-    five.up(lab, &[]).assert_exit(1).assert_prints("quota-backend-bytes");
+    three.check(lab).assert_exit(1).assert_prints("is full");
+    three.up(lab, &[]).assert_exit(1).assert_prints("quota-backend-bytes");
     assert!(!can_write(lab), "the same quota would soon be reached again");
 
-    five.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 268435456\n");
-    five.up(lab, &[]).assert_exit(0);
+    three.set_etcd_options("\n[etcd.settings]\nquota-backend-bytes = 268435456\n");
+    three.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
-    five.reset(lab);
+    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    three.reset(lab);
 }
 
 /// A certificate like that one, which has just expired.
@@ -75,12 +75,12 @@ fn expired(ca: &X509, ca_key: &[u8], like: &X509) -> Vec<u8> {
 }
 
 pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
-    let five = Members::first(lab, 5);
+    let three = Members::first(lab, 3);
     let read = |folder: &Path, name: &str| fs::read(folder.join(name)).expect("a file");
     let x509 = |pem: &[u8]| X509::from_pem(pem).expect("a certificate");
-    let good = five.issue(lab, &[]);
-    five.use_certificates(lab, good.path());
-    five.up(lab, &[]).assert_exit(0);
+    let good = three.issue(lab, &[]);
+    three.use_certificates(lab, good.path());
+    three.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
     let (ca, like) = (read(lab.dir(), "ca.pem"), read(good.path(), "kubernetes.pem"));
     let old = expired(&x509(&ca), &read(lab.dir(), "ca-key.pem"), &x509(&like));
@@ -89,26 +89,26 @@ pub(crate) fn expired_certificates_are_renewed(lab: &Lab) {
         fs::copy(good.path().join(name), folder.path().join(name)).expect("a copy");
     }
     fs::write(folder.path().join("kubernetes.pem"), &old).expect("a certificate");
-    five.set_etcd_options("");
-    five.use_certificates(lab, folder.path());
+    three.set_etcd_options("");
+    three.use_certificates(lab, folder.path());
     // As if the year were over. Connections that are open go on. After a restart, nobody finds anybody.
     let old = String::from_utf8(old).expect("text");
     lab.run_on_all(&format!(
         "cat >/etc/etcd/kubernetes.pem <<'END'\n{old}END\nsystemctl restart --no-block etcd\n"
     ));
     wait_until("nobody can write", || !can_write(lab));
-    five.check(lab).assert_prints("expired");
-    five.set_etcd_options("");
-    five.use_certificates(lab, good.path());
-    five.up(lab, &[]).assert_exit(0);
+    three.check(lab).assert_prints("expired");
+    three.set_etcd_options("");
+    three.use_certificates(lab, good.path());
+    three.up(lab, &[]).assert_exit(0);
     assert!(can_write(lab));
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
 }
 
 /// They all get other addresses at once, and later the old ones again.
 pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
-    let five = Members::prepared(lab);
-    let nodes: Vec<_> = (1..=5).map(|n| format!("icc-etcd-{n}")).collect();
+    let three = Members::prepared(lab);
+    let nodes: Vec<_> = (1..=3).map(|n| format!("icc-etcd-{n}")).collect();
     let ids = format!("{ETCDCTL} member list | cut -d, -f1,3 | sort\n");
     let before = lab.run_on("icc-etcd-1", &ids);
     let old: Vec<_> = nodes.iter().map(|node| lab.address(node)).collect();
@@ -119,14 +119,14 @@ pub(crate) fn machines_that_have_all_moved_find_each_other_again(lab: &Lab) {
         }
     };
     move_all(&old, &new);
-    nodes.iter().zip(&new).for_each(|(node, address)| five.set_address(lab, node, address));
-    let certificates = five.issue(lab, &[]);
-    five.use_certificates(lab, certificates.path());
-    five.up(lab, &["--accept-new-host-keys"]).assert_exit(0).assert_prints("its old address back");
-    five.up(lab, &[]).assert_exit(0).assert_prints("No changes");
+    nodes.iter().zip(&new).for_each(|(node, address)| three.set_address(lab, node, address));
+    let certificates = three.issue(lab, &[]);
+    three.use_certificates(lab, certificates.path());
+    three.up(lab, &["--accept-new-host-keys"]).assert_exit(0).assert_prints("its old address back");
+    three.up(lab, &[]).assert_exit(0).assert_prints("No changes");
 
     move_all(&new, &old);
-    five.set_etcd_options("");
-    five.up(lab, &[]).assert_exit(0);
+    three.set_etcd_options("");
+    three.up(lab, &[]).assert_exit(0);
     assert_eq!(lab.run_on("icc-etcd-1", &ids), before, "the same members");
 }

@@ -95,7 +95,7 @@ pkill -f 'sshd: root'
 pub(crate) fn a_replacement_continues_whenever_it_is_killed_or_cut_off(lab: &Lab) {
     let moments = std::env::var("QUORATE_MOMENTS").map_or(4, |n| n.parse().expect("a number"));
     let lose =
-        || drop(lab.run_on("icc-etcd-4", "systemctl stop etcd; rm -r /var/lib/etcd/member\n"));
+        || drop(lab.run_on("icc-etcd-3", "systemctl stop etcd; rm -r /var/lib/etcd/member\n"));
     lose();
     let mut going = lab.spawn_up();
     assert_eq!(going.wait_for_exit(), 0);

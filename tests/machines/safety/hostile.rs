@@ -1,4 +1,4 @@
-//! A machine that talks without end beside four good ones.
+//! A machine that talks without end beside two good ones.
 
 use std::{
     fs,
@@ -22,7 +22,7 @@ use crate::{
 const LIMIT: Duration = Duration::from_secs(20);
 /// The most memory it may have had, in kB.
 const MEMORY: u64 = 100_000;
-const BAD: &str = NODES[4];
+const BAD: &str = NODES[2];
 
 /// A `check` under way; killed when dropped.
 struct Check {
@@ -111,7 +111,7 @@ pub(crate) fn a_server_that_floods_is_named_and_the_others_are_checked(lab: &Lab
             }
         });
         answered.sort();
-        assert_eq!(answered, NODES[..4], "{talks:?}");
+        assert_eq!(answered, NODES[..2], "{talks:?}");
         assert!(named, "{talks:?}: {BAD} is not named");
         assert!((1..MEMORY).contains(&memory), "{talks:?}: {memory} kB");
     }
@@ -124,10 +124,10 @@ pub(crate) fn ctrl_c_ends_a_check_of_a_server_that_drips(lab: &Lab) {
         let pid = check.child.id().to_string();
         let (mut surveyed, mut stopped, mut ended) = (0, None, None);
         check.events(|_, event| match event {
-            // The four others are waiting for the fifth then.
+            // The two others are waiting for the third then.
             RunEvent::Seen { what: Observation::Node(_) } => {
                 surveyed += 1;
-                if surveyed == 4 {
+                if surveyed == 2 {
                     let kill = Command::new("kill").args([signal, &pid]).status();
                     assert!(kill.is_ok_and(|status| status.success()));
                     stopped = Some(Instant::now());

@@ -123,18 +123,18 @@ pub(crate) fn a_port_that_is_taken_is_refused(lab: &Lab) {
 pub(crate) fn a_machine_without_etcd_in_apt_is_refused(lab: &Lab) {
     let repo = "cd /srv/quorate/repo; cp -a Packages /root/Packages\n";
     lab.run_on(
-        "icc-etcd-4",
+        "icc-etcd-3",
         &format!("{repo}sed -i '/^Package: etcd/,/^$/d' Packages; apt-get update\n"),
     );
     let ran = refused(lab, &["up", &lab.file(), "--plain", "--yes"]);
-    ran.assert_prints("icc-etcd-4 has no etcd packages in apt");
-    lab.run_on("icc-etcd-4", "mv /root/Packages /srv/quorate/repo/Packages; apt-get update\n");
+    ran.assert_prints("icc-etcd-3 has no etcd packages in apt");
+    lab.run_on("icc-etcd-3", "mv /root/Packages /srv/quorate/repo/Packages; apt-get update\n");
 }
 
 pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {
-    let off = "icc-etcd-5";
+    let off = "icc-etcd-3";
     let on = |lab: &Lab| {
-        let all = NODES.iter().filter(|n| **n != off);
+        let all = lab.nodes().into_iter().filter(|n| *n != off);
         all.map(|n| lab.run_on(n, "ls -lR /etc/etcd; systemctl is-active etcd || :\n"))
             .collect::<Vec<_>>()
     };
@@ -143,7 +143,7 @@ pub(crate) fn a_machine_that_is_off_is_refused(lab: &Lab) {
     wait_until("the end of it", || !lab.try_run_on(off, "true\n").status.success());
     let ran = lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     ran.assert_exit(3)
-        .assert_prints("icc-etcd-5 cannot be used")
+        .assert_prints("icc-etcd-3 cannot be used")
         .assert_prints("Nothing was changed on any machine");
     assert_eq!(on(lab), before);
     lab.up();

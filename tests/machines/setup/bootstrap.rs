@@ -53,7 +53,7 @@ pub(crate) fn promise_2_probe_change_probe_a_second_run_changes_nothing(lab: &La
     let before = lab.fingerprints();
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let tasks = task_outcomes(&ran.assert_exit(0).events());
-    assert!(tasks.len() > 5 * 10, "{tasks:?}");
+    assert!(tasks.len() > lab.nodes().len() * 10, "{tasks:?}");
     for (task, outcome) in tasks {
         assert_eq!(outcome, TaskOutcome::Unchanged, "{task}");
     }
@@ -91,7 +91,7 @@ pub(crate) fn a_second_run_is_quick(lab: &Lab) {
 pub(crate) fn etcdctl_just_works_for_root_in_a_login_shell(lab: &Lab) {
     let table = lab.quorate(&["members", &lab.file()]);
     let table = table.assert_exit(0).stdout.trim();
-    for node in NODES {
+    for node in lab.nodes() {
         let shell = lab.ssh(node).arg("bash -lc 'etcdctl member list -w table'").output();
         let shell = shell.expect("ssh");
         assert!(shell.status.success(), "{node}: {shell:?}");
@@ -105,7 +105,7 @@ pub(crate) fn without_any_network_one_command_ends_with_the_table(lab: &Lab) {
     lab.practice(&["stop"]).assert_exit(0);
     let ran = lab.practice_offline();
     ran.assert_exit(0).assert_prints("healthy");
-    assert_eq!(ran.stdout.matches("| started |").count(), 5, "{}", ran.stdout);
+    assert_eq!(ran.stdout.matches("| started |").count(), 3, "{}", ran.stdout);
     let status = lab.practice(&["status"]);
-    assert_eq!(status.stdout.matches("stopped").count(), 5, "{}", status.stdout);
+    assert_eq!(status.stdout.matches("stopped").count(), 3, "{}", status.stdout);
 }

@@ -55,7 +55,7 @@ pub(crate) fn kubeadms_preflight_gets_its_answers_with_the_files_written(lab: &L
     assert_eq!(mode & 0o777, 0o600);
 
     let endpoints = endpoints(&folder);
-    assert_eq!(endpoints.len(), 5);
+    assert_eq!(endpoints.len(), 3);
     for endpoint in &endpoints {
         let answer = asked(&folder, endpoint).expect("an answer");
         let said = String::from_utf8_lossy(&answer.body);

@@ -92,7 +92,7 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
     wait_until("etcd is back", || active(NODES[0]) && matches!(check().code, 0 | 4));
     let booted = "systemctl show -p UserspaceTimestampMonotonic --value\n";
     let boots = lab.run_on_all(booted);
-    for node in NODES {
+    for node in lab.nodes() {
         lab.try_run_on(node, "systemctl reboot\n");
     }
     let rebooted = |node| {
@@ -100,7 +100,7 @@ pub(crate) fn an_upstream_release_comes_back_after_every_crash_and_is_undone(lab
         out.status.success() && String::from_utf8_lossy(&out.stdout).trim() != boots[node]
     };
     wait_until("all machines are back", || {
-        NODES.iter().all(|node| rebooted(*node) && active(*node))
+        lab.nodes().into_iter().all(|node| rebooted(node) && active(node))
     });
     check().assert_healthy();
 

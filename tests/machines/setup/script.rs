@@ -78,5 +78,5 @@ pub(crate) fn promise_1_the_text_is_the_command_and_its_script_makes_the_same_cl
             }
         }
     }
-    assert!(compared > 5 * 20, "{compared}");
+    assert!(compared > lab.nodes().len() * 20, "{compared}");
 }

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use crate::{
     machines::support::{
-        lab::{Lab, NODES},
+        lab::Lab,
         proxy::{MIRROR, Proxy},
         run::{events, read_run_log, task_outcomes},
     },
@@ -24,7 +24,7 @@ const STEP_TIMEOUT_FACTOR: u32 = 12;
 const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
 /// The node that the tests break.
-const BROKEN_NODE: &str = "icc-etcd-4";
+const BROKEN_NODE: &str = "icc-etcd-3";
 
 /// Points apt at an unreachable mirror.
 const NO_MIRROR: &str = "\
@@ -156,9 +156,9 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
          chgrp adm /etc/apt/apt.conf.d/95proxy\n"
     );
     lab.run_on_all(&sources);
-    NODES
-        .iter()
-        .filter(|node| **node != BROKEN_NODE)
+    lab.nodes()
+        .into_iter()
+        .filter(|node| *node != BROKEN_NODE)
         .for_each(|node| drop(lab.run_on(node, &write)));
 
     let folder = TempDir::new().expect("a folder");
@@ -179,7 +179,7 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
     let alike = lab.run_on_all(file);
     assert!(alike.values().all(|text| text == &alike["icc-etcd-1"]), "{alike:?}");
     assert!(alike[BROKEN_NODE].contains("95proxy root:adm 640"), "{alike:?}");
-    let to_odd = format!("{} etcd-server_", lab_address(lab, 35));
+    let to_odd = format!("{} etcd-server_", lab.address(BROKEN_NODE));
     assert!(proxy.served().iter().any(|line| line.starts_with(&to_odd)), "{:?}", proxy.served());
     let content = openssl::base64::encode_block(says.as_bytes());
     let login = openssl::base64::encode_block(format!("{USER}:{PASSWORD}").as_bytes());
