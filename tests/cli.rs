@@ -1,11 +1,23 @@
 //! End-to-end tests of the commands that need no machines.
 #![expect(clippy::unwrap_used, reason = "clippy does not treat test helpers as tests")]
 
-use std::{env, fs, os::unix::fs::PermissionsExt, process::Command};
+// rustfmt needs the path.
+#[path = "support"]
+mod support {
+    pub(crate) mod quickest;
+}
+
+use std::{
+    env, fs,
+    os::unix::fs::PermissionsExt,
+    process::Command,
+    time::{Duration, Instant},
+};
 
 use assert_cmd::assert::OutputAssertExt;
 use openssl::{asn1::Asn1Time, x509::X509};
 use quorate::pki::{Authority, Subject, describe};
+use support::quickest::quickest;
 use tempfile::TempDir;
 
 /// A folder with a cluster file, a CA and one shared certificate.
@@ -24,7 +36,24 @@ fn quorate(dir: &TempDir, args: &str) -> Command {
     command
 }
 
-/// `plan` starts by hashing a key, as `up` does. glibc's `atexit` calls `__cxa_atexit`.
+#[test]
+fn a_plan_connects_to_no_machine_and_takes_at_most_a_second() {
+    let dir = cluster_folder();
+    let plan = || quorate(&dir, "plan").assert().success();
+    let text = String::from_utf8_lossy(&plan().get_output().stdout).into_owned();
+    // The IDs that etcd gave these members in the course's lab.
+    for id in ["f15071bb2bcc0510", "ca225d371e604f6c", "3d9ce7c381e7f003", "3d0fa8ceae1b7a61"] {
+        assert!(text.contains(&format!("| {id} | started | icc-etcd-")), "{text}");
+    }
+    let last = "| f65430d6c44d7a2a | started | icc-etcd-5 | https://141.22.30.36:2380 |";
+    assert!(text.contains(last), "{text}");
+    quickest(Duration::from_secs(1), || {
+        let started_at = Instant::now();
+        plan();
+        started_at.elapsed()
+    });
+}
+
 #[test]
 fn an_import_without_a_valid_login_writes_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
@@ -36,6 +65,7 @@ fn an_import_without_a_valid_login_writes_nothing() {
     assert!(!dir.path().join("prod").exists());
 }
 
+/// `plan` starts by hashing a key, as `up` does. glibc's `atexit` calls `__cxa_atexit`.
 #[test]
 fn openssl_registers_no_exit_handler_that_could_crash_a_running_thread() {
     let dir = cluster_folder();

@@ -179,7 +179,6 @@ fn setup() -> Vec<Test> {
         release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(3).on(Trixie),
         reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3),
         saved_plan::a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines => installed(3),
-        script::a_plan_of_machines_out_of_reach_is_there_at_once => bare(5).alone(),
         script::promise_1_the_text_is_the_command_and_its_script_makes_the_same_cluster => bare(3),
     }
 }

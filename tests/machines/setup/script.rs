@@ -1,40 +1,18 @@
-//! The plan: at once and without asking anybody, and as a script that plain `ssh` runs.
+//! The plan as a script that plain `ssh` runs.
 
 use std::{
     fs,
     process::{Command, Stdio},
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use quorate::event::{RunEvent, TaskOutcome};
 use tempfile::TempDir;
 
-use crate::{
-    machines::support::{
-        lab::Lab,
-        run::{RunOutput, task_outcomes},
-    },
-    support::quickest::quickest,
+use crate::machines::support::{
+    lab::Lab,
+    run::{RunOutput, task_outcomes},
 };
-
-pub(crate) fn a_plan_of_machines_out_of_reach_is_there_at_once(lab: &Lab) {
-    let dir = TempDir::new().expect("a directory");
-    let file = dir.path().join("cluster.toml");
-    let text = fs::read_to_string(lab.file()).expect("the cluster file");
-    fs::write(
-        &file,
-        text.replace(&format!("\"{}.", lab.subnet().trim_end_matches(".0")), "\"141.22.30."),
-    )
-    .expect("a file");
-    let plan = || lab.quorate(&["plan", file.to_str().expect("a path")]);
-    let ran = plan();
-    // The lab's own table.
-    for id in ["f15071bb2bcc0510", "ca225d371e604f6c", "3d9ce7c381e7f003", "3d0fa8ceae1b7a61"] {
-        ran.assert_exit(0).assert_prints(&format!("| {id} | started | icc-etcd-"));
-    }
-    ran.assert_prints("| f65430d6c44d7a2a | started | icc-etcd-5 | https://141.22.30.36:2380 |");
-    quickest(Duration::from_secs(1), || plan().elapsed);
-}
 
 pub(crate) fn promise_1_the_text_is_the_command_and_its_script_makes_the_same_cluster(lab: &Lab) {
     let dir = TempDir::new().expect("a directory");
