@@ -39,7 +39,7 @@ pub(crate) fn promise_9_green_means_proved_a_dead_member_is_seen(lab: &Lab) {
         .assert_prints("practice is healthy");
 }
 
-pub(crate) fn check_says_what_holds_and_what_differs_and_changes_nothing(lab: &Lab) {
+pub(crate) fn check_reports_what_matches_and_what_differs_and_changes_nothing(lab: &Lab) {
     // Half finished: one has a wrong settings file, one its certificates, one nothing but packages.
     lab.run_on("icc-etcd-1", "echo 'ETCD_NAME=\"icc-etcd-9\"' >>/etc/default/etcd\n");
     lab.run_on("icc-etcd-2", "cp -p $(ls -d /etc/etcd/ca.pem.2* | tail -1) /etc/etcd/ca.pem\n");
@@ -193,7 +193,7 @@ pub(crate) fn an_active_alarm_is_found_in_every_version(lab: &Lab) {
 }
 
 /// Packets are dropped at one node, in three ways; what is common to the broken paths is said once.
-pub(crate) fn a_broken_network_is_found_and_said_once(lab: &Lab) {
+pub(crate) fn a_broken_network_is_found_and_reported_once(lab: &Lab) {
     let members = || lab.quorate(&["members", &lab.file(), "--plain"]);
     let clients = Firewall::new(lab, "icc-etcd-3", &["tcp dport 2379 drop"]);
     let blocked = members();

@@ -95,7 +95,7 @@ pub(crate) fn newer_data_is_never_moved_aside(lab: &Lab) {
 }
 
 /// One machine is off. A stopped member starts, and a setting changes, all the same.
-pub(crate) fn a_machine_that_is_off_holds_nobody_up(lab: &Lab) {
+pub(crate) fn a_machine_that_is_off_does_not_block_the_others(lab: &Lab) {
     let five = Members::prepared(lab);
     lab.try_run_on("icc-etcd-5", "poweroff\n");
     wait_until("it is off", || !lab.try_run_on("icc-etcd-5", "true\n").status.success());

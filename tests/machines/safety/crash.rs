@@ -151,7 +151,7 @@ pub(crate) fn ctrl_c_stops_between_changes(lab: &Lab) {
         .assert_prints("practice is healthy");
 }
 
-pub(crate) fn a_machine_that_reboots_during_packages_is_met_again(lab: &Lab) {
+pub(crate) fn a_run_reconnects_to_a_machine_that_reboots_during_packages(lab: &Lab) {
     const NODE: &str = "icc-etcd-3";
     lab.reset(true);
     let boot = lab.run_on(NODE, "cat /proc/sys/kernel/random/boot_id\n");

@@ -98,7 +98,7 @@ pub(crate) fn two_different_clusters_never_share_the_nodes(lab: &Lab) {
     reset(&first).assert_exit(0);
 }
 
-pub(crate) fn whoever_comes_second_hears_who_is_at_work_and_may_look(lab: &Lab) {
+pub(crate) fn a_second_run_names_the_lock_holder_and_read_only_commands_work(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
     let mut first = lab.spawn_up();
     first.wait_for_event("a change", |event| is_task_end(event, Step::Certificates, "ca"));
@@ -120,7 +120,7 @@ pub(crate) fn whoever_comes_second_hears_who_is_at_work_and_may_look(lab: &Lab) 
     lab.quorate(&["check", &lab.file(), "--plain"]).assert_exit(0);
 }
 
-pub(crate) fn a_killed_run_keeps_nobody_out(lab: &Lab) {
+pub(crate) fn a_killed_run_releases_its_locks(lab: &Lab) {
     let other = Other::new(lab, str::to_owned);
     let mut first = lab.spawn_up();
     first.wait_for_event("a change", |event| is_task_end(event, Step::Certificates, "ca"));

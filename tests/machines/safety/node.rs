@@ -64,7 +64,7 @@ fn etcdctl_works_as_every_guide_writes_it(lab: &Lab) {
     }
 }
 
-pub(crate) fn a_persons_own_settings_survive_and_restart_nothing(lab: &Lab) {
+pub(crate) fn a_users_own_settings_survive_and_restart_nothing(lab: &Lab) {
     let node = "icc-etcd-2";
     lab.run_on(
         node,
@@ -169,7 +169,7 @@ pub(crate) fn a_member_that_serves_is_restarted_only_while_the_others_have_a_quo
     assert_eq!(lab.run_on(node, PROCESS), after[node]);
 }
 
-pub(crate) fn what_others_keep_on_a_node_is_theirs(lab: &Lab) {
+pub(crate) fn unrelated_files_and_units_on_a_node_are_kept(lab: &Lab) {
     let dir = TempDir::new().expect("a directory");
     let file = |data: &str| {
         let text = fs::read_to_string(lab.file()).expect("the cluster file");

@@ -60,7 +60,7 @@ pub(crate) fn promise_2_probe_change_probe_a_second_run_changes_nothing(lab: &La
     assert_eq!(lab.fingerprints(), before);
 }
 
-pub(crate) fn promise_8_one_truth_the_run_log_is_what_json_says(lab: &Lab) {
+pub(crate) fn promise_8_the_run_log_equals_the_json_output(lab: &Lab) {
     let ran = lab.quorate(&["up", &lab.file(), "--json", "--yes"]);
     let logs = fs::read_dir(lab.state().join("runs/practice")).expect("logs").flatten();
     let newest = logs.max_by_key(|log| log.metadata().and_then(|m| m.modified()).ok());

@@ -5,7 +5,7 @@ use std::fs;
 
 use crate::machines::support::lab::Lab;
 
-pub(crate) fn a_plan_saved_for_the_ticket_goes_and_only_on_the_same_machines(lab: &Lab) {
+pub(crate) fn a_saved_plan_runs_only_on_unchanged_machines(lab: &Lab) {
     let file = lab.file();
     let ran = lab.quorate(&["plan", &file, "--live", "--save"]);
     ran.assert_exit(0).assert_prints("saved as ");

@@ -14,7 +14,9 @@ use crate::machines::support::{
     run::{RunOutput, task_outcomes},
 };
 
-pub(crate) fn promise_1_the_text_is_the_command_and_its_script_makes_the_same_cluster(lab: &Lab) {
+pub(crate) fn promise_1_the_exported_script_has_the_same_commands_and_makes_the_same_cluster(
+    lab: &Lab,
+) {
     let dir = TempDir::new().expect("a directory");
     let script = dir.path().join("cluster.sh");
     let plan = lab.quorate(&["plan", &lab.file(), "--as", "sh"]);

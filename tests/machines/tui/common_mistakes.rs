@@ -86,7 +86,7 @@ fn now() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970")
 }
 
-pub(crate) fn the_labs_own_lines_are_each_told_in_words_within_3_s(lab: &Lab) {
+pub(crate) fn each_mistake_in_the_labs_commands_is_explained_within_3_s(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = start_guided(lab, state.path(), (80, 24));
     run_step(&mut session, "Install");

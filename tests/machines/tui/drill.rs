@@ -138,7 +138,7 @@ pub(crate) fn killed_in_a_drill_the_timer_brings_the_member_back(lab: &Lab) {
 
 /// On practice machines, typing the member's name allows losing the quorum. Writes then fail until
 /// the members are back, but serializable reads still work.
-pub(crate) fn a_third_stop_wants_a_name_and_then_writes_stop(lab: &Lab) {
+pub(crate) fn a_third_stop_needs_confirmation_and_then_writes_fail(lab: &Lab) {
     let state = TempDir::new().expect("a folder");
     let mut session = open_cluster(lab, state.path());
     session.choose(RIGHT, "Enter break it");

@@ -191,7 +191,7 @@ pub(crate) fn a_missing_proxy_is_copied_from_the_other_nodes(lab: &Lab) {
     lab.run_on_all(&format!("{RESTORE_MIRROR}rm /etc/apt/apt.conf.d/95proxy; apt-get update -q\n"));
 }
 
-pub(crate) fn everything_is_taken_back_and_whoever_helps_gets_no_key(lab: &Lab) {
+pub(crate) fn a_failed_setup_is_undone_and_its_support_bundle_has_no_key(lab: &Lab) {
     lab.run_on(BROKEN_NODE, NO_MIRROR);
     // A unit's state: enabled or not, up or not, masked or not.
     let units = "systemctl is-active etcd || :; systemctl is-enabled etcd 2>/dev/null | grep -x enabled || :\n\

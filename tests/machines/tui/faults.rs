@@ -27,23 +27,23 @@ use crate::{
 
 const RIGHT: &str = "\x1b[C";
 
-pub(crate) fn every_mishap_shows_and_can_be_repaired(lab: &Lab) {
+pub(crate) fn every_fault_is_detected_and_can_be_repaired(lab: &Lab) {
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
     let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
     let nodes = ["icc-etcd-5", "icc-etcd-4"];
     let up = || lab.quorate(&["up", &lab.file(), "--plain", "--yes"]);
     let status = || lab.quorate(&["status", &lab.file()]);
     // `backup::restore` has the loss of all data.
-    for mishap in InjectedFault::ALL.into_iter().filter(|fault| !fault.needs_backup()) {
-        for node in &nodes[..mishap.affected_members()] {
+    for fault in InjectedFault::ALL.into_iter().filter(|fault| !fault.needs_backup()) {
+        for node in &nodes[..fault.affected_members()] {
             let member = cluster.members.iter().find(|m| m.name.as_str() == *node).expect("it");
             let now = jiff::Timestamp::now().as_second();
             let expired = || expired_certificate(&cluster, member, now);
-            let script = mishap.script(&cluster, &member.name, expired).expect("a certificate");
+            let script = fault.script(&cluster, &member.name, expired).expect("a certificate");
             lab.run_on(node, &script.text);
         }
         wait_until("it shows", || status().code == 4);
-        match mishap {
+        match fault {
             InjectedFault::TwoStopped => {
                 status().assert_prints("icc-etcd-4 and icc-etcd-5 are down.");
             }

@@ -76,21 +76,21 @@ fn open(args: &[&str], state: &Path, (columns, rows): (u16, u16)) -> Session {
 }
 
 /// Covers a setup and a read-only run, in a small and a large window.
-pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
+pub(crate) fn the_replay_matches_the_live_screen_in_every_cell(lab: &Lab) {
     for size @ (columns, rows) in [(80, 24), (120, 40)] {
         lab.reset(false);
         let cells = (usize::from(columns), usize::from(rows));
         let state = TempDir::new().expect("a folder");
-        let mut life = open(&["up", &lab.file()], state.path(), size);
-        life.wait_longer("▸ Guided", RUN_TIMEOUT_FACTOR);
-        life.press("\x1b[D");
-        life.wait_for("Enter run all");
-        life.press("\r");
-        life.wait_longer("Your cluster is up.", RUN_TIMEOUT_FACTOR);
-        life.wait_for("Enter ");
-        let (lived, seen) = (page(&mut life, cells), text(&life, cells.0));
-        life.press("q");
-        assert_eq!(life.wait_for_exit().0, 0);
+        let mut live_run = open(&["up", &lab.file()], state.path(), size);
+        live_run.wait_longer("▸ Guided", RUN_TIMEOUT_FACTOR);
+        live_run.press("\x1b[D");
+        live_run.wait_for("Enter run all");
+        live_run.press("\r");
+        live_run.wait_longer("Your cluster is up.", RUN_TIMEOUT_FACTOR);
+        live_run.wait_for("Enter ");
+        let (live_page, seen) = (page(&mut live_run, cells), text(&live_run, cells.0));
+        live_run.press("q");
+        assert_eq!(live_run.wait_for_exit().0, 0);
         assert_eq!(exported_text(state.path(), size), seen);
 
         let mut replay = open(&["replay", "last"], state.path(), size);
@@ -99,12 +99,12 @@ pub(crate) fn replay_equals_life_in_every_cell(lab: &Lab) {
         replay.wait_for("Your cluster is up.");
         replay.wait_for("The end.");
         let again = page(&mut replay, cells);
-        for (row, (live, again)) in lived.iter().zip(&again).enumerate() {
+        for (row, (live, again)) in live_page.iter().zip(&again).enumerate() {
             let differs = live.iter().zip(again).position(|(live, again)| live != again);
             let at = differs.map(|at| (at, &live[at], &again[at]));
-            assert_eq!(at, None, "row {}: {}\n{}", row + 1, life.text(), replay.text());
+            assert_eq!(at, None, "row {}: {}\n{}", row + 1, live_run.text(), replay.text());
         }
-        assert_eq!(lived.len(), again.len());
+        assert_eq!(live_page.len(), again.len());
         replay.press("q");
         assert_eq!(replay.wait_for_exit().0, 0);
     }
