@@ -52,7 +52,7 @@ fn key_lines(model: &Model, theme: &Theme) -> Vec<Line<'static>> {
             "" => key.description,
             label => label,
         };
-        let name = Span::styled(text::fill(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
+        let name = Span::styled(text::pad_to_width(key.name, DESCRIPTION_COLUMN - 3), theme.strong);
         Some(Line::from(vec!["   ".into(), name, label.to_owned().into()]))
     });
     let title = Line::from(Span::styled(" Keys on this page", theme.strong));
@@ -65,7 +65,7 @@ fn glossary_lines(theme: &Theme, cells: usize) -> Vec<Line<'static>> {
         let lines = text::wrap(definition, cells.saturating_sub(DESCRIPTION_COLUMN + 1), "", "");
         let names = std::iter::once(*word).chain(std::iter::repeat(""));
         names.zip(lines).map(|(name, line)| {
-            let name = Span::styled(text::fill(name, DESCRIPTION_COLUMN - 3), theme.strong);
+            let name = Span::styled(text::pad_to_width(name, DESCRIPTION_COLUMN - 3), theme.strong);
             Line::from(vec!["   ".into(), name, line.into()])
         })
     });

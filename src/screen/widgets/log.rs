@@ -24,7 +24,7 @@ pub(crate) fn draw_below_grid(
     let name_width = names.max().unwrap_or_default();
     for node in &cx.run.nodes {
         let last = node.log.iter().rev().map(|line| line.trim()).find(|line| !line.is_empty());
-        let line = format!("   {}  ", text::fill(node.plan.name.as_str(), name_width));
+        let line = format!("   {}  ", text::pad_to_width(node.plan.name.as_str(), name_width));
         let available = writer.width().saturating_sub(text::width(&line) + 1);
         writer.line(line + &text::fit(last.unwrap_or("·"), available));
     }

@@ -77,10 +77,12 @@ pub(crate) fn compact_lines(
         <= width;
     let line = |cells: [&str; 5]| {
         let [id, status, member_name, address, last] = cells;
-        let lead =
-            format!("   {id:<18}{status:<status_width$}{}", text::fill(member_name, name_width));
+        let lead = format!(
+            "   {id:<18}{status:<status_width$}{}",
+            text::pad_to_width(member_name, name_width)
+        );
         let rest = width.saturating_sub(text::width(&lead) + text::width(last));
-        format!("{lead}{}{last}", text::fill(address, rest)).trim_end().to_owned()
+        format!("{lead}{}{last}", text::pad_to_width(address, rest)).trim_end().to_owned()
     };
     let addresses = if one_row { "PEER AND CLIENT ADDRS" } else { "" };
     let mut lines = vec![line(["ID", "STATUS", "NAME", addresses, title])];

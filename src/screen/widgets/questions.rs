@@ -15,7 +15,8 @@ pub(crate) fn draw(questions: &Questions, theme: &Theme, writer: &mut RowWriter<
     let cells = writer.width().saturating_sub(LABEL_WIDTH + 4);
     for (index, question) in form.fields.iter().enumerate() {
         let (pointer, _) = theme.pointer(index == form.focus);
-        let mut line = Line::from(vec![pointer, text::fill(question.label, LABEL_WIDTH).into()]);
+        let mut line =
+            Line::from(vec![pointer, text::pad_to_width(question.label, LABEL_WIDTH).into()]);
         line.extend(field::spans(form, index, cells, theme));
         writer.line(line);
     }

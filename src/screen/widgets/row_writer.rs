@@ -105,7 +105,7 @@ impl<'a> RowWriter<'a> {
     pub(crate) fn overflow_hint(&mut self, text: &str) {
         if self.overflowed {
             self.row = self.area.height.saturating_sub(1);
-            self.line(text::fill(text, self.width()));
+            self.line(text::pad_to_width(text, self.width()));
         }
     }
 

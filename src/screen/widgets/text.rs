@@ -51,7 +51,7 @@ pub(crate) fn fit_end(text: &str, cells: usize) -> String {
 }
 
 /// Pads or truncates `text` to a width of exactly `cells`.
-pub(crate) fn fill(text: &str, cells: usize) -> String {
+pub(crate) fn pad_to_width(text: &str, cells: usize) -> String {
     let mut text = fit(text, cells);
     text.push_str(&" ".repeat(cells.saturating_sub(width(&text))));
     text
@@ -175,7 +175,7 @@ mod tests {
             ("x", 0, ""),
         ] {
             assert_eq!(fit(text, cells), expected, "{text:?} in {cells}");
-            assert_eq!(width(&fill(text, cells)), cells, "{text:?} in {cells}");
+            assert_eq!(width(&pad_to_width(text, cells)), cells, "{text:?} in {cells}");
         }
     }
 

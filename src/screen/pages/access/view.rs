@@ -72,7 +72,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
         line.extend([Span::styled(name, style), pad.into()]);
         let kind =
             row.key.map_or("", |key| parse_key_type(&key.presented.key_type).unwrap_or("other"));
-        line.push_span(text::fill(kind, KEY_WIDTH));
+        line.push_span(text::pad_to_width(kind, KEY_WIDTH));
         let column = line.width();
         line.extend(status.symbol.iter().flat_map(|symbol| [symbol.clone(), " ".into()]));
         for (nth, text) in lines.into_iter().enumerate() {

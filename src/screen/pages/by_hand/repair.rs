@@ -27,7 +27,7 @@ pub(super) fn draw(page: &ByHand, cx: &Context, theme: &Theme, writer: &mut RowW
             None => "·".into(),
         };
         let problem = text::fit(&check.problem, cells.saturating_sub(GOAL_WIDTH));
-        let row = format!(" {} {problem}", text::fill(check.goal, GOAL_WIDTH));
+        let row = format!(" {} {problem}", text::pad_to_width(check.goal, GOAL_WIDTH));
         writer.line(Line::from(vec!["   ".into(), symbol, row.into()]));
     }
     if page.done(cx) {

@@ -142,7 +142,7 @@ fn checklist_row(
     Line::from(vec![
         "   ".into(),
         symbol,
-        format!(" {} {text}", text::fill(goal, GOAL_WIDTH)).into(),
+        format!(" {} {text}", text::pad_to_width(goal, GOAL_WIDTH)).into(),
     ])
 }
 

@@ -93,7 +93,7 @@ fn button(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 fn folder(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let form = &cx.certificates.form;
     let (pointer, _) = theme.pointer(current_focus(cx) == Focus::Folder);
-    let mut line = Line::from(vec![pointer, text::fill("Folder", 13).into()]);
+    let mut line = Line::from(vec![pointer, text::pad_to_width("Folder", 13).into()]);
     if form.editing() {
         // The counts belong to the previous folder, so leave them out.
         line.extend(field::spans(form, 0, writer.width().saturating_sub(16), theme));
@@ -148,7 +148,7 @@ fn table(cx: &Context, contents: &FolderContents, theme: &Theme, writer: &mut Ro
         let from = name.len().saturating_sub(column_width.saturating_sub(2));
         let name: String = name.into_iter().skip(from).collect();
         let name = name.trim_start_matches('-');
-        head.push_span(Span::styled(text::fill(name, column_width), theme.strong));
+        head.push_span(Span::styled(text::pad_to_width(name, column_width), theme.strong));
     }
     writer.line(head);
     for (row, check) in CHECKS.into_iter().enumerate() {

@@ -98,7 +98,7 @@ fn draw_causes(cx: &Context, writer: &mut RowWriter<'_>) {
         causes.into_iter().map(|(cause, members)| (join_names(&members), cause)).collect();
     let widest = causes.iter().map(|(names, _)| text::width(names)).max().unwrap_or_default();
     for (names, cause) in causes {
-        let lead = format!("   {}   ", text::fill(&names, widest));
+        let lead = format!("   {}   ", text::pad_to_width(&names, widest));
         writer.wrapped(&lead, &" ".repeat(text::width(&lead)), &cause, Style::new());
     }
 }

@@ -86,10 +86,10 @@ fn draw_intro(page: &Drill, cx: &Context, writer: &mut RowWriter<'_>) {
 }
 
 fn member_line(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
-    let name = text::fill(node.plan.name.as_str(), 12);
+    let name = text::pad_to_width(node.plan.name.as_str(), 12);
     let clock = |ms: u64| {
         let time = cx.clock(ms).unwrap_or_default();
-        text::fill(&format!("{time}.{}", ms % 1000 / 100), 12)
+        text::pad_to_width(&format!("{time}.{}", ms % 1000 / 100), 12)
     };
     let mut line = Line::from(format!("   {name} "));
     let drill = cx.run.drill.as_ref();
@@ -99,7 +99,7 @@ fn member_line(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
         line.push_span(theme.error());
         let label = if state.starting { "starting" } else { "stopped by you" };
         line.push_span(Span::styled(
-            format!(" {} {}", text::fill(label, 15), clock(ms)),
+            format!(" {} {}", text::pad_to_width(label, 15), clock(ms)),
             theme.bad,
         ));
         if was_leader {
@@ -115,12 +115,12 @@ fn member_line(cx: &Context, node: &NodeState, theme: &Theme) -> Line<'static> {
                 .iter()
                 .map(|f| f.as_str().rsplit('-').next().unwrap_or(f.as_str()).to_owned())
                 .collect();
-            line.push_span(format!(" {} {}", text::fill("leader", 15), clock(*ms)));
+            line.push_span(format!(" {} {}", text::pad_to_width("leader", 15), clock(*ms)));
             line.push_span(format!("term {term}, followed by {}", short_names.join(", ")));
         }
         None if leader(cx).as_ref() == Some(&node.plan.name) => line.push_span(" leader"),
         _ => {
-            line.push_span(format!(" {}", text::fill("follower", 15)));
+            line.push_span(format!(" {}", text::pad_to_width("follower", 15)));
             line.push_span(match state.map(|s| (s.back, s.caught_up)) {
                 Some((Some(_), false)) => " back, catching up",
                 Some((Some(true), true)) => " restarted by its timer, caught up",
@@ -206,7 +206,7 @@ fn draw_bars(drill: &DrillState, quorum_lost: bool, theme: &Theme, writer: &mut 
         rows.push(("local", |p| p.plain, format!("{} answered", total.plain)));
     }
     for (name, count, text) in rows {
-        let mut line = Line::from(format!("   {}", text::fill(name, lead - 3)));
+        let mut line = Line::from(format!("   {}", text::pad_to_width(name, lead - 3)));
         for (index, cell) in cells.iter().enumerate() {
             if stop == Some(index) || gap == Some(index) {
                 line.push_span("│");

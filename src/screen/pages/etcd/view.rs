@@ -41,7 +41,7 @@ pub(crate) fn draw(cx: &Context, theme: &Theme, mut writer: RowWriter<'_>) {
     for (index, description) in DESCRIPTIONS.into_iter().enumerate() {
         let label = form.fields.get(index).map(|f| f.label).unwrap_or_default();
         let (pointer, _) = theme.pointer(form.focus == index);
-        let mut line = Line::from(vec![pointer, text::fill(label, 17).into()]);
+        let mut line = Line::from(vec![pointer, text::pad_to_width(label, 17).into()]);
         if index == PURPOSE {
             line.extend(purpose_spans(cx, theme));
             writer.line(line);
@@ -107,7 +107,7 @@ fn draw_machines(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     let name_width = longest.clamp(10, 14) + 2;
     let head = format!(
         "   {}{:<11}{:<14}{:<9}{:<10}ALREADY THERE",
-        text::fill("NODE", name_width),
+        text::pad_to_width("NODE", name_width),
         "SYSTEM",
         "APT OFFERS",
         "FREE",
@@ -130,7 +130,8 @@ fn draw_machines(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
 }
 
 fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line<'static> {
-    let mut line = Line::from(format!("   {}", text::fill(machine.name.as_str(), name_width)));
+    let mut line =
+        Line::from(format!("   {}", text::pad_to_width(machine.name.as_str(), name_width)));
     let summary = match &machine.survey {
         SurveyState::Done(summary) => summary,
         SurveyState::Pending => {
@@ -144,11 +145,11 @@ fn machine_line(machine: &Machine<'_>, name_width: usize, theme: &Theme) -> Line
         }
     };
     let symbol = |ok: bool| if ok { theme.ok() } else { theme.warning() };
-    line.push_span(text::fill(&summary.system, 11));
-    line.push_span(text::fill(&summary.etcd, 14));
-    line.push_span(text::fill(&summary.free, 9));
+    line.push_span(text::pad_to_width(&summary.system, 11));
+    line.push_span(text::pad_to_width(&summary.etcd, 14));
+    line.push_span(text::pad_to_width(&summary.free, 9));
     line.push_span(symbol(!summary.skewed));
-    line.push_span(format!(" {}", text::fill(&summary.clock, 8)));
+    line.push_span(format!(" {}", text::pad_to_width(&summary.clock, 8)));
     let style = if summary.foreign { theme.warn } else { Style::new() };
     line.push_span(Span::styled(text::fit(&summary.existing, 18), style));
     line

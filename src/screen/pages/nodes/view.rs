@@ -115,9 +115,9 @@ fn row_status(cx: &Context, row: usize, available: usize, theme: &Theme) -> Vec<
         Ok((_, address)) => address,
     };
     let cell = |symbol: Span<'static>, text: &str, width: usize| {
-        vec![symbol, format!(" {}", text::fill(text, width.saturating_sub(2))).into()]
+        vec![symbol, format!(" {}", text::pad_to_width(text, width.saturating_sub(2))).into()]
     };
-    let pending = |width: usize| vec![Span::raw(text::fill("·", width))];
+    let pending = |width: usize| vec![Span::raw(text::pad_to_width("·", width))];
     match cx.nodes.logins.get(&address) {
         None => vec!["·".into()],
         Some(LoginResult::Pending) => [
@@ -187,7 +187,7 @@ fn login_stage_cell(
         std::cmp::Ordering::Equal => (theme.error(), "no"),
         std::cmp::Ordering::Greater => (theme.ok(), text),
     };
-    vec![symbol, format!(" {}", text::fill(text, width.saturating_sub(2))).into()]
+    vec![symbol, format!(" {}", text::pad_to_width(text, width.saturating_sub(2))).into()]
 }
 
 /// Shortens the system's name for a narrow column: `Deb 12`.

@@ -100,7 +100,7 @@ fn draw_full_plan(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
         writer.wrapped(lead, "       ", line.trim_start(), Style::new());
     }
     for (label, text) in step_changes(cx).into_iter().filter(|_| planned.is_empty()) {
-        let label = text::fill(label, 15);
+        let label = text::pad_to_width(label, 15);
         writer.line(format!("   {label}{}", text::fit(&text, writer.width().saturating_sub(19))));
     }
     // Keep the last row for the choices.
@@ -245,11 +245,11 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     writer.line(Span::styled("   The cluster you will get, IDs included", theme.strong));
     let longest = cx.run.nodes.iter().map(|n| text::width(n.plan.name.as_str())).max();
     let name = longest.unwrap_or_default().clamp(10, 20);
-    let title = text::fill("NAME", name);
+    let title = text::pad_to_width("NAME", name);
     writer.line(format!("   {:<16}   {title}   {:<27}   CLIENTS", "ID", "PEERS"));
     for node in &cx.run.nodes {
         let plan = &node.plan;
-        let shown = text::fill(plan.name.as_str(), name);
+        let shown = text::pad_to_width(plan.name.as_str(), name);
         let id = if node.is_outside() { "new".to_owned() } else { plan.id.to_string() };
         writer.line(format!("   {id:<16}   {shown}   {:<27}   … :2379", plan.address.peer_url()));
     }
@@ -258,7 +258,7 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     };
     for voter in cx.changes.voters().iter().map(|voter| &voter.name) {
         if cx.run.node(voter).is_none() && !is_removed(voter) {
-            let shown = text::fill(voter.as_str(), name);
+            let shown = text::pad_to_width(voter.as_str(), name);
             writer.line(format!(
                 "   {:<16}   {shown}   stays until you remove it",
                 "not in the file"
@@ -267,7 +267,7 @@ fn draw_planned_cluster(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>)
     }
     let Some(started) = &cx.run.started else { return };
     let cluster = format!("   cluster {}", started.cluster_id);
-    let mut line = Line::from(text::fill(&cluster, 35));
+    let mut line = Line::from(text::pad_to_width(&cluster, 35));
     let total = cx.run.nodes.len();
     line.push_span("preflight: ");
     line.push_span(theme.ok());

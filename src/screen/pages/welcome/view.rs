@@ -124,7 +124,7 @@ fn menu_line(page: &Welcome, choice: &MenuItem, selected: bool, theme: &Theme) -
     };
     line.push_span(Span::styled(title, style));
     line.push_span(" ".repeat(29_usize.saturating_sub(text::width(title))));
-    line.push_span(text::fill(text, 38));
+    line.push_span(text::pad_to_width(text, 38));
     line.push_span(text::align_right(duration, 8));
     line
 }
@@ -151,7 +151,7 @@ fn cluster_spans(known: &ClusterSummary, style: Style, theme: &Theme) -> Vec<Spa
         pad.into(),
         format!("{mode:<9}").into(),
         symbol,
-        format!(" {}", text::fill(&known.summary, 33)).into(),
+        format!(" {}", text::pad_to_width(&known.summary, 33)).into(),
         text::align_right(&known.time_label, 18).into(),
     ]
 }
@@ -185,7 +185,7 @@ fn draw_checks(page: &Welcome, cx: &Context, theme: &Theme, writer: &mut RowWrit
     for check in all.iter().filter(is_listed) {
         let symbol = theme.verdict(check.verdict);
         let available = writer.width().saturating_sub(lead.len());
-        let label = text::fill(check.label, 12);
+        let label = text::pad_to_width(check.label, 12);
         let text = text::fit(&check.message, available);
         writer.line(Line::from(vec!["   ".into(), symbol, format!(" {label} {text}").into()]));
     }
@@ -217,7 +217,11 @@ fn draw_cluster_details(page: &Welcome, cx: &Context, theme: &Theme, writer: &mu
         ("Same as", format!("{} {cluster_arg}", action[1])),
         ("File", known.file.clone()),
     ] {
-        writer.line(format!("     {} {}", text::fill(label, 12), text::fit(&message, available)));
+        writer.line(format!(
+            "     {} {}",
+            text::pad_to_width(label, 12),
+            text::fit(&message, available)
+        ));
     }
 }
 

@@ -43,8 +43,11 @@ pub(super) fn draw(cx: &Context, rows: &[Row<'_>], theme: &Theme, writer: &mut R
             _ if others.is_empty() => "asked once, kept in memory only",
             _ => "asked once, kept in memory",
         };
-        let value = text::fill(root, FIELD_WIDTH);
-        writer.line(format!("   {}{value}{text}{others}", text::fill("Root access", LABEL_WIDTH)));
+        let value = text::pad_to_width(root, FIELD_WIDTH);
+        writer.line(format!(
+            "   {}{value}{text}{others}",
+            text::pad_to_width("Root access", LABEL_WIDTH)
+        ));
     }
     let pending = cx.access.secrets.front();
     for answered in answered_prompts(cx, pending) {
@@ -66,7 +69,7 @@ fn user_line(
 ) -> Line<'static> {
     let form = &cx.access.form;
     let (pointer, style) = theme.pointer(cx.access.focus == Focus::Login);
-    let mut line = Line::from(vec![pointer, text::fill("Log in as", LABEL_WIDTH).into()]);
+    let mut line = Line::from(vec![pointer, text::pad_to_width("Log in as", LABEL_WIDTH).into()]);
     if form.editing() {
         line.extend(field::spans(form, 0, FIELD_WIDTH, theme));
         line.push_span("for all machines");
@@ -117,9 +120,9 @@ fn describe_auth(cx: &Context, method: &AuthMethod) -> (String, &'static str) {
 
 fn labeled_line(label: &str, value: &str, symbol: Span<'static>, text: &str) -> Line<'static> {
     Line::from(vec![
-        format!("   {}", text::fill(label, LABEL_WIDTH)).into(),
+        format!("   {}", text::pad_to_width(label, LABEL_WIDTH)).into(),
         // Truncate from the left, because a path's end identifies it best.
-        text::fill(&text::fit_end(value, FIELD_WIDTH - 1), FIELD_WIDTH).into(),
+        text::pad_to_width(&text::fit_end(value, FIELD_WIDTH - 1), FIELD_WIDTH).into(),
         symbol,
         format!(" {text}").into(),
     ])
@@ -194,7 +197,7 @@ fn draw_prompt(cx: &Context, pending: &PendingPrompt, theme: &Theme, writer: &mu
     let cursor_style = if selected && is_typing_secret(cx) { theme.selected } else { theme.strong };
     let (shown, cursor) = (field::masked_input(pending), pending.input.0.cursor());
     let mut line =
-        Line::from(vec![pointer, text::fill(label(&pending.prompt), LABEL_WIDTH).into()]);
+        Line::from(vec![pointer, text::pad_to_width(label(&pending.prompt), LABEL_WIDTH).into()]);
     line.extend(field::editing_spans(&shown, cursor, FIELD_WIDTH, [theme.strong, cursor_style]));
     let available = writer.width().saturating_sub(line.width() + 1);
     line.push_span(text::fit(&prompt_target(cx, &pending.prompt), available));
