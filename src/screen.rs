@@ -23,6 +23,7 @@ pub mod replay;
 mod run_events;
 pub mod status_line;
 mod update;
+mod verification;
 mod view;
 pub mod widgets;
 

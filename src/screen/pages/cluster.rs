@@ -19,6 +19,7 @@ use crate::{
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
         live::{self, Exercise, Health, Status, exercise},
+        verification::{VerificationLevel, verification_level},
         widgets::{layout::Parts, log, member_table, row_writer::RowWriter, sidebar, theme::Theme},
     },
 };
@@ -61,7 +62,11 @@ pub fn health_label(cx: &Context) -> Option<&'static str> {
             Health::NoWrites | Health::Unknown => "NO QUORUM",
         });
     }
-    let healthy = if proof(&cx.run) == Proof::Unverified { "NEEDS ATTENTION" } else { "HEALTHY" };
+    let healthy = if verification_level(&cx.run) == VerificationLevel::Unverified {
+        "NEEDS ATTENTION"
+    } else {
+        "HEALTHY"
+    };
     cx.succeeded().then_some(healthy)
 }
 
@@ -155,12 +160,14 @@ impl Page for Cluster {
             return "The members are up again. r checks everything else, too.".to_owned();
         }
         let time = cx.verdict_time().map(|time| format!(" {time}")).unwrap_or_default();
-        match proof(&cx.run) {
-            Proof::Healthy => {
+        match verification_level(&cx.run) {
+            VerificationLevel::Healthy => {
                 format!("Last test write{time}: through one member, read through another.")
             }
-            Proof::Consistent => "All members agree. No test write was made.".to_owned(),
-            Proof::Unverified => {
+            VerificationLevel::Consistent => {
+                "All members agree. No test write was made.".to_owned()
+            }
+            VerificationLevel::Unverified => {
                 "Not everything could be checked. l shows each node's output.".to_owned()
             }
         }
@@ -316,33 +323,6 @@ impl Page for Cluster {
 
     fn bottom_pane(&self, cx: &Context) -> Option<BottomPane> {
         Some(if shows_failure(cx) { log::draw } else { member_table::draw })
-    }
-}
-
-/// How much the run proved about the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Proof {
-    /// All members agree, and a value written through one was read back through another.
-    Healthy,
-    /// All members agree; nothing was written.
-    Consistent,
-    /// A member did not answer as expected, or there is no leader.
-    Unverified,
-}
-
-#[must_use]
-pub fn proof(run: &RunState) -> Proof {
-    let cluster = run.started.as_ref().map(|s| s.cluster_id);
-    let same = run.nodes.iter().all(|n| {
-        n.member
-            .as_ref()
-            .is_some_and(|m| Some(m.cluster) == cluster && m.id == n.plan.id && m.reads)
-    });
-    let read_back = run.read_by.as_ref().is_some_and(|(_, same)| *same);
-    match same && !run.nodes.is_empty() && run.leader().is_some() {
-        true if read_back && run.written_by.is_some() => Proof::Healthy,
-        true => Proof::Consistent,
-        false => Proof::Unverified,
     }
 }
 

@@ -7,16 +7,14 @@ use ratatui::buffer::Buffer;
 use super::PageId;
 use crate::{
     cluster::MemberName,
-    event::{
-        Step,
-        state::{NodeState, WatchState},
-        words::number,
-    },
+    event::{Step, state::NodeState, words::number},
     screen::{
         Context, Destination, Dialog, Effect, Overlay, Page, RunCommand, StepStatus,
         input::{key_hints::KeyHint, keymap::Command},
         navigation::breadcrumbs,
-        widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
+        widgets::{
+            grid::manual_watch, layout::Parts, row_writer::RowWriter, sidebar, theme::Theme,
+        },
     },
 };
 
@@ -292,12 +290,6 @@ impl Page for Guided {
     fn lesson(&self, cx: &Context) -> Option<Step> {
         Some(self.step(cx))
     }
-}
-
-/// The checks of this step on the node, if the user is doing it by hand.
-#[must_use]
-pub fn manual_watch(node: &NodeState, step: Step) -> Option<&WatchState> {
-    node.watch.as_ref().filter(|watch| watch.step == step)
 }
 
 /// Finds a node that has finished `step`, preferring one done by hand. The flag is set if it was.

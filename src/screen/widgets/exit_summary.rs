@@ -6,7 +6,7 @@ use crate::{
     event::{Intent, words::number},
     screen::{
         Model, RunMode, faults, live,
-        pages::cluster::{Proof, proof},
+        verification::{VerificationLevel, verification_level},
     },
 };
 
@@ -30,14 +30,14 @@ pub fn lines(model: &Model) -> Vec<String> {
     let time = model.verdict_time().map(|time| format!(" at {time}")).unwrap_or_default();
     let duration = text::duration(model.finished_ms.unwrap_or(model.run.ms));
     let mut lines = member_table::lines(&model.run, model.window.0.into());
-    lines.push(match proof(&model.run) {
-        Proof::Healthy => {
+    lines.push(match verification_level(&model.run) {
+        VerificationLevel::Healthy => {
             format!("{name} is healthy: {total} of {total} members up{time}. Done in {duration}.")
         }
-        Proof::Consistent => {
+        VerificationLevel::Consistent => {
             format!("{name} is up: {total} of {total} members agree{time}. Done in {duration}.")
         }
-        Proof::Unverified => {
+        VerificationLevel::Unverified => {
             format!("{name} needs attention: not every member could be checked{time}.")
         }
     });

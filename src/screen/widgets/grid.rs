@@ -6,9 +6,9 @@ use super::{header::cells, quorum, row_writer::RowWriter, text, theme::Theme};
 use crate::{
     event::{
         Step, StepOutcome, TaskOutcome,
-        state::{Link, NodeState},
+        state::{Link, NodeState, WatchState},
     },
-    screen::{Context, pages::guided::manual_watch},
+    screen::Context,
 };
 
 /// The width of the names at 80 columns, in cells.
@@ -264,4 +264,9 @@ fn progress_bar(percent: u8, width: usize, theme: &Theme) -> Line<'static> {
         Span::raw("░".repeat(cells - filled)),
         Span::raw(number),
     ])
+}
+
+/// The checks of this step on the node, if the user is doing it by hand.
+pub(crate) fn manual_watch(node: &NodeState, step: Step) -> Option<&WatchState> {
+    node.watch.as_ref().filter(|watch| watch.step == step)
 }

@@ -15,7 +15,8 @@ use crate::{
         answers::{etcd, nodes},
         edits::member_count,
         navigation::wizard,
-        pages::cluster::{self, Proof, proof},
+        pages::cluster,
+        verification::{VerificationLevel, verification_level},
     },
 };
 
@@ -124,8 +125,12 @@ fn state_label(model: &Model) -> String {
         Some(count) => return format!("{count} stopped by you"),
     }
     if model.succeeded() {
-        return if proof(run) == Proof::Unverified { "needs attention" } else { "healthy" }
-            .to_owned();
+        return if verification_level(run) == VerificationLevel::Unverified {
+            "needs attention"
+        } else {
+            "healthy"
+        }
+        .to_owned();
     }
     // After a check of an existing cluster, its health is what matters.
     let is_check = run.started.as_ref().is_some_and(|s| s.intent == Intent::Check);

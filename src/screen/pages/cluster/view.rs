@@ -17,7 +17,8 @@ use crate::{
         edits::member_count,
         kubernetes,
         live::{self, Health, Status},
-        pages::cluster::{Cluster, Proof, choices, choices_per_row, manual_work_summary, proof},
+        pages::cluster::{Cluster, choices, choices_per_row, manual_work_summary},
+        verification::{VerificationLevel, verification_level},
         widgets::{
             buttons::choice, header::cells, member_table, row_writer::RowWriter, text,
             theme::Theme, warnings,
@@ -129,15 +130,17 @@ fn draw_headline(cx: &Context, theme: &Theme, writer: &mut RowWriter<'_>) {
     }
     let is_new = run.started.as_ref().is_some_and(|started| started.intent == Intent::Up);
     let total = member_count(cx);
-    let (symbol, text) = match proof(run) {
-        Proof::Unverified => (
+    let (symbol, text) = match verification_level(run) {
+        VerificationLevel::Unverified => (
             theme.warning(),
             "Not every member answered as it should. The table shows which.".to_owned(),
         ),
-        Proof::Healthy if is_new => {
+        VerificationLevel::Healthy if is_new => {
             (theme.ok(), format!("Your cluster is up. {}", describe_tolerance(total)))
         }
-        Proof::Healthy | Proof::Consistent => (theme.ok(), healthy_headline(total)),
+        VerificationLevel::Healthy | VerificationLevel::Consistent => {
+            (theme.ok(), healthy_headline(total))
+        }
     };
     writer.put(3, Line::from(symbol));
     writer.wrapped("     ", "     ", &text, theme.strong);
