@@ -18,7 +18,7 @@ pub(crate) struct GlobalArgs {
     /// Print events and results as JSON
     #[arg(long, global = true, display_order = 100)]
     pub json: bool,
-    /// Start, and install missing tools, without asking
+    /// Run the plan, and install missing tools, without asking
     #[arg(long, global = true, display_order = 100)]
     pub yes: bool,
     /// When to use color

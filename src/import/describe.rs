@@ -22,7 +22,7 @@ use crate::{
 
 /// etcd's own default for `--initial-cluster-token`.
 const DEFAULT_TOKEN: &str = "etcd-cluster";
-/// Start scripts and container images set variables with these words. They are not flags of etcd.
+/// Variables with these words are not flags of etcd: they come from startup scripts or images.
 const NOT_FLAGS: [&str; 5] = ["PASSWORD", "SECRET", "ETCD_VERSION", "IMAGE", "UNSUPPORTED_ARCH"];
 
 /// Makes a DNS label of any text; the result may be empty or too long.

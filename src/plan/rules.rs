@@ -1,9 +1,6 @@
 //! The planner's safety rules, each with the failure that it prevents. The product enables all of
 //! them. The simulation disables one at a time and must then find a failing history, which shows
 //! that the rule is both needed and tested.
-//!
-//! The product always follows all of them. The simulation switches off one at a time, and must then
-//! find a history that ends badly: otherwise the rule is useless, or the simulation is.
 
 macro_rules! rules {
     ($($(#[$doc:meta])* $rule:ident,)*) => {
