@@ -64,8 +64,41 @@ impl Login {
     }
 }
 
+/// Why a user or host name is invalid. The message follows the name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}; {}", self.problem(), self.remedy())]
+pub(crate) enum SshNameError {
+    HasPort(SocketAddr),
+    HasUser,
+    LeadingHyphen,
+    Character(char),
+}
+
+impl SshNameError {
+    pub(crate) fn problem(self) -> String {
+        match self {
+            Self::HasPort(_) => "has a port".to_owned(),
+            Self::HasUser => "has a user".to_owned(),
+            Self::LeadingHyphen => "starts with '-', which ssh would take as an option".to_owned(),
+            Self::Character(ch) => format!("contains {}", character::describe(ch)),
+        }
+    }
+
+    /// The correction in a cluster file.
+    fn remedy(self) -> String {
+        match self {
+            Self::HasPort(socket) => {
+                format!("write only {}, and use ssh_port = {}", socket.ip(), socket.port())
+            }
+            Self::HasUser => "write only the host, and use ssh_user".to_owned(),
+            Self::LeadingHyphen => "start with a letter".to_owned(),
+            Self::Character(_) => "use letters, digits and '.', '_', '-'".to_owned(),
+        }
+    }
+}
+
 /// Allows one backslash, for a Windows domain account: `DOMAIN\user`.
-pub(super) fn check_user(user: &str) -> Result<(), String> {
+pub(super) fn check_user(user: &str) -> Result<(), SshNameError> {
     match user.split_once('\\') {
         Some((domain, name)) if !domain.is_empty() && !name.is_empty() => {
             check_ssh_name(domain, "").and_then(|()| check_ssh_name(name, "@+"))
@@ -75,32 +108,23 @@ pub(super) fn check_user(user: &str) -> Result<(), String> {
 }
 
 /// Allows colons, which IPv6 addresses and ssh's aliases can contain.
-pub(crate) fn check_host(host: &str) -> Result<(), String> {
-    if let Ok(socket) = host.parse::<SocketAddr>() {
-        let (ip, port) = (socket.ip(), socket.port());
-        return Err(format!("has a port; write only {ip}, and use ssh_port = {port}"));
+pub(crate) fn check_host(host: &str) -> Result<(), SshNameError> {
+    if let Ok(socket) = host.parse() {
+        return Err(SshNameError::HasPort(socket));
     }
     if host.contains('@') {
-        return Err("has a user; write only the host, and use ssh_user".to_owned());
+        return Err(SshNameError::HasUser);
     }
     check_ssh_name(host, ":")
 }
 
 /// Rejects a user or host name that looks like an option or contains shell syntax. `extra_chars`
 /// are also allowed.
-fn check_ssh_name(name: &str, extra_chars: &str) -> Result<(), String> {
+fn check_ssh_name(name: &str, extra_chars: &str) -> Result<(), SshNameError> {
     let is_allowed =
         |c: char| c.is_ascii_alphanumeric() || "._-".contains(c) || extra_chars.contains(c);
     if name.starts_with('-') {
-        return Err(
-            "starts with '-', which ssh would take as an option; start with a letter".to_owned()
-        );
+        return Err(SshNameError::LeadingHyphen);
     }
-    match name.chars().find(|c| !is_allowed(*c)) {
-        Some(ch) => Err(format!(
-            "contains {}; use letters, digits and '.', '_', '-'",
-            character::describe(ch)
-        )),
-        None => Ok(()),
-    }
+    name.chars().find(|c| !is_allowed(*c)).map_or(Ok(()), |ch| Err(SshNameError::Character(ch)))
 }

@@ -38,8 +38,7 @@ impl Entry {
         let login = Login::of(user).map_err(|why| ImportError::Login(format!("the user {why}")))?;
         let why = match check_host(host) {
             _ if host.is_empty() => "is missing".to_owned(),
-            Err(_) if host.parse::<std::net::SocketAddr>().is_ok() => "has a port".to_owned(),
-            Err(why) => why.split(';').next().unwrap_or_default().to_owned(),
+            Err(error) => error.problem(),
             Ok(()) => return Ok(Self { host: host.to_owned(), login }),
         };
         Err(ImportError::Login(format!("the host {why}")))

@@ -216,6 +216,7 @@ fn a_login_is_a_host_with_an_optional_user() {
         ("", "the host is missing"),
         ("-oProxyCommand=x", "the host starts with '-'"),
         ("192.0.2.1:22", "the host has a port"),
+        ("n1;n2", "the host contains ';'"),
         ("j o@n1", "the user \"j o\""),
     ] {
         assert!(Entry::parse(text).unwrap_err().to_string().starts_with(why), "{text}");

@@ -17,7 +17,7 @@ use super::{
     error::{FileError, Problem, error_at},
     syntax,
 };
-use crate::cluster::{Address, name::NameError};
+use crate::cluster::{Address, member::SshNameError, name::NameError};
 
 /// A value and the line it is on.
 pub(super) struct Located<T> {
@@ -208,13 +208,13 @@ impl<'a> Table<'a> {
         &self,
         key: &'static str,
         what: &'static str,
-        check: fn(&str) -> Result<(), String>,
+        check: fn(&str) -> Result<(), SshNameError>,
     ) -> Result<Option<String>, FileError> {
         let Some(Located { value: text, line }) = self.text(key)? else { return Ok(None) };
         let why = if text.is_empty() {
             Err("is empty; delete the line to use ssh's own setting".to_owned())
         } else {
-            check(&text)
+            check(&text).map_err(|error| error.to_string())
         };
         match why {
             Ok(()) => Ok(Some(text)),
