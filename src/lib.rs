@@ -25,7 +25,7 @@ pub mod export;
 pub mod findings;
 #[expect(clippy::disallowed_methods, reason = "reads and writes state files")]
 pub mod history;
-#[expect(clippy::disallowed_methods, reason = "surveys nodes in threads, and writes files")]
+#[expect(clippy::disallowed_methods, reason = "writes files")]
 pub mod import;
 pub mod pki;
 pub mod plain;

@@ -1,6 +1,6 @@
 //! Connections to a cluster's nodes, outside of a run.
 
-use std::{sync::Arc, thread};
+use std::sync::Arc;
 
 use super::error::BackupError;
 use crate::{
@@ -41,17 +41,14 @@ impl Nodes {
         &'a self,
         work: impl Fn(Node<'a>) -> Result<T, BackupError> + Sync,
     ) -> Vec<Result<T, BackupError>> {
-        let work = &work;
-        thread::scope(|scope| {
-            let spawn = |member| (member, scope.spawn(move || work(self.connect(member)?)));
-            let threads: Vec<_> = self.cluster.members.iter().map(spawn).collect();
-            let results = threads.into_iter().map(|(member, thread)| {
-                thread
-                    .join()
-                    .unwrap_or_else(|_| Err(BackupError::node(&member.name, &"internal error")))
-            });
-            results.collect()
-        })
+        let members = &self.cluster.members;
+        let results = observe::in_parallel(members, |member| work(self.connect(member)?));
+        let panicked = |member: &Member| Err(BackupError::node(&member.name, &"internal error"));
+        members
+            .iter()
+            .zip(results)
+            .map(|(member, result)| result.unwrap_or_else(|| panicked(member)))
+            .collect()
     }
 
     /// Surveys the nodes that can be reached. Fails only if there is none.

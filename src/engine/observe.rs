@@ -108,6 +108,20 @@ fn connect_and_survey(
     }
 }
 
+/// Runs `work` for each node on its own thread, and returns the results in the same order. A panic
+/// fails only its node, whose result is `None`.
+pub(crate) fn in_parallel<N: Send, T: Send>(
+    nodes: impl IntoIterator<Item = N>,
+    work: impl Fn(N) -> T + Sync,
+) -> Vec<Option<T>> {
+    let work = &work;
+    thread::scope(|scope| {
+        let threads: Vec<_> =
+            nodes.into_iter().map(|node| scope.spawn(move || work(node))).collect();
+        threads.into_iter().map(|thread| thread.join().ok()).collect()
+    })
+}
+
 /// Surveys all nodes in parallel.
 ///
 /// # Errors
@@ -133,21 +147,13 @@ pub fn survey_all(
         Ok(surveyed)
     };
     let (mut surveys, mut findings) = (BTreeMap::new(), Vec::new());
-    let answers: Vec<_> = thread::scope(|scope| {
-        let threads: Vec<_> =
-            cluster.members.iter().map(|m| (m, scope.spawn(|| survey_node(m)))).collect();
-        threads.into_iter().map(|(m, thread)| (m, thread.join())).collect()
-    });
-    for (member, answer) in answers {
+    for (member, answer) in cluster.members.iter().zip(in_parallel(&cluster.members, survey_node)) {
         match answer {
-            Ok(Ok(surveyed)) => {
+            Some(Ok(surveyed)) => {
                 surveys.insert(member.name.clone(), surveyed);
             }
-            Ok(Err(finding)) => findings.push(*finding),
-            // A panic fails only this node.
-            Err(_) => {
-                findings.push(survey_failed(&member.name, "internal error; please report it"));
-            }
+            Some(Err(finding)) => findings.push(*finding),
+            None => findings.push(survey_failed(&member.name, "internal error; please report it")),
         }
     }
     if !findings.is_empty() {

@@ -1,6 +1,6 @@
 //! Surveys the first machine, and then the machines in its etcd's member list.
 
-use std::{collections::BTreeMap, thread};
+use std::collections::BTreeMap;
 
 use super::{
     CLIENT_CA, CLIENT_PAIR, Discovery, ImportError, Node, NodeSurvey, PEER_CA, PEER_PAIR,
@@ -100,28 +100,22 @@ pub fn discover(
         members.push((listed, Member { name, address, login, ssh_host }));
     }
     let mut own_survey = Some(survey);
-    let nodes = thread::scope(|scope| {
-        let spawn = |(listed, member): (&KnownMember, Member)| {
-            let (listed, cluster) = (listed.clone(), running.cluster);
-            let known = own_survey.take_if(|_| listed.id == running.id);
-            scope.spawn(move || {
-                let survey = known.map_or_else(|| log_in_and_survey(connector, entry, &member), Ok);
-                let survey = survey.and_then(|survey| match survey.facts.owner() {
-                    _ if survey.facts.process.is_none() => {
-                        Err("its etcd is not running".to_owned())
-                    }
-                    Some(ids) if ids != (listed.id, cluster) => {
-                        Err("its machine runs another member".to_owned())
-                    }
-                    _ => Ok(survey),
-                });
-                Node { listed, member, survey }
-            })
-        };
-        let threads: Vec<_> = members.into_iter().map(spawn).collect();
-        threads.into_iter().map(thread::ScopedJoinHandle::join).collect::<Result<Vec<_>, _>>()
+    let members = members
+        .into_iter()
+        .map(|(listed, member)| (listed, member, own_survey.take_if(|_| listed.id == running.id)));
+    let nodes = observe::in_parallel(members, |(listed, member, known)| {
+        let survey = known.map_or_else(|| log_in_and_survey(connector, entry, &member), Ok);
+        let survey = survey.and_then(|survey| match survey.facts.owner() {
+            _ if survey.facts.process.is_none() => Err("its etcd is not running".to_owned()),
+            Some(ids) if ids != (listed.id, running.cluster) => {
+                Err("its machine runs another member".to_owned())
+            }
+            _ => Ok(survey),
+        });
+        Node { listed: listed.clone(), member, survey }
     });
-    let nodes = nodes.map_err(|_| failed("internal error; please report it".to_owned()))?;
+    let nodes: Option<Vec<_>> = nodes.into_iter().collect();
+    let nodes = nodes.ok_or_else(|| failed("internal error; please report it".to_owned()))?;
     describe(name, entry.login.clone(), running, nodes)
 }
 
