@@ -37,6 +37,7 @@ pub mod render;
 pub mod sanitize;
 pub mod screen;
 pub mod script;
+pub mod spec;
 #[expect(clippy::disallowed_methods, reason = "opens network connections")]
 pub mod ssh;
 pub mod steps;

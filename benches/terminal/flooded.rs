@@ -13,10 +13,11 @@ use std::{
 };
 
 use quorate::{
-    cluster::{Member, file},
+    cluster::Member,
     engine::{self, ConnectFailure, Connection, Connector, RunConfig, vault::Vault},
     event::Intent,
     screen::{Context, Model},
+    spec::Spec,
     ssh::{ByteStream, Call, Cancel, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
     tui,
 };
@@ -42,10 +43,10 @@ pub(super) fn cluster_file() -> String {
 
 pub(super) fn screen(cluster: &Path) -> Result<()> {
     let dir = cluster.parent().unwrap_or(Path::new("/"));
-    let cluster = Arc::new(file::read(&fs::read_to_string(cluster)?, dir, None)?.cluster);
+    let spec = Spec::parse(&fs::read_to_string(cluster)?, dir, None)?;
     let config = RunConfig {
-        vault: Arc::new(Vault::open(&cluster, &Arc::default())?),
-        cluster,
+        vault: Arc::new(Vault::open(&spec)?),
+        cluster: spec.cluster,
         intent: Intent::Up,
         practice: true,
         approved: true,

@@ -7,6 +7,7 @@ mod backup;
 pub(crate) mod edit;
 mod error;
 mod etcd;
+pub(crate) mod spec;
 mod syntax;
 mod table;
 #[cfg(test)]
@@ -16,11 +17,13 @@ mod write;
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
 pub(crate) use self::etcd::{DATA_DIR, flag_name};
 use self::{
     error::error_at,
+    spec::Spec,
     table::{Located, Table, parse},
 };
 pub use self::{
@@ -63,6 +66,12 @@ pub fn read(text: &str, dir: &Path, home: Option<&Path>) -> Result<Read, FileErr
 /// # Errors
 /// See [`read`].
 pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Etcd), FileError> {
+    let spec = Spec::parse(text, dir, home)?;
+    let read = Read { warnings: spec.warnings(), cluster: Arc::unwrap_or_clone(spec.cluster) };
+    Ok((read, Arc::unwrap_or_clone(spec.etcd)))
+}
+
+fn parse_spec(text: &str, dir: &Path, home: Option<&Path>) -> Result<Spec, FileError> {
     let document = parse(text)?;
     let root = Table::root(text, &document);
     // Check the version first: other format versions can have other keys.
@@ -91,9 +100,7 @@ pub fn read_all(text: &str, dir: &Path, home: Option<&Path>) -> Result<(Read, Et
         etcd.settings = etcd::settings(&table)?;
     }
     etcd.backup = backup::policy(&root, &cluster.data_dir)?;
-    let mut warnings = size_warnings(&cluster);
-    warnings.extend(cluster.members.iter().filter_map(port_warning));
-    Ok((Read { cluster, warnings }, etcd))
+    Ok(Spec { cluster: Arc::new(cluster), etcd: Arc::new(etcd) })
 }
 
 fn ssh(root: &Table<'_>, places: &BaseDirs<'_>) -> Result<Login, FileError> {

@@ -17,13 +17,14 @@ use crate::{
     cluster::{Cluster, Digest, Etcd, MemberName, Secret, etcd::Source},
     pki::{client::Client, files, pem::normalize},
     script::{LocalFile, Script},
+    spec::Spec,
     ssh::https::TlsClient,
     steps::{ClientFiles, NodeFiles},
 };
 
-/// A cluster's TLS files, read once.
+/// A cluster's file and its TLS files, read once.
 pub struct Vault {
-    etcd: Arc<Etcd>,
+    spec: Spec,
     node_files: BTreeMap<MemberName, NodeFiles>,
     keys: BTreeMap<PathBuf, Secret>,
     /// Files copied from peers, base64-encoded and keyed by SHA-256.
@@ -59,10 +60,11 @@ impl Vault {
     ///
     /// # Errors
     /// If a file is unreadable or invalid.
-    pub fn open(cluster: &Cluster, etcd: &Arc<Etcd>) -> Result<Self, VaultError> {
+    pub fn open(spec: &Spec) -> Result<Self, VaultError> {
+        let (cluster, etcd) = (&spec.cluster, &spec.etcd);
         let ca = read_pem_string("tls.ca", &cluster.tls.ca)?;
         let mut vault = Self {
-            etcd: Arc::clone(etcd),
+            spec: spec.clone(),
             node_files: BTreeMap::new(),
             keys: BTreeMap::new(),
             peer_files: Mutex::default(),
@@ -92,10 +94,16 @@ impl Vault {
         Ok(vault)
     }
 
+    /// The whole cluster file.
+    #[must_use]
+    pub fn spec(&self) -> &Spec {
+        &self.spec
+    }
+
     /// The cluster file's etcd settings.
     #[must_use]
     pub fn etcd(&self) -> &Arc<Etcd> {
-        &self.etcd
+        &self.spec.etcd
     }
 
     /// Reads the client files, if clients have a separate CA. Nodes use the operator's certificate.

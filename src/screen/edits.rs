@@ -2,9 +2,10 @@
 //! them.
 
 use crate::{
-    cluster::{Cluster, Etcd, MemberName},
+    cluster::MemberName,
     event::observation::KnownMember,
     screen::{Context, widgets::member_table},
+    spec::Spec,
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -48,8 +49,7 @@ impl EditKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterFile {
     pub text: String,
-    pub cluster: Cluster,
-    pub etcd: Etcd,
+    pub spec: Spec,
 }
 
 /// The front end undoes a job's changes, unless the user runs or saves the plan that follows.

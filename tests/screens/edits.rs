@@ -4,7 +4,6 @@ use std::path::Path;
 
 use crossterm::event::KeyCode;
 use quorate::{
-    cluster::file,
     event::{Finding, Severity},
     findings::found,
     reconcile::{NEW_CA_FINDING_ID, operation::REPLACE},
@@ -13,6 +12,7 @@ use quorate::{
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         update,
     },
+    spec::Spec,
 };
 
 use super::{
@@ -32,8 +32,8 @@ pub(super) fn type_text(model: &mut Model, text: &str) {
 }
 
 fn read_file(model: &mut Model, text: &str) {
-    let (read, etcd) = file::read_all(text, Path::new("/lab"), None).expect("a cluster file");
-    let file = ClusterFile { text: text.to_owned(), cluster: read.cluster, etcd };
+    let spec = Spec::parse(text, Path::new("/lab"), None).expect("a cluster file");
+    let file = ClusterFile { text: text.to_owned(), spec };
     update(model, Msg::Edit(EditReport::Read(Box::new(file))));
 }
 

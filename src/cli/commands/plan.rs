@@ -145,7 +145,7 @@ fn report_preflight(
 
 /// Loads the files for each node. If one is missing, warns and uses placeholders.
 fn load_node_files(loaded: &LoadedCluster) -> Result<BTreeMap<MemberName, NodeFiles>> {
-    match Vault::open(&loaded.cluster, &loaded.etcd) {
+    match Vault::open(&loaded.spec) {
         Ok(vault) => Ok(vault.node_files().clone()),
         Err(VaultError::Unreadable { what, path, error })
             if error.kind() == io::ErrorKind::NotFound =>
@@ -180,7 +180,7 @@ fn survey(
     let mut surveys = observe::survey_all(
         &loaded.cluster,
         node_files,
-        Vault::open(&loaded.cluster, &loaded.etcd).ok().as_ref(),
+        Vault::open(&loaded.spec).ok().as_ref(),
         &connector,
         known.as_ref(),
     )

@@ -99,8 +99,7 @@ fn run(file: &Path, job: EditJob, undo: &mut Vec<Undo>) -> Result<EditReport> {
     let text = sanitize::decode(&bytes);
     match job {
         EditJob::Read => {
-            let (cluster, etcd) = ((*loaded.cluster).clone(), (*loaded.etcd).clone());
-            return Ok(EditReport::Read(Box::new(ClusterFile { text, cluster, etcd })));
+            return Ok(EditReport::Read(Box::new(ClusterFile { text, spec: loaded.spec })));
         }
         EditJob::Renew { days } => undo.push(Undo::Certificates(renewal::renew(&loaded, days)?)),
         EditJob::Write { before, .. } if before != text => {
@@ -167,7 +166,7 @@ mod tests {
         let file = dir.path().join("cluster.toml");
         let pair = if pairs == Pairs::Shared { "\"kubernetes" } else { "\"{member}" };
         fs::write(&file, SAMPLE.replace("\"kubernetes", pair)).unwrap();
-        let (cluster, now) = (find::read(&file).unwrap().cluster, jiff::Timestamp::now());
+        let (cluster, now) = (find::read(&file).unwrap().spec.cluster, jiff::Timestamp::now());
         issue_for(&cluster, pairs, now.as_second(), 99).unwrap().write_set(dir.path()).unwrap();
         (dir, file)
     }

@@ -9,7 +9,7 @@ use super::{
     find::{CLUSTER_FILE, LoadedCluster},
     user_files::read_text,
 };
-use crate::{atomic_file, cluster::file, event::Stamped, export::report, history::run_log_reader};
+use crate::{atomic_file, event::Stamped, export::report, history::run_log_reader};
 
 pub(crate) fn plan_file_name(plan_id: &str) -> String {
     format!("plan-{plan_id}.txt")
@@ -60,7 +60,7 @@ pub(crate) fn save_plan(
     fs::create_dir_all(&folder).map_err(|error| describe(&folder, &error))?;
     let cluster = folder.join(CLUSTER_FILE);
     if !same_file(&cluster, &loaded.file) {
-        let text = file::write_all(&loaded.cluster, &loaded.etcd);
+        let text = loaded.spec.to_toml();
         create_or_match(&cluster, &text).map_err(|error| match error.kind() {
             io::ErrorKind::AlreadyExists => {
                 format!("{} is the file of another cluster; it was not changed", cluster.display())
@@ -150,16 +150,16 @@ pub(crate) fn read_saved_plan(loaded: &LoadedCluster, plan_id: &str) -> Option<S
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
-    use crate::{cluster::file::tests::lab, render::plan_text::review::differences};
+    use crate::{
+        cluster::{Etcd, file::tests::lab},
+        render::plan_text::review::differences,
+        spec::Spec,
+    };
 
     fn cluster_at(file: PathBuf) -> LoadedCluster {
-        let cluster = Arc::new(lab());
         LoadedCluster {
-            cluster,
-            etcd: Arc::default(),
+            spec: Spec::new(lab(), Etcd::default()),
             warnings: Vec::new(),
             file,
             practice: false,

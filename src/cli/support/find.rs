@@ -3,6 +3,7 @@
 
 use std::{
     env, fs, io,
+    ops::Deref,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -12,19 +13,18 @@ use color_eyre::eyre::Result;
 use super::user_files::{near_match, parse_path, read_text};
 use crate::{
     cli::{args::Target, error::usage_error},
-    cluster::{Cluster, Etcd, Member, MemberName, file},
+    cluster::{Cluster, Member, MemberName},
     history::known,
     practice,
+    spec::Spec,
 };
 
 pub(crate) const CLUSTER_FILE: &str = "cluster.toml";
 
-/// A parsed cluster file and its location.
+/// A parsed cluster file, which this type dereferences to, and its location.
 #[derive(Clone)]
 pub(crate) struct LoadedCluster {
-    pub cluster: Arc<Cluster>,
-    /// The etcd version and settings.
-    pub etcd: Arc<Etcd>,
+    pub spec: Spec,
     /// Warnings about the cluster file, one sentence each.
     pub warnings: Vec<String>,
     pub file: PathBuf,
@@ -79,6 +79,14 @@ pub(crate) fn find(target: &Target) -> Result<LoadedCluster> {
     Ok(LoadedCluster { practice, note, ..read(&file)? })
 }
 
+impl Deref for LoadedCluster {
+    type Target = Spec;
+
+    fn deref(&self) -> &Spec {
+        &self.spec
+    }
+}
+
 impl LoadedCluster {
     /// Returns the directory of the practice machines, unless it is the default.
     pub(crate) fn custom_practice_dir(&self) -> Option<PathBuf> {
@@ -89,7 +97,7 @@ impl LoadedCluster {
 
     /// Drops the members that `--gone` names.
     pub(crate) fn leave_out(&mut self, gone: &[String]) -> Result<()> {
-        let members = &mut Arc::make_mut(&mut self.cluster).members;
+        let members = &mut Arc::make_mut(&mut self.spec.cluster).members;
         members.retain(|member| !gone.iter().any(|gone| gone == member.name.as_str()));
         if members.is_empty() {
             return Err(usage_error("--gone names every member; leave out at least one"));
@@ -143,14 +151,13 @@ pub(crate) fn read(path: &Path) -> Result<LoadedCluster> {
     })?;
     let dir = path.parent().unwrap_or(Path::new("."));
     let home = env::home_dir();
-    let (read, etcd) = file::read_all(&text, dir, home.as_deref())
+    let spec = Spec::parse(&text, dir, home.as_deref())
         .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
-    check_placeholders(&read.cluster)
+    check_placeholders(&spec.cluster)
         .map_err(|error| usage_error(format!("{display_path}, {error}")))?;
     Ok(LoadedCluster {
-        cluster: Arc::new(read.cluster),
-        etcd: Arc::new(etcd),
-        warnings: read.warnings,
+        warnings: spec.warnings(),
+        spec,
         file: path.to_owned(),
         practice: false,
         note: None,

@@ -55,7 +55,7 @@ pub(crate) fn load_cluster(global: &GlobalArgs, target: &Target) -> Result<Loade
 
 pub(crate) fn open_vault(loaded: &LoadedCluster) -> Result<Arc<Vault>> {
     ensure_readable(loaded)?;
-    let vault = Vault::open(&loaded.cluster, &loaded.etcd);
+    let vault = Vault::open(&loaded.spec);
     vault.map(Arc::new).map_err(|error| {
         let subject =
             if matches!(error, VaultError::Archive(_)) { "release" } else { "certificates" };

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use toml::Value;
 
-use super::VERSION;
+use super::{Spec, VERSION};
 use crate::cluster::{Cluster, Etcd, Login, Member, backup::BackupPolicy, etcd::Source};
 
 /// Renders a commented `cluster.toml`. Paths are written unchanged, so absolute ones round-trip
@@ -17,6 +17,12 @@ pub fn write(cluster: &Cluster) -> String {
 /// Like [`write()`], but includes the etcd release and settings.
 #[must_use]
 pub fn write_all(cluster: &Cluster, etcd: &Etcd) -> String {
+    Spec::new(cluster.clone(), etcd.clone()).to_toml()
+}
+
+pub(super) fn write_spec(spec: &Spec) -> String {
+    // Without `..`, a new field does not compile until it is written too.
+    let Spec { cluster, etcd } = spec;
     let mut lines = vec![
         "# An etcd cluster. `quorate plan` shows what would be done, and `quorate up` does it."
             .to_owned(),

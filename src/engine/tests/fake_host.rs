@@ -8,10 +8,11 @@ use std::{
 };
 
 use crate::{
-    cluster::{Member, MemberName, file::tests::lab},
+    cluster::{Etcd, Member, MemberName, file::tests::lab},
     engine::*,
     event::{Ended, Intent, RunEvent, RunState, Step, StepOutcome, state::NodeState},
     reconcile::tasks,
+    spec::Spec,
     ssh::{ByteStream, Call, Host, HostError, ScriptOutput, Stream, connect::AuthMethod},
     steps::{NodeContext, NodeInputs},
     survey::Facts,
@@ -142,7 +143,7 @@ pub(crate) fn config(dir: &std::path::Path) -> RunConfig {
     let set = crate::pki::issue_for(&cluster, crate::pki::Pairs::Shared, now, 30).unwrap();
     set.write_set(dir).unwrap();
     RunConfig {
-        vault: Arc::new(Vault::open(&cluster, &Arc::default()).unwrap()),
+        vault: Arc::new(Vault::open(&Spec::new(cluster.clone(), Etcd::default())).unwrap()),
         cluster: Arc::new(cluster),
         intent: Intent::Up,
         practice: false,

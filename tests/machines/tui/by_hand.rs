@@ -8,10 +8,11 @@ use std::{
 };
 
 use quorate::{
-    cluster::file,
+    cluster::{Etcd, file},
     engine::Vault,
     event::Step,
     reconcile::tasks,
+    spec::Spec,
     steps::{NodeContext, NodeInputs},
     survey::Facts,
     training::checklist::checklist_item,
@@ -95,7 +96,8 @@ pub(super) fn leave_shell(session: &mut Session) {
 pub(super) fn hint_commands(lab: &Lab, step: Step, names: &[&str]) -> String {
     let text = fs::read_to_string(lab.file()).expect("the cluster file");
     let cluster = file::read(&text, lab.dir(), None).expect("a cluster").cluster;
-    let vault = Vault::open(&cluster, &std::sync::Arc::default()).expect("its certificates");
+    let vault =
+        Vault::open(&Spec::new(cluster.clone(), Etcd::default())).expect("its certificates");
     let member = cluster.members.first().expect("a member");
     let files = vault.files_for(&member.name).expect("its own");
     // As on a fresh disk: apt has no lists yet.

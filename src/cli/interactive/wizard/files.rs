@@ -22,7 +22,7 @@ use crate::{
             user_files::{parse_path, read_text},
         },
     },
-    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths, file},
+    cluster::{Cluster, Etcd, Member, MemberName, Secret, TlsPaths},
     history::cluster_lock,
     pki::{Need, Pairs, Set, Verdict, gitignore, inspect_files, issue_for, request::request_for},
     screen::{
@@ -33,6 +33,7 @@ use crate::{
         input::form::Completion,
         widgets::text::capitalize,
     },
+    spec::Spec,
     tui::{Files, ScreenPrompter},
 };
 
@@ -183,7 +184,7 @@ fn save(
     if let Source::InPlace(_) = answers.source {
         cluster.tls = cluster.tls.under(&env::current_dir().unwrap_or_default());
     }
-    let (path, text) = (folder.join(CLUSTER_FILE), file::write_all(&cluster, &etcd));
+    let (path, text) = (folder.join(CLUSTER_FILE), Spec::new(cluster, etcd).to_toml());
     let is_draft = |existing: &str| {
         own_file.as_ref().is_some_and(|(own, content)| *own == path && content == existing)
             && !cluster_lock::lock_path(&path).exists()

@@ -5,10 +5,7 @@ use std::path::Path;
 use crate::{
     cluster::{
         EtcdVersion, MemberName, etcd,
-        file::{
-            self,
-            edit::{Edit, written_source},
-        },
+        file::edit::{Edit, written_source},
         kubeadm,
     },
     event::words::capitalize,
@@ -17,6 +14,7 @@ use crate::{
         edits::{ClusterFile, EditJob, EditKind, selector, unlisted_members},
         input::questions::Questions,
     },
+    spec::Spec,
     steps::Request,
 };
 
@@ -34,7 +32,8 @@ pub(super) fn questions(kind: EditKind, cx: &Context, file: &ClusterFile) -> Que
     match kind {
         EditKind::AddMember => {
             let name = next_name(file).unwrap_or_default();
-            let has_hosts = file.cluster.members.iter().any(|member| member.ssh_host.is_some());
+            let has_hosts =
+                file.spec.cluster.members.iter().any(|member| member.ssh_host.is_some());
             let ssh_host = has_hosts.then_some(("SSH host", ""));
             Questions::new([("Name", name.as_str()), ("Address", "")].into_iter().chain(ssh_host))
         }
@@ -59,7 +58,7 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
                 .to_owned()
         }
         EditKind::RemoveMember => {
-            let listed = file.cluster.members.iter().map(|member| member.name.to_string());
+            let listed = file.spec.cluster.members.iter().map(|member| member.name.to_string());
             let unlisted = unlisted_names(cx, file).map(|name| name + " (not in the file)");
             format!("The members are {}.", unlisted.chain(listed).collect::<Vec<_>>().join(", "))
         }
@@ -69,7 +68,8 @@ pub(super) fn help(kind: EditKind, cx: &Context, file: &ClusterFile) -> String {
             cx.version().map(|version| format!("The cluster runs {version}. ")).unwrap_or_default()
         ),
         EditKind::Setting => {
-            let set = file.etcd.settings.iter().map(|(flag, value)| format!("{flag} = {value}"));
+            let set =
+                file.spec.etcd.settings.iter().map(|(flag, value)| format!("{flag} = {value}"));
             let set = Some(set.collect::<Vec<_>>().join(", ")).filter(|set| !set.is_empty());
             format!(
                 "Any flag of etcd, such as snapshot-count. An empty value restores etcd's default.{}",
@@ -128,8 +128,8 @@ pub(super) fn propose(
 /// Validates the text. No path is opened, so any base directory will do.
 fn warnings(text: &str) -> Result<Vec<String>, String> {
     let dir = Path::new("/");
-    let read = file::read(text, dir, Some(dir));
-    read.map(|read| read.warnings).map_err(|error| sentence(&error.problem))
+    let spec = Spec::parse(text, dir, Some(dir));
+    spec.map(|spec| spec.warnings()).map_err(|error| sentence(&error.problem))
 }
 
 fn sentence(clause: &dyn ToString) -> String {
@@ -138,7 +138,7 @@ fn sentence(clause: &dyn ToString) -> String {
 }
 
 fn check_removal(name: &str, cx: &Context, file: &ClusterFile) -> Result<(), String> {
-    let members = &file.cluster.members;
+    let members = &file.spec.cluster.members;
     let is_listed = members.iter().any(|member| member.name.as_str() == name);
     match name {
         "" => Err("Type the name of the member to remove.".to_owned()),
@@ -155,19 +155,20 @@ fn unlisted_names(cx: &Context, file: &ClusterFile) -> impl Iterator<Item = Stri
     let nodes = cx.run.nodes.iter().filter(|node| !node.is_outside());
     let nodes = nodes.map(|node| node.plan.name.to_string());
     let mut names: Vec<_> = unlisted_members(cx).iter().map(selector).chain(nodes).collect();
-    names.retain(|name| file.cluster.members.iter().all(|member| member.name.as_str() != name));
+    names
+        .retain(|name| file.spec.cluster.members.iter().all(|member| member.name.as_str() != name));
     names.into_iter()
 }
 
 /// Continues the numbering of the last member, with its leading zeros.
 fn next_name(file: &ClusterFile) -> Option<String> {
-    let last = file.cluster.members.last()?.name.as_str();
+    let last = file.spec.cluster.members.last()?.name.as_str();
     let prefix = last.trim_end_matches(|c: char| c.is_ascii_digit());
     let digits = last.get(prefix.len()..)?;
     let (number, width) = (digits.parse::<u32>().ok()?, digits.len());
     let mut names = (number..=u32::MAX).map(|number| format!("{prefix}{number:0width$}"));
     names.find(|name| {
-        name.parse::<MemberName>().ok().and_then(|n| file.cluster.member(&n)).is_none()
+        name.parse::<MemberName>().ok().and_then(|n| file.spec.cluster.member(&n)).is_none()
     })
 }
 

@@ -1,0 +1,62 @@
+//! The whole cluster file as one value. Other modules import it from [`crate::spec`].
+
+use std::{path::Path, sync::Arc};
+
+use super::{FileError, parse_spec, port_warning, size_warnings, write::write_spec};
+use crate::cluster::{Cluster, Etcd};
+
+/// Everything in `cluster.toml`. [`Cluster`] and [`Etcd`] are public and cannot gain fields, so a
+/// new key gets a field here.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Spec {
+    pub cluster: Arc<Cluster>,
+    /// The etcd release and settings, the client CA and the backup policy.
+    pub etcd: Arc<Etcd>,
+}
+
+impl Spec {
+    /// All other keys get their defaults.
+    #[must_use]
+    pub fn new(cluster: Cluster, etcd: Etcd) -> Self {
+        Self { cluster: Arc::new(cluster), etcd: Arc::new(etcd) }
+    }
+
+    /// Parses a cluster file. Relative paths are resolved against `dir`, and `~/` against `home`.
+    ///
+    /// # Errors
+    /// The first problem in the file, with its line and a suggested fix.
+    pub fn parse(text: &str, dir: &Path, home: Option<&Path>) -> Result<Self, FileError> {
+        parse_spec(text, dir, home)
+    }
+
+    /// Renders a commented `cluster.toml`. Paths are written unchanged.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        write_spec(self)
+    }
+
+    /// One sentence for each setting that is valid but inadvisable.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = size_warnings(&self.cluster);
+        warnings.extend(self.cluster.members.iter().filter_map(port_warning));
+        warnings
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_with_every_table_is_written_without_loss() {
+        let text = "version = 1\nname = 'a'\ntoken = 't'\nssh = { user = 'ops' }\n\
+                    tls = { ca = 'ca', cert = 'cert', key = 'key', client_ca = 'clients' }\n\
+                    etcd = { version = '3.6.17', settings = { max-wals = 7 } }\n\
+                    backup = { keep = 2 }\n\
+                    members = [{ name = 'n1', address = '192.0.2.1', ssh_port = 2222 }]\n";
+        let spec = Spec::parse(text, Path::new("/lab"), None).unwrap();
+        assert_eq!(spec.etcd.client_ca.as_deref(), Some(Path::new("/lab/clients")));
+        assert_eq!(Spec::parse(&spec.to_toml(), Path::new("/other"), None), Ok(spec));
+    }
+}
