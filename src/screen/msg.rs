@@ -298,9 +298,15 @@ impl Exit {
     /// Whether another run follows on the same screen.
     #[must_use]
     pub fn starts_run(self) -> bool {
-        matches!(
-            self,
-            Self::UndoAll | Self::Rerun | Self::Check | Self::Repair | Self::Operate { .. }
-        )
+        match self {
+            Self::UndoAll
+            | Self::StartOver
+            | Self::Rerun
+            | Self::Check
+            | Self::Repair
+            | Self::Operate { .. }
+            | Self::Requested => true,
+            Self::Quit | Self::Saved | Self::Back | Self::MenuChoice | Self::Terminated => false,
+        }
     }
 }

@@ -102,6 +102,21 @@ mod tests {
     }
 
     #[test]
+    fn only_an_exit_that_starts_a_run_shows_the_connecting_notice() {
+        for (exit, has_notice) in
+            [(Exit::Requested, true), (Exit::StartOver, true), (Exit::Back, false)]
+        {
+            let (messages, inbox) = channel();
+            messages.send(Msg::Redraw).unwrap();
+            let mut screen = Terminal::new(TestBackend::new(80, 24)).unwrap();
+            let perform = |_, _: &mut Terminal<TestBackend>| Ok(ControlFlow::Break(exit));
+            run(&mut screen, &mut Model::default(), inbox, crate::screen::view, perform).unwrap();
+            let text = screen.backend().to_string();
+            assert_eq!(text.contains("Connecting to the machines."), has_notice, "{exit:?}");
+        }
+    }
+
+    #[test]
     fn a_flood_of_events_costs_few_frames_and_loses_none() {
         let (messages, inbox) = channel();
         for ms in 0..5000 {
