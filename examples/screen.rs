@@ -35,7 +35,7 @@ fn main() -> io::Result<ExitCode> {
         .spawn(move || feed(log, &events, &command_rx, &feed_mode))?;
     let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
     let model = Model::from(Context { mode: run_mode, appearance, ..Context::default() });
-    let link = tui::RunLink::new(event_rx, commands, questions);
+    let link = tui::RunLink { events: event_rx, commands, questions, services: None };
     let outcome =
         tui::run_screen_with(&mut tui::Session::default(), model, link, |model, frame| {
             assert!(mode != "draw" || model.run.ended.is_none(), "as the test asked: draw");

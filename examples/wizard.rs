@@ -3,22 +3,16 @@
 
 use std::{
     io::{self, Write},
-    path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
 };
 
 use quorate::{
-    cluster::{Cluster, Member, MemberName, file},
+    cluster::{Member, file},
     engine::{ConnectFailure, Connection, Connector},
     event::Finding,
     practice,
     screen::{
-        Context, Model, Msg, PageId,
-        answers::{
-            certificates::{FolderContents, FolderRequest},
-            etcd::{Answers, SaveError},
-        },
-        input::form::Completion,
+        Context, Job, JobProgress, JobResult, Model, PageId, input::form::Completion,
         pages::welcome::MenuItem,
     },
     ssh::{Cancel, connect::AuthMethod, scripted::ScriptedHost},
@@ -46,30 +40,39 @@ impl Connector for FakeConnector {
 
 /// No folder has a certificate in it, and the cluster file is kept in memory.
 #[derive(Default)]
-struct InMemoryFiles(Mutex<String>);
+struct FakeServices(Mutex<String>);
 
-impl tui::Files for InMemoryFiles {
-    fn sort(&self, request: &FolderRequest) -> Option<Result<FolderContents, String>> {
-        Some(Err(format!("No folder {}.", request.folder)))
+impl tui::Services for FakeServices {
+    fn provides(&self, _: tui::Service) -> bool {
+        false
     }
 
-    fn complete(&self, _: &str) -> Completion {
-        Completion::default()
-    }
-
-    fn request(
+    fn run(
         &self,
-        _: &Cluster,
-        folder: &str,
-        _: &[MemberName],
-        _: &[String],
-    ) -> Result<PathBuf, String> {
-        Ok(folder.into())
-    }
-
-    fn save(&self, answers: &Answers, _: bool) -> Result<PathBuf, SaveError> {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = file::write(&answers.cluster);
-        Ok(answers.folder.clone().into())
+        job: Job,
+        cancel: &Cancel,
+        progress: &mut dyn FnMut(JobProgress),
+    ) -> Option<JobResult> {
+        Some(match job {
+            Job::Scan { .. } => {
+                JobResult::HostChecked(practice::check(&practice::Options::default()))
+            }
+            Job::TryLogin(request) => tui::try_login(&FakeConnector, &request, cancel, progress)?,
+            Job::ReadFolder(request) => {
+                let result = Err(format!("No folder {}.", request.folder));
+                JobResult::FolderRead { request, result }
+            }
+            Job::CompletePath { prefix } => {
+                JobResult::PathCompleted { prefix, completion: Completion::default() }
+            }
+            Job::WriteCsrs { folder, .. } => JobResult::CsrsWritten(Ok(folder.into())),
+            Job::Save { answers, .. } => {
+                *self.0.lock().unwrap_or_else(PoisonError::into_inner) =
+                    file::write(&answers.cluster);
+                JobResult::Saved(Ok(answers.folder.into()))
+            }
+            _ => return None,
+        })
     }
 }
 
@@ -77,19 +80,14 @@ fn main() -> io::Result<()> {
     let (_prompter, questions) = tui::prompter();
     let appearance = tui::detect_appearance(|name| std::env::var(name).ok());
     let model = Model::from(Context { page: PageId::Welcome, appearance, ..Context::default() });
-    let files = Arc::new(InMemoryFiles::default());
-    let services = tui::WizardServices {
-        connector: Arc::new(FakeConnector),
+    let services = Arc::new(FakeServices::default());
+    let link = tui::WizardLink {
         questions,
         prompts_enabled: Arc::default(),
-        scan: Box::new(|emit| {
-            emit(Msg::HostChecked(practice::check(&practice::Options::default())));
-        }),
-        files: Arc::clone(&files) as Arc<_>,
-        import: None,
+        services: Arc::clone(&services) as Arc<_>,
     };
-    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, services)?;
-    let text = files.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let (exit, mut model) = tui::wizard(&mut tui::Session::default(), model, link)?;
+    let text = services.0.lock().unwrap_or_else(PoisonError::into_inner);
     let output = match model.menu_choice.take() {
         Some(MenuItem::NewCluster(_)) => text.clone(),
         other => format!("{exit:?} {other:?}\n"),

@@ -12,6 +12,7 @@ pub mod edits;
 pub mod faults;
 pub mod importing;
 pub mod input;
+mod job;
 mod kubernetes;
 pub mod live;
 pub mod model;
@@ -32,8 +33,9 @@ pub use self::{
     context::{Appearance, Capabilities, Context, OpenedFrom, Overlay, RunMode},
     dialog::{Choice, Dialog, DialogKind, PendingPrompt},
     input::key_hints::{KeyHint, key_hints},
+    job::{Artifact, Job, JobProgress, JobResult, LoginRequest},
     model::Model,
-    msg::{Artifact, Effect, Exit, Msg, ReplaySource},
+    msg::{Effect, Exit, Msg, ReplaySource},
     navigation::{Destination, breadcrumbs::StepStatus},
     pages::{PageId, Pages},
     status_line::status_line,

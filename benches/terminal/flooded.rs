@@ -72,7 +72,7 @@ pub(super) fn screen(cluster: &Path) -> Result<()> {
             .take_while(|sent| *sent)
             .count()
     });
-    let link = tui::RunLink::new(arriving, orders, questions);
+    let link = tui::RunLink { events: arriving, commands: orders, questions, services: None };
     let model = Model::from(Context {
         appearance: tui::detect_appearance(|name| env::var(name).ok()),
         ..Context::default()

@@ -20,7 +20,7 @@ use std::{
 use color_eyre::eyre::{Report, Result, WrapErr};
 use openssl::x509::X509;
 
-use self::{edits::PendingEdits, reload::reload, services::Archive};
+use self::{edits::PendingEdits, reload::reload, services::RunServices};
 use super::support::{
     find::LoadedCluster,
     launch::{claim_cluster, create_log, set_start_time},
@@ -171,22 +171,18 @@ fn run_once(
         ssh_connector(loaded, Arc::new(prompter), accept_new)
     };
     let connector = Arc::new(connector.with_replaced(config.request.replace.clone()));
-    let shell_opener = tui::ShellOpener {
-        cluster: Arc::clone(&loaded.cluster),
-        connector: Arc::clone(&connector),
-    };
     let mode = if config.practice { RunMode::Practice } else { RunMode::Live };
-    let (cluster, vault) = (Arc::clone(&config.cluster), Arc::clone(&config.vault));
+    let vault = Arc::clone(&config.vault);
     let first = vault.node_files().values().next();
     let signer = first.and_then(|files| X509::from_pem(files.cert.as_bytes()).ok());
     let signer = signer.map(|certificate| issuer(&certificate));
-    let health = services::health_reader(cluster, vault, &connector);
-    let backups = backups::runner(loaded, &connector);
+    let (log_path, editor) = (log.path().to_owned(), edits.editor(&loaded.file));
+    let mut services = RunServices::new(loaded, vault, Arc::clone(&connector), log_path, editor);
     let (intent, request) = (config.intent, Arc::clone(&config.request));
-    let run = engine::start(config, connector.clone()).wrap_err("failed to start")?;
-    let faults = has_faults.then(|| faults::service(loaded, connector, run.commands.clone()));
-    let save_artifact = services::artifact_saver(loaded, log.path());
-    let archive = Archive { log: log.path().to_owned() };
+    let run = engine::start(config, connector).wrap_err("failed to start")?;
+    if has_faults {
+        services.enable_faults(run.commands.clone());
+    }
     let commands = run.commands.clone();
     let (events, log_thread) = spawn_log_writer(run, log)?;
     let renew = Authority::read(&loaded.cluster.tls.ca, now.as_second()).is_ok();
@@ -207,13 +203,7 @@ fn run_once(
         events,
         commands: commands.clone(),
         questions,
-        save_artifact: Some(save_artifact),
-        shell_opener: Some(shell_opener),
-        poll_status: Some(health),
-        faults,
-        backups: Some(backups),
-        edits: Some(edits.runner(&loaded.file)),
-        archive: Some(Arc::new(archive)),
+        services: Some(Arc::new(services)),
     };
     let outcome = tui::run_screen(terminal, model, link).wrap_err("failed to use the terminal")?;
     if outcome.ended.is_none() {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Context, Effect, PageId};
+use super::{Context, Effect, Job, PageId};
 use crate::steps::backup::{
     snapshot::Snapshot,
     status::{BackupEntry, BackupStatus},
@@ -29,10 +29,6 @@ pub enum BackupReport {
         status: BackupStatus,
         now_unix: i64,
     },
-    Progress {
-        bytes: u64,
-        total: u64,
-    },
     /// The result of a job, in sentences.
     Finished(Result<String, String>),
     Opened(Snapshot),
@@ -57,7 +53,7 @@ pub(crate) fn tick(cx: &mut Context) -> Option<Effect> {
     let is_due = cx.backups.polled_at.is_none_or(|last| cx.now >= last + POLL_INTERVAL);
     (is_visible && is_due && cx.replay.is_none()).then(|| {
         cx.backups.polled_at = Some(cx.now);
-        Effect::Backup(BackupJob::Poll)
+        Effect::Job(Job::Backup(BackupJob::Poll))
     })
 }
 

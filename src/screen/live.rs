@@ -14,7 +14,7 @@ use crate::{
     diagnose::why_down::DownCause,
     event::{observation::NodeSeen, state::NodeState},
     history::exercises::ExerciseRecord,
-    screen::{Context, Effect, PageId, RunCommand},
+    screen::{Context, Effect, Job, PageId, RunCommand},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -70,7 +70,7 @@ pub(crate) fn tick(cx: &mut Context) -> Vec<Effect> {
         return Vec::new();
     }
     (cx.live.polled_at, cx.live.poll_pending) = (Some(cx.now), true);
-    [Effect::Refresh].into_iter().chain(repair_shell::probe(cx)).collect()
+    [Effect::Job(Job::Refresh)].into_iter().chain(repair_shell::probe(cx)).collect()
 }
 
 /// The time until the next poll, if one is scheduled.

@@ -1,33 +1,19 @@
 //! The screen's inputs (messages) and outputs (effects).
 
-use std::{path::PathBuf, time::Duration};
+use std::time::Duration;
 
 use crossterm::event::KeyEvent;
 
 use super::{
-    Destination, RunCommand,
-    answers::{
-        certificates::{FolderContents, FolderRequest},
-        etcd::{Answers, SaveError},
-        nodes::{LoginResult, SshRoute},
-    },
-    backups::{BackupJob, BackupReport},
-    edits::{EditJob, EditReport},
-    importing::{ImportJob, ImportReport},
-    input::form::Completion,
-    live::Exercise,
-    pages::welcome::ClusterSummary,
+    Destination, Job, JobProgress, JobResult, RunCommand,
     replay::{SeekResult, nested::LoadedReplay},
 };
 use crate::{
-    cluster::{Address, Cluster, MemberName},
-    engine::status::Status,
+    cluster::MemberName,
     event::{Finding, Stamped, Step},
     history::{chapters::Chapter, timeline::Timeline},
-    practice::Check,
     reconcile::operation::Operation,
     ssh::prompt::{PresentedHostKey, Prompt, Reply},
-    training::faults::InjectedFault,
 };
 
 /// An input to the screen: a key, a run event, or the result of an [`Effect`]. Errors are full
@@ -44,24 +30,10 @@ pub enum Msg {
     SeekDone(Box<SeekResult>),
     /// The result of [`Effect::OpenReplay`].
     ReplayLoaded(Result<Box<LoadedReplay>, String>),
-    /// The result of [`Effect::InjectFault`]. The error is a lower-case clause.
-    FaultInjected(Result<(), String>),
-    /// The result of [`Effect::ProbeFault`].
-    FaultProbed {
-        node: MemberName,
-        /// One result per check; empty if the node cannot be reached.
-        passed: Vec<bool>,
-    },
-    /// The result of a status poll.
-    Refreshed(Box<Status>),
-    /// The progress or result of [`Effect::Backup`].
-    Backup(Box<BackupReport>),
-    /// The result of [`Effect::Edit`].
-    Edit(EditReport),
-    /// The result of [`Effect::Import`].
-    Import(ImportReport),
-    /// The path of the saved report.
-    ReportWritten(Result<PathBuf, String>),
+    /// A [`Job`] is still running, and has news.
+    Progress(JobProgress),
+    /// A [`Job`] has finished.
+    Done(JobResult),
     /// More of a replay's log was read.
     LogExtended {
         timeline: Timeline,
@@ -82,46 +54,6 @@ pub enum Msg {
     },
     /// A host has presented its key.
     HostKey(PresentedHostKey),
-    LoginFinished {
-        address: Address,
-        login: LoginResult,
-    },
-    /// Progress of building the practice machines.
-    BuildProgress {
-        percent: u8,
-        task: String,
-    },
-    /// The practice machines are built; the error can have several lines.
-    BuildFinished(Result<(), String>),
-    /// The results of checking whether this computer can run practice machines.
-    HostChecked(Vec<Check>),
-    /// A node's SSH route, resolved from the SSH config.
-    RouteResolved {
-        name: MemberName,
-        route: SshRoute,
-    },
-    /// A cluster known from an earlier run, with its status.
-    ClusterFound(ClusterSummary),
-    /// The path of the saved cluster file.
-    Saved(Result<PathBuf, SaveError>),
-    /// The result of [`Effect::ReadFolder`].
-    FolderRead {
-        request: Box<FolderRequest>,
-        result: Result<Box<FolderContents>, String>,
-    },
-    /// The result of [`Effect::CompletePath`].
-    PathCompleted {
-        /// The path, up to the cursor.
-        prefix: String,
-        completion: Completion,
-    },
-    /// The folder that the signing requests were written to.
-    CsrsWritten(Result<PathBuf, String>),
-    /// The path of a saved artifact. The error is a lower-case clause.
-    ArtifactSaved {
-        artifact: Artifact,
-        result: Result<String, String>,
-    },
     /// Output of the shell on a node.
     Shell(Vec<u8>),
     /// The shell's output shows a known mistake.
@@ -156,42 +88,8 @@ pub enum Effect {
     AcceptPrompts(bool),
     /// Cancel all login attempts, and ignore their results.
     CancelLogins,
-    /// Resolve a node's address, then log in and survey it. Responds with [`Msg::RouteResolved`]
-    /// and, if there is an address, [`Msg::LoginFinished`].
-    TryLogin {
-        name: MemberName,
-        /// The host alias to look up in the SSH config.
-        alias: String,
-        address: Option<Address>,
-        /// The cluster as entered so far.
-        cluster: Box<Cluster>,
-    },
-    /// Write the cluster file; responds with [`Msg::Saved`].
-    Save {
-        answers: Box<Answers>,
-        /// An existing file may be moved aside.
-        move_aside: bool,
-    },
-    /// Read a folder of certificates; responds with [`Msg::FolderRead`].
-    ReadFolder(Box<FolderRequest>),
-    /// Complete a path; responds with [`Msg::PathCompleted`].
-    CompletePath {
-        /// The path, up to the cursor.
-        prefix: String,
-    },
-    /// Write keys and signing requests for a CA; responds with [`Msg::CsrsWritten`].
-    WriteCsrs {
-        /// The cluster as entered so far.
-        cluster: Box<Cluster>,
-        /// The folder of the cluster file.
-        folder: String,
-        /// The members that need a certificate; empty means all.
-        members: Vec<MemberName>,
-        /// Descriptions of the existing certificates' problems.
-        problems: Vec<String>,
-    },
-    /// Save an artifact; responds with [`Msg::ArtifactSaved`].
-    SaveArtifact(Artifact),
+    /// Do slow work in the background; responds with [`Msg::Done`].
+    Job(Job),
     /// Open a shell on a node.
     OpenShell {
         node: MemberName,
@@ -207,23 +105,6 @@ pub enum Effect {
     CloseShell,
     /// Replay a run on top of this screen; responds with [`Msg::ReplayLoaded`].
     OpenReplay(ReplaySource),
-    /// Break practice machines; responds with [`Msg::FaultInjected`].
-    InjectFault(Exercise),
-    /// Run a fault's checks on a node; responds with [`Msg::FaultProbed`].
-    ProbeFault {
-        fault: InjectedFault,
-        node: MemberName,
-    },
-    /// Ask all members for their status; responds with [`Msg::Refreshed`].
-    Refresh,
-    /// Work with backups; responds with [`Msg::Backup`].
-    Backup(BackupJob),
-    /// Read or change local files; responds with [`Msg::Edit`].
-    Edit(EditJob),
-    /// Find or save a running cluster; responds with [`Msg::Import`].
-    Import(ImportJob),
-    /// Write a report of this run; responds with [`Msg::ReportWritten`].
-    Report,
     /// Read a replay's log up to `to_ms` milliseconds into the run.
     Seek {
         to_ms: u64,
@@ -234,23 +115,6 @@ pub enum Effect {
     Redraw,
     /// Close the screen.
     Exit(Exit),
-}
-
-/// Files that the user can save from a run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Artifact {
-    /// The plan as text, to attach to a change ticket.
-    Plan {
-        /// The value for `quorate up --plan`.
-        number: String,
-        text: String,
-    },
-    /// A support bundle.
-    Bundle,
-    /// The files that Kubernetes needs to connect to the cluster.
-    Kubernetes,
-    /// New certificates.
-    Certificates,
 }
 
 /// A run to replay on top of the screen.

@@ -6,7 +6,8 @@ use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use tui_input::InputRequest;
 
 use super::{
-    Artifact, Destination, Dialog, Effect, Exit, Model, Msg, Overlay, PageId, RunCommand,
+    Artifact, Destination, Dialog, Effect, Exit, Job, JobProgress, JobResult, Model, Msg, Overlay,
+    PageId, RunCommand,
     answers::{access, certificates, etcd, nodes},
     backups, dialog,
     input::keymap::{Command, command_for},
@@ -85,38 +86,11 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::ReplayLoaded(Ok(loaded)) => replay::nested::open(model, *loaded),
         Msg::ReplayLoaded(Err(message)) => model.notice = Some(message),
-        Msg::Refreshed(status) => return pages.cluster.on_status(cx, *status),
-        Msg::FaultInjected(result) => live::exercise::on_injected(cx, result),
-        Msg::FaultProbed { node, passed } => live::repair_shell::on_probed(cx, &node, passed),
-        Msg::Backup(report) => return pages.backups.on_report(cx, *report),
-        Msg::Edit(report) => return pages.edit.on_report(cx, report),
-        Msg::Import(report) => return pages.import.on_report(cx, report),
-        Msg::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
+        Msg::Progress(progress) => return on_job_progress(model, progress),
+        Msg::Done(result) => return on_job_done(model, result),
         Msg::Key(key) => return on_key(model, &key),
         Msg::Paste(text) => return on_paste(model, &text),
-        Msg::LoginFinished { address, login } => {
-            return access::on_login_result(cx, address, login);
-        }
         Msg::HostKey(presented) => return access::on_host_key(cx, &presented),
-        Msg::BuildProgress { percent, task } => pages.building.set_progress(cx, percent, task),
-        Msg::BuildFinished(result) => pages.building.on_finished(result),
-        Msg::ClusterFound(known) => pages.welcome.known(cx, known),
-        Msg::FolderRead { request, result } => {
-            certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
-        }
-        Msg::PathCompleted { prefix, completion } => {
-            if pages
-                .get(cx.page)
-                .form(cx)
-                .is_some_and(|form| form.complete(&prefix, &completion.suffix))
-            {
-                cx.notice = completion.message;
-            }
-        }
-        Msg::CsrsWritten(result) => certificates::on_csrs_written(cx, result),
-        Msg::Saved(result) => return etcd::on_saved(cx, result),
-        Msg::HostChecked(checks) => return pages.welcome.on_host_checked(cx, checks),
-        Msg::RouteResolved { name, route } => return nodes::on_route_resolved(cx, name, route),
         Msg::Run(stamped) => return run_events::apply(model, &stamped),
         Msg::EngineExited => return on_engine_exited(model),
         Msg::Prompt { id, prompt } if cx.page == PageId::Access => {
@@ -131,18 +105,6 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
             cx.window = (columns, rows);
             return pages.by_hand.resize(cx);
         }
-        Msg::ArtifactSaved { artifact: Artifact::Plan { .. }, result } => {
-            return pages.review.on_saved(cx, result);
-        }
-        Msg::ArtifactSaved { artifact: Artifact::Kubernetes, result } => {
-            pages.cluster.on_kubernetes_saved(cx, result);
-        }
-        Msg::ArtifactSaved { artifact: Artifact::Certificates, result } => {
-            return pages::cluster::on_renewed(cx, result);
-        }
-        Msg::ArtifactSaved { artifact: Artifact::Bundle, result } => {
-            pages::cluster::failure::on_bundle_saved(cx, result);
-        }
         Msg::Shell(bytes) => pages.by_hand.on_output(&bytes),
         Msg::ShellFinding(finding) => return pages::by_hand::on_shell_finding(cx, finding),
         Msg::ShellEnded(result) => pages.by_hand.ended = Some(result),
@@ -152,6 +114,62 @@ fn dispatch(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Terminate => {
             let stop = Effect::Send(RunCommand::Stop { at_once: false });
             return vec![stop, Effect::Exit(Exit::Terminated)];
+        }
+    }
+    Vec::new()
+}
+
+fn on_job_progress(Model { cx, pages, .. }: &mut Model, progress: JobProgress) -> Vec<Effect> {
+    match progress {
+        JobProgress::ClusterFound(known) => pages.welcome.known(cx, known),
+        JobProgress::RouteResolved { name, route } => {
+            return nodes::on_route_resolved(cx, name, route);
+        }
+        JobProgress::Transfer { bytes, total } => pages.backups.on_progress(bytes, total),
+        JobProgress::Build { percent, task } => pages.building.set_progress(cx, percent, task),
+    }
+    Vec::new()
+}
+
+fn on_job_done(Model { cx, pages, .. }: &mut Model, result: JobResult) -> Vec<Effect> {
+    match result {
+        JobResult::Refreshed(status) => return pages.cluster.on_status(cx, *status),
+        JobResult::FaultInjected(result) => live::exercise::on_injected(cx, result),
+        JobResult::FaultProbed { node, passed } => live::repair_shell::on_probed(cx, &node, passed),
+        JobResult::Backup(report) => return pages.backups.on_report(cx, *report),
+        JobResult::Edit(report) => return pages.edit.on_report(cx, report),
+        JobResult::Import(report) => return pages.import.on_report(cx, report),
+        JobResult::ReportWritten(result) => pages::cluster::on_report_written(cx, result),
+        JobResult::LoginFinished { address, login } => {
+            return access::on_login_result(cx, address, login);
+        }
+        JobResult::BuildFinished(result) => pages.building.on_finished(result),
+        JobResult::FolderRead { request, result } => {
+            certificates::on_folder_read(cx, *request, result.map(|contents| *contents));
+        }
+        JobResult::PathCompleted { prefix, completion } => {
+            if pages
+                .get(cx.page)
+                .form(cx)
+                .is_some_and(|form| form.complete(&prefix, &completion.suffix))
+            {
+                cx.notice = completion.message;
+            }
+        }
+        JobResult::CsrsWritten(result) => certificates::on_csrs_written(cx, result),
+        JobResult::Saved(result) => return etcd::on_saved(cx, result),
+        JobResult::HostChecked(checks) => return pages.welcome.on_host_checked(cx, checks),
+        JobResult::ArtifactSaved { artifact: Artifact::Plan { .. }, result } => {
+            return pages.review.on_saved(cx, result);
+        }
+        JobResult::ArtifactSaved { artifact: Artifact::Kubernetes, result } => {
+            pages.cluster.on_kubernetes_saved(cx, result);
+        }
+        JobResult::ArtifactSaved { artifact: Artifact::Certificates, result } => {
+            return pages::cluster::on_renewed(cx, result);
+        }
+        JobResult::ArtifactSaved { artifact: Artifact::Bundle, result } => {
+            pages::cluster::failure::on_bundle_saved(cx, result);
         }
     }
     Vec::new()
@@ -250,7 +268,7 @@ fn on_key_while_editing(
     let Some(form) = page.form(cx) else { return on_command(model, command) };
     if let (Command::Next, Some(prefix)) = (command, form.path_prefix()) {
         model.notice = Some("Looking for matching folders.".to_owned());
-        return vec![Effect::CompletePath { prefix }];
+        return vec![Effect::Job(Job::CompletePath { prefix })];
     }
     if command == Command::Back {
         form.undo();

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use super::Session;
+use super::{Session, effects::EffectRunner};
 use crate::{
     event::Stamped,
     history::{
@@ -16,7 +16,7 @@ use crate::{
         timeline::Timeline,
     },
     screen::{
-        Effect, Exit, Model, Msg, replay,
+        Exit, Model, Msg, replay,
         replay::{SeekResult, State, StateUpdate, nested::LoadedReplay},
         view,
     },
@@ -77,9 +77,9 @@ pub fn replay(
     }
     let (seek_tx, seek_rx) = channel();
     let options = options.clone();
-    let start_threads = move |messages: &SyncSender<Msg>| {
+    let start_threads = move |_: &EffectRunner, messages: &SyncSender<Msg>| {
         let messages = messages.clone();
-        thread::Builder::new().name("tape".to_owned()).spawn(move || {
+        thread::Builder::new().name("replay".to_owned()).spawn(move || {
             // `None` only means that the screen is closed.
             let _ = if following {
                 follow(&mut reader, &mut events, &options, &seek_rx, &messages)
@@ -89,12 +89,8 @@ pub fn replay(
         })?;
         Ok(())
     };
-    session.show(&mut model, view, start_threads, |effect, _| {
-        if let Effect::Seek { to_ms } = effect {
-            // The send fails once the thread has ended.
-            let _ = seek_tx.send(to_ms);
-        }
-    })
+    let mut effects = EffectRunner { seek_tx: Some(seek_tx), ..EffectRunner::default() };
+    session.show(&mut model, view, &mut effects, start_threads)
 }
 
 fn initial_state(
@@ -138,7 +134,7 @@ pub(super) fn spawn_embedded(
     messages: SyncSender<Msg>,
 ) -> io::Result<Sender<u64>> {
     let (seek_tx, seek_rx) = channel();
-    thread::Builder::new().name("tape".to_owned()).spawn(move || {
+    thread::Builder::new().name("replay".to_owned()).spawn(move || {
         let opened = open().and_then(|(reader, options)| {
             let (loaded, events) = initial_state(&reader, &options).map_err(|e| e.to_string())?;
             let position_ms = loaded.state.run_ms();

@@ -2,7 +2,6 @@
 
 use std::{
     io::{self, Stdout, Write, stdout},
-    ops::ControlFlow,
     sync::mpsc::{SyncSender, sync_channel},
 };
 
@@ -10,12 +9,13 @@ use ratatui::{Frame, Terminal, backend::CrosstermBackend};
 
 use super::{
     dedup_backend::DedupBackend,
+    effects::EffectRunner,
     input::Input,
     main_loop,
     signals::SignalThread,
     terminal::{self, FrameWriter, Guard},
 };
-use crate::screen::{Effect, Exit, Model, Msg};
+use crate::screen::{Exit, Model, Msg};
 
 /// Bounded, so that a node flooding its log is slowed down instead of filling the memory.
 const INBOX_CAPACITY: usize = 256;
@@ -67,13 +67,13 @@ impl Session {
     }
 
     /// Runs the main loop until the user leaves this screen. `start_threads` starts the message
-    /// producers, and `perform` handles all effects that do not concern the terminal.
+    /// producers.
     pub(super) fn show(
         &mut self,
         model: &mut Model,
         view: impl FnMut(&Model, &mut Frame<'_>),
-        start_threads: impl FnOnce(&SyncSender<Msg>) -> io::Result<()>,
-        mut perform: impl FnMut(Effect, &SyncSender<Msg>),
+        effects: &mut EffectRunner,
+        start_threads: impl FnOnce(&EffectRunner, &SyncSender<Msg>) -> io::Result<()>,
     ) -> io::Result<Exit> {
         let active = match self.active.take() {
             Some(active) => active,
@@ -84,21 +84,9 @@ impl Session {
         let (messages, inbox) = sync_channel(INBOX_CAPACITY);
         signals.set_listener(messages.clone());
         let input = Input::start(messages.clone())?;
-        start_threads(&messages)?;
+        start_threads(effects, &messages)?;
         let exit = main_loop::run(screen, model, inbox, view, |effect, screen| {
-            match effect {
-                Effect::Suspend => {
-                    terminal::suspend()?;
-                    screen.clear()?;
-                }
-                Effect::Redraw => {
-                    terminal::reacquire_if_lost()?;
-                    screen.clear()?;
-                }
-                Effect::Exit(exit) => return Ok(ControlFlow::Break(exit)),
-                other => perform(other, &messages),
-            }
-            Ok(ControlFlow::Continue(()))
+            effects.perform(effect, screen, &messages)
         });
         // Keys that are typed from now on are for the next screen, or for the shell.
         drop(input);

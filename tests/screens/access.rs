@@ -5,7 +5,7 @@ use std::{net::IpAddr, time::Duration};
 use crossterm::event::KeyCode;
 use quorate::{
     screen::{
-        Model, Msg, PageId,
+        JobResult, Model, Msg, PageId,
         answers::nodes::{LoginResult, LoginStage},
         update,
     },
@@ -31,7 +31,7 @@ const FINGERPRINTS: [&str; 5] = [
 
 fn tried(model: &mut Model, last: u8, tried: LoginResult) {
     let address = format!("198.18.30.{last}").parse().expect("an address");
-    update(model, Msg::LoginFinished { address, login: tried });
+    update(model, Msg::Done(JobResult::LoginFinished { address, login: tried }));
 }
 
 fn new_key() -> LoginResult {

@@ -6,7 +6,7 @@ use crossterm::event::KeyCode;
 use quorate::{
     cluster::Digest,
     screen::{
-        Effect, Exit, Model, Msg, PageId, RunCommand,
+        Effect, Exit, Job, JobProgress, JobResult, Model, Msg, PageId, RunCommand,
         backups::{BackupJob, BackupReport},
         pages::cluster::{ClusterAction, choices},
         update,
@@ -27,7 +27,7 @@ use super::{HEALTHY, draw, key, model_at, snapshot};
 const NOW: i64 = 100_000;
 
 fn report(model: &mut Model, report: BackupReport) -> Vec<Effect> {
-    update(model, Msg::Backup(Box::new(report)))
+    update(model, Msg::Done(JobResult::Backup(Box::new(report))))
 }
 
 fn enter(model: &mut Model) -> Vec<Effect> {
@@ -59,7 +59,7 @@ fn cluster_page() -> Model {
     (model.capabilities.rerun, model.capabilities.backups) = (true, true);
     let now = model.now;
     let effects = update(&mut model, Msg::Tick(now));
-    assert!(matches!(effects.as_slice(), [Effect::Backup(BackupJob::Poll)]));
+    assert!(matches!(effects.as_slice(), [Effect::Job(Job::Backup(BackupJob::Poll))]));
     assert!(update(&mut model, Msg::Tick(now)).is_empty(), "one poll at a time");
     report(&mut model, BackupReport::Listed { status: listing(), now_unix: NOW });
     model
@@ -70,7 +70,7 @@ pub(super) fn backups() -> Model {
     let mut model = cluster_page();
     let index = choices(&model).iter().position(|action| *action == ClusterAction::Backups);
     model.pages.cluster.choice = index.expect("a choice");
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Backup(BackupJob::List)]));
+    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::List))]));
     key(&mut model, KeyCode::Down);
     model
 }
@@ -95,22 +95,28 @@ fn the_cluster_page_shows_the_last_backup_and_a_failed_one() {
 fn enter_saves_or_rehearses_and_shows_progress() {
     snapshot("backups", backups());
     let mut model = backups();
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Backup(BackupJob::Rehearse(_))]));
+    assert!(matches!(
+        enter(&mut model).as_slice(),
+        [Effect::Job(Job::Backup(BackupJob::Rehearse(_)))]
+    ));
     assert!(enter(&mut model).is_empty(), "one job at a time");
-    report(&mut model, BackupReport::Progress { bytes: 53_000_000, total: 212_000_000 });
+    update(
+        &mut model,
+        Msg::Progress(JobProgress::Transfer { bytes: 53_000_000, total: 212_000_000 }),
+    );
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("Rehearsing  █████░░░░░░░░░░░░░░░  53 MB of 212 MB"), "{screen}");
     report(&mut model, BackupReport::Finished(Err("No space.".to_owned())));
     assert!(draw(&model, 80, 24).backend().to_string().contains("✗ No space."));
     key(&mut model, KeyCode::Up);
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Backup(BackupJob::Take)]));
+    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Take))]));
 }
 
 #[test]
 fn a_restore_is_verified_and_reviewed_and_needs_the_name_of_the_cluster() {
     let mut model = backups();
     key(&mut model, KeyCode::Right);
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Backup(BackupJob::Open(_))]));
+    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Backup(BackupJob::Open(_)))]));
     let effects = report(&mut model, BackupReport::Opened(verified()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::Requested)]));
     assert_eq!(model.request.restore, Some(verified()));

@@ -8,7 +8,7 @@ use quorate::{
         sort::{File, Sorted},
     },
     screen::{
-        Effect, Model, Msg, PageId,
+        Effect, Job, JobResult, Model, Msg, PageId,
         answers::certificates::{CHECKS, Folder, FolderContents, FolderRequest, Source, source},
         input::form::Completion,
         update,
@@ -41,7 +41,7 @@ fn name(model: &mut Model, folder: &str) -> FolderRequest {
     effects
         .into_iter()
         .find_map(|effect| match effect {
-            Effect::ReadFolder(wanted) => Some(*wanted),
+            Effect::Job(Job::ReadFolder(wanted)) => Some(*wanted),
             _ => None,
         })
         .expect("the folder is read")
@@ -89,7 +89,7 @@ fn read(wanted: &FolderRequest, files: &[File]) -> FolderContents {
 
 fn deliver_result(model: &mut Model, wanted: FolderRequest, how: Result<FolderContents, String>) {
     let how = how.map(Box::new);
-    update(model, Msg::FolderRead { request: Box::new(wanted), result: how });
+    update(model, Msg::Done(JobResult::FolderRead { request: Box::new(wanted), result: how }));
 }
 
 /// The page with the company's folder read.
@@ -162,7 +162,7 @@ fn a_path_is_completed_while_it_is_typed() {
     choose_other_folder(&mut model);
     assert!(model.typing());
     let tab = |model: &mut Model| match update(model, Msg::Key(KeyCode::Tab.into())).as_slice() {
-        [Effect::CompletePath { prefix: so_far }] => so_far.clone(),
+        [Effect::Job(Job::CompletePath { prefix: so_far })] => so_far.clone(),
         _ => panic!("it is looked up"),
     };
     let so_far = tab(&mut model);
@@ -170,11 +170,14 @@ fn a_path_is_completed_while_it_is_typed() {
     assert!(ui_text(&model).contains("Looking for matching folders."), "{}", ui_text(&model));
     let how = Completion { suffix: "-".to_owned(), message: Some("2025, 2026.".to_owned()) };
     key(&mut model, KeyCode::Char('x'));
-    update(&mut model, Msg::PathCompleted { prefix: so_far.clone(), completion: how.clone() });
+    update(
+        &mut model,
+        Msg::Done(JobResult::PathCompleted { prefix: so_far.clone(), completion: how.clone() }),
+    );
     assert_eq!(model.certificates.form.text(0), "~/icc-certsx", "typed on meanwhile");
     key(&mut model, KeyCode::Backspace);
     let so_far = tab(&mut model);
-    update(&mut model, Msg::PathCompleted { prefix: so_far, completion: how });
+    update(&mut model, Msg::Done(JobResult::PathCompleted { prefix: so_far, completion: how }));
     assert_eq!(model.certificates.form.text(0), "~/icc-certs-");
     assert!(ui_text(&model).contains("2025, 2026."), "{}", ui_text(&model));
     assert!(model.typing(), "Tab does not leave it");
@@ -213,7 +216,9 @@ fn what_is_wrong_keeps_one_here() {
 
     // The files were replaced: r reads them again.
     let effects = update(&mut model, Msg::Key(KeyCode::Char('r').into()));
-    let [Effect::ReadFolder(wanted)] = effects.as_slice() else { panic!("it is read again") };
+    let [Effect::Job(Job::ReadFolder(wanted))] = effects.as_slice() else {
+        panic!("it is read again")
+    };
     let wanted = (**wanted).clone();
     let root = Authority::new("ICC root", NOW, 3650).expect("a CA");
     let names = |need: &Need| need.name.to_string();
@@ -252,7 +257,7 @@ fn a_request_asks_for_what_lacks() {
     let asked: Vec<(&Cluster, _, _)> = effects
         .iter()
         .filter_map(|effect| match effect {
-            Effect::WriteCsrs { cluster, members, problems: troubles, .. } => {
+            Effect::Job(Job::WriteCsrs { cluster, members, problems: troubles, .. }) => {
                 Some((&**cluster, members.clone(), troubles.clone()))
             }
             _ => None,
@@ -262,7 +267,7 @@ fn a_request_asks_for_what_lacks() {
     assert_eq!(cluster.members.len(), 5);
     assert_eq!(members.iter().map(ToString::to_string).collect::<Vec<_>>(), ["icc-etcd-4"]);
     assert!(troubles.iter().any(|says| says.contains("not for 198.18.30.35")), "{troubles:?}");
-    update(&mut model, Msg::CsrsWritten(Ok("./icc-etcd/requests".into())));
+    update(&mut model, Msg::Done(JobResult::CsrsWritten(Ok("./icc-etcd/requests".into()))));
     assert!(ui_text(&model).contains("./icc-etcd/requests"), "{}", ui_text(&model));
 }
 

@@ -5,7 +5,8 @@ use crossterm::event::KeyCode;
 use quorate::{
     event::{Ended, RunEvent, Stamped, Step, drill::Drilled},
     screen::{
-        Dialog, DrillStep, Effect, Exit, Model, Msg, PageId, ReplaySource, RunCommand, RunMode,
+        Dialog, DrillStep, Effect, Exit, Job, JobResult, Model, Msg, PageId, ReplaySource,
+        RunCommand, RunMode,
         pages::{
             cluster,
             drill::{DrillAction, choices},
@@ -215,8 +216,8 @@ fn the_run_once_more_and_back() {
 fn a_report_is_written_and_where_is_said() {
     let mut model = result();
     key(&mut model, KeyCode::Right);
-    assert!(matches!(enter(&mut model).as_slice(), [Effect::Report]));
-    update(&mut model, Msg::ReportWritten(Ok("/root/quorate-report-1.md".into())));
+    assert!(matches!(enter(&mut model).as_slice(), [Effect::Job(Job::Report)]));
+    update(&mut model, Msg::Done(JobResult::ReportWritten(Ok("/root/quorate-report-1.md".into()))));
     assert!(
         draw(&model, 80, 24)
             .backend()

@@ -8,7 +8,7 @@ use quorate::{
     findings::found,
     reconcile::{NEW_CA_FINDING_ID, operation::REPLACE},
     screen::{
-        Context, Effect, Exit, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
+        Context, Effect, Exit, Job, JobResult, Model, Msg, OpenedFrom, Overlay, PageId, RunCommand,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         update,
     },
@@ -34,7 +34,7 @@ pub(super) fn type_text(model: &mut Model, text: &str) {
 fn read_file(model: &mut Model, text: &str) {
     let spec = Spec::parse(text, Path::new("/lab"), None).expect("a cluster file");
     let file = ClusterFile { text: text.to_owned(), spec };
-    update(model, Msg::Edit(EditReport::Read(Box::new(file))));
+    update(model, Msg::Done(JobResult::Edit(EditReport::Read(Box::new(file)))));
 }
 
 fn menu() -> Model {
@@ -49,7 +49,7 @@ fn answered(kind: EditKind, answers: &str) -> Model {
         .iter()
         .take_while(|other| **other != kind)
         .for_each(|_| key(&mut model, KeyCode::Down));
-    assert!(matches!(enter(&mut model)[..], [Effect::Edit(EditJob::Read)]));
+    assert!(matches!(enter(&mut model)[..], [Effect::Job(Job::Edit(EditJob::Read))]));
     read_file(&mut model, SAMPLE);
     type_text(&mut model, answers);
     model
@@ -79,14 +79,15 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         let mut model = answered(kind, answers);
         assert!(ui_text(&model).contains(line), "{line}\n{}", ui_text(&model));
         let effects = enter(&mut model);
-        let [Effect::Edit(EditJob::Write { before, after, new_member })] = effects.as_slice()
+        let [Effect::Job(Job::Edit(EditJob::Write { before, after, new_member }))] =
+            effects.as_slice()
         else {
             panic!("no job on\n{}", ui_text(&model));
         };
         assert_eq!((before.as_str(), after.contains(&line[2..])), (SAMPLE, line.starts_with('+')));
         assert_eq!(new_member.is_some(), kind == EditKind::AddMember);
         assert!(enter(&mut model).is_empty(), "one job at a time");
-        let effects = update(&mut model, Msg::Edit(EditReport::Done));
+        let effects = update(&mut model, Msg::Done(JobResult::Edit(EditReport::Done)));
         assert!(matches!(effects[..], [Effect::Exit(Exit::Requested)]));
         assert_eq!(
             model.request.remove,
@@ -94,7 +95,7 @@ fn each_change_shows_its_edit_and_then_asks_for_its_plan() {
         );
     }
     let effects = enter(&mut answered(EditKind::Renew, "90"));
-    assert!(matches!(effects[..], [Effect::Edit(EditJob::Renew { days: 90 })]));
+    assert!(matches!(effects[..], [Effect::Job(Job::Edit(EditJob::Renew { days: 90 }))]));
 }
 
 #[test]
@@ -123,14 +124,19 @@ fn a_wrong_answer_gets_one_sentence_and_writes_nothing() {
 fn after_a_failed_write_the_answers_apply_to_the_newest_file() {
     let mut model = adding();
     enter(&mut model);
-    let effects = update(&mut model, Msg::Edit(EditReport::Failed("It was changed.".to_owned())));
-    assert!(matches!(effects[..], [Effect::Edit(EditJob::Read)]));
+    let effects = update(
+        &mut model,
+        Msg::Done(JobResult::Edit(EditReport::Failed("It was changed.".to_owned()))),
+    );
+    assert!(matches!(effects[..], [Effect::Job(Job::Edit(EditJob::Read))]));
     read_file(&mut model, &format!("# newer\n{SAMPLE}"));
     assert!(ui_text(&model).contains("✗ It was changed."));
     key(&mut model, KeyCode::Up);
     type_text(&mut model, "n6\n");
     let effects = enter(&mut model);
-    let [Effect::Edit(EditJob::Write { after, .. })] = effects.as_slice() else { panic!("a job") };
+    let [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] = effects.as_slice() else {
+        panic!("a job")
+    };
     assert!(
         after.starts_with("# newer") && after.ends_with("\"n6\"\naddress = \"141.22.30.37\"\n")
     );
@@ -150,8 +156,10 @@ fn a_member_that_was_deleted_from_the_file_is_counted_and_can_be_removed() {
     read_file(&mut model, text);
     type_text(&mut model, "icc-etcd-5");
     let effects = enter(&mut model);
-    assert!(matches!(&effects[..], [Effect::Edit(EditJob::Write { after, .. })] if after == text));
-    update(&mut model, Msg::Edit(EditReport::Done));
+    assert!(
+        matches!(&effects[..], [Effect::Job(Job::Edit(EditJob::Write { after, .. }))] if after == text)
+    );
+    update(&mut model, Msg::Done(JobResult::Edit(EditReport::Done)));
     assert_eq!(model.request.remove, ["icc-etcd-5"]);
 }
 

@@ -12,7 +12,7 @@ use quorate::{
     },
     history::{exercises, runs},
     screen::{
-        Capabilities, Context, Effect, Exit, Model, Msg, RunCommand, RunMode, live,
+        Capabilities, Context, Effect, Exit, Job, JobResult, Model, Msg, RunCommand, RunMode, live,
         pages::cluster::{ClusterAction, choices},
         replay::{self, nested::LoadedReplay},
         update,
@@ -77,9 +77,12 @@ impl Lab {
                 Effect::Send(RunCommand::RecordHint { node, task, hint }) => {
                     self.emit(RunEvent::Hinted { node, task, hint });
                 }
-                Effect::InjectFault(exercise) => self.inject(&exercise),
-                Effect::ProbeFault { node, .. } => {
-                    self.send(Msg::FaultProbed { node, passed: self.passed.clone() });
+                Effect::Job(Job::InjectFault(exercise)) => self.inject(&exercise),
+                Effect::Job(Job::ProbeFault { node, .. }) => {
+                    self.send(Msg::Done(JobResult::FaultProbed {
+                        node,
+                        passed: self.passed.clone(),
+                    }));
                 }
                 Effect::ShellInput(bytes) => self.typed = String::from_utf8_lossy(&bytes).into(),
                 Effect::Exit(exit) => self.exit = Some(exit),
@@ -101,7 +104,7 @@ impl Lab {
                 took_ms: 1,
             });
         }
-        self.send(Msg::FaultInjected(Ok(())));
+        self.send(Msg::Done(JobResult::FaultInjected(Ok(()))));
     }
 
     fn press(&mut self, keys: &[KeyCode]) {
@@ -129,7 +132,7 @@ impl Lab {
     /// Polls 3 s later, with the members at the indices in `down` not answering.
     fn poll(&mut self, down: &[usize]) {
         self.send(Msg::Tick(self.model.now + Duration::from_secs(3)));
-        self.send(Msg::Refreshed(Box::new(status(&self.model, down))));
+        self.send(Msg::Done(JobResult::Refreshed(Box::new(status(&self.model, down)))));
     }
 
     fn victim(&self) -> usize {
@@ -256,11 +259,11 @@ fn a_replay_shows_each_kind_of_problem_as_the_screen_did() {
             (Some(error), response) => *response = Err(error),
             (None, response) => response.as_mut().expect("it is up").reads = false,
         }
-        lab.send(Msg::Refreshed(Box::new(status.clone())));
+        lab.send(Msg::Done(JobResult::Refreshed(Box::new(status.clone()))));
         lab.assert_shows(&["DEGRADED", "Shell on icc-etcd-3"], &[]);
         lab.assert_export_matches();
         let logged = lab.log.len();
-        lab.send(Msg::Refreshed(Box::new(status)));
+        lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
         assert_eq!(lab.log.len(), logged, "only changes are logged");
         lab.poll(&[]);
         lab.assert_shows(&["HEALTHY"], &[]);
@@ -275,7 +278,7 @@ fn a_poll_that_returns_during_a_replay_reaches_the_live_page() {
     let (run, changes) = (lab.model.run.clone(), lab.model.changes.clone());
     let loaded = LoadedReplay { state: replay::State::default(), run, changes };
     lab.send(Msg::ReplayLoaded(Ok(Box::new(loaded))));
-    lab.send(Msg::Refreshed(Box::new(status)));
+    lab.send(Msg::Done(JobResult::Refreshed(Box::new(status))));
     lab.assert_shows(&["REPLAY"], &["is down"]);
     lab.press(&[Char('q')]);
     lab.assert_shows(&["DEGRADED"], &[]);

@@ -6,7 +6,7 @@ use quorate::{
     event::{Remedy, RunEvent, Stamped, Step},
     reconcile::operation::RECOVER,
     screen::{
-        Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, StepStatus, faults,
+        Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, StepStatus, faults,
         pages::cluster::failure::FailureAction, update,
     },
 };
@@ -193,12 +193,18 @@ fn everything_is_taken_back_once_the_clusters_name_is_typed() {
 fn a_bundle_is_written_and_said_where() {
     let mut model = failure();
     let effects = update(&mut model, Msg::Key(KeyCode::Char('b').into()));
-    assert!(matches!(effects.as_slice(), [Effect::SaveArtifact(Artifact::Bundle)]));
+    assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Bundle))]));
     let how = Ok("/home/ops/quorate-help-icc-etcd".to_owned());
-    update(&mut model, Msg::ArtifactSaved { artifact: Artifact::Bundle, result: how });
+    update(
+        &mut model,
+        Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
+    );
     assert!(text(&model).contains("/home/ops/quorate-help-icc-etcd"), "{}", text(&model));
     let how = Err("/home/ops: no space left".to_owned());
-    update(&mut model, Msg::ArtifactSaved { artifact: Artifact::Bundle, result: how });
+    update(
+        &mut model,
+        Msg::Done(JobResult::ArtifactSaved { artifact: Artifact::Bundle, result: how }),
+    );
     assert!(text(&model).contains("not saved: /home/ops: no space left."));
 }
 

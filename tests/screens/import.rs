@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use quorate::screen::{
-    Effect, Exit, Model, Msg, PageId,
+    Effect, Exit, Job, JobResult, Model, Msg, PageId,
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
     pages::welcome::MenuItem,
     update,
@@ -26,7 +26,7 @@ pub(super) fn asking() -> Model {
 fn job(model: &mut Model) -> ImportJob {
     let effects = enter(model);
     let job = match effects.as_slice() {
-        [Effect::AcceptPrompts(true), Effect::Import(job)] => Some(job.clone()),
+        [Effect::AcceptPrompts(true), Effect::Job(Job::Import(job))] => Some(job.clone()),
         _ => None,
     };
     job.expect("a job that may prompt")
@@ -45,7 +45,7 @@ pub(super) fn found() -> Model {
         notes: vec!["n2 was not checked: no route.".to_owned()],
         key_question: Some("`status` needs the private key /tls/peer.key from n1.".to_owned()),
     };
-    update(&mut model, Msg::Import(ImportReport::Found(found)));
+    update(&mut model, Msg::Done(JobResult::Import(ImportReport::Found(found))));
     model
 }
 
@@ -64,7 +64,10 @@ fn a_failure_keeps_the_answers() {
     let mut model = asking();
     type_text(&mut model, "n1\n");
     job(&mut model);
-    update(&mut model, Msg::Import(ImportReport::Failed("No etcd is running on n1.".to_owned())));
+    update(
+        &mut model,
+        Msg::Done(JobResult::Import(ImportReport::Failed("No etcd is running on n1.".to_owned()))),
+    );
     assert!(ui_text(&model).contains("✗ No etcd is running on n1."));
     assert_eq!(
         job(&mut model),
@@ -81,7 +84,7 @@ fn the_cluster_page_opens_only_if_the_members_answer() {
             verdict: "`backup` works.".into(),
             can_open,
         };
-        update(&mut model, Msg::Import(ImportReport::Saved(saved)));
+        update(&mut model, Msg::Done(JobResult::Import(ImportReport::Saved(saved))));
         assert!(ui_text(&model).contains("`backup` works."));
         assert_eq!(matches!(enter(&mut model)[..], [Effect::Exit(Exit::MenuChoice)]), can_open);
         assert_eq!(

@@ -10,7 +10,7 @@ use quorate::{
         status::{MemberStatus, Status},
     },
     screen::{
-        Artifact, Dialog, Effect, Exit, Model, Msg,
+        Artifact, Dialog, Effect, Exit, Job, JobResult, Model, Msg,
         pages::cluster::{ClusterAction, choices},
         update,
     },
@@ -57,10 +57,10 @@ fn after(model: &mut Model, seconds: u64) -> Vec<Effect> {
 }
 
 fn report_status(model: &mut Model, down: &[usize]) {
-    assert!(matches!(after(model, 3).as_slice(), [Effect::Refresh]));
+    assert!(matches!(after(model, 3).as_slice(), [Effect::Job(Job::Refresh)]));
     assert!(after(model, 3).is_empty(), "one question at a time");
     let status = status(model, down);
-    update(model, Msg::Refreshed(Box::new(status)));
+    update(model, Msg::Done(JobResult::Refreshed(Box::new(status))));
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn the_database_is_shown_with_its_quota_and_a_warning_before_it_is_full() {
             member.quota_bytes = Some(8_000_000_000);
             member.response.as_mut().expect("it is up").db_bytes = db_bytes;
         }
-        update(&mut model, Msg::Refreshed(Box::new(status)));
+        update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
         let screen = draw(&model, 80, 24).backend().to_string();
         let row = screen.lines().find_map(|line| line.split_once("Database   "));
         row.expect("the database").1.trim_matches([' ', '"']).to_owned()
@@ -140,7 +140,7 @@ fn where_no_member_can_be_reached_from_here_nothing_is_claimed() {
     for member in &mut status.members {
         member.response = Err(RequestError::TimedOut);
     }
-    update(&mut model, Msg::Refreshed(Box::new(status)));
+    update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
     assert_eq!(draw(&model, 80, 24).backend().to_string(), before);
 }
 
@@ -162,8 +162,11 @@ fn certificates_that_end_soon_are_renewed_with_enter() {
     model.capabilities.renew = true;
     assert_eq!(choices(&model).first(), Some(&ClusterAction::Renew));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::SaveArtifact(Artifact::Certificates)]));
-    let kept = Msg::ArtifactSaved { artifact: Artifact::Certificates, result: Ok(String::new()) };
+    assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Certificates))]));
+    let kept = Msg::Done(JobResult::ArtifactSaved {
+        artifact: Artifact::Certificates,
+        result: Ok(String::new()),
+    });
     assert!(matches!(update(&mut model, kept).as_slice(), [Effect::Exit(Exit::Repair)]));
 }
 
@@ -183,12 +186,12 @@ fn certificates_that_have_expired_everywhere_are_renewed_with_enter() {
         let (fault, reason) = (TlsFault::Expired, String::new());
         member.response = Err(RequestError::Certificate { by_member: false, fault, reason });
     }
-    update(&mut model, Msg::Refreshed(Box::new(status)));
+    update(&mut model, Msg::Done(JobResult::Refreshed(Box::new(status))));
     let screen = draw(&model, 80, 24).backend().to_string();
     assert!(screen.contains("NO WRITES") && screen.contains("No client can connect"), "{screen}");
     assert!(screen.contains("▸ Renew certificates"), "{screen}");
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::SaveArtifact(Artifact::Certificates)]));
+    assert!(matches!(effects.as_slice(), [Effect::Job(Job::SaveArtifact(Artifact::Certificates))]));
 }
 
 /// The page explains a dead member that a check found, and updates once the member is back.

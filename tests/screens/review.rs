@@ -12,7 +12,8 @@ use quorate::{
         plan_text::{Basis, PlanText},
     },
     screen::{
-        Artifact, Effect, Exit, Model, Msg, PageId, RunCommand, update, widgets::exit_summary,
+        Artifact, Effect, Exit, Job, JobResult, Model, Msg, PageId, RunCommand, update,
+        widgets::exit_summary,
     },
     steps::NodeFiles,
     survey::Facts,
@@ -113,7 +114,8 @@ fn saved_for_the_ticket() {
     let mut model = review(NO_PACKAGES, numbered(|_| ()));
     key(&mut model, KeyCode::Left);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::SaveArtifact(Artifact::Plan { number, text })] = effects.as_slice() else {
+    let [Effect::Job(Job::SaveArtifact(Artifact::Plan { number, text }))] = effects.as_slice()
+    else {
         panic!("it is saved");
     };
     assert!(text.contains(&format!("quorate up icc-etcd --plan {number}")), "{text}");
@@ -122,12 +124,17 @@ fn saved_for_the_ticket() {
     // If saving fails, the page stays open and shows the error.
     let how = Err("there is another".to_owned());
     assert!(
-        update(&mut model, Msg::ArtifactSaved { artifact: keep.clone(), result: how }).is_empty()
+        update(
+            &mut model,
+            Msg::Done(JobResult::ArtifactSaved { artifact: keep.clone(), result: how })
+        )
+        .is_empty()
     );
     let shown = draw(&model, 80, 24).backend().to_string();
     assert!(shown.contains("Not saved: there is another."), "{shown}");
     let how = Ok("/home/ops/icc-etcd/plan.txt".to_owned());
-    let effects = update(&mut model, Msg::ArtifactSaved { artifact: keep, result: how });
+    let effects =
+        update(&mut model, Msg::Done(JobResult::ArtifactSaved { artifact: keep, result: how }));
     assert!(matches!(
         effects.as_slice(),
         [Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Saved)]
@@ -187,11 +194,11 @@ fn the_result_hands_the_cluster_over_to_kubernetes() {
     // This etcd is too old for kubeadm, so Kubernetes is not preselected.
     key(&mut model, KeyCode::Right);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::SaveArtifact(keep @ Artifact::Kubernetes)] = effects.as_slice() else {
+    let [Effect::Job(Job::SaveArtifact(keep @ Artifact::Kubernetes))] = effects.as_slice() else {
         panic!("no files")
     };
     let directions = instructions(&cluster(), Path::new("/home/ops/icc-etcd/kubernetes"));
-    let kept = |how| Msg::ArtifactSaved { artifact: keep.clone(), result: how };
+    let kept = |how| Msg::Done(JobResult::ArtifactSaved { artifact: keep.clone(), result: how });
     update(&mut model, kept(Ok(directions)));
     let shown = ui_text(&model);
     for file in ["ca.crt", "apiserver-etcd-client.crt", "apiserver-etcd-client.key"] {

@@ -5,7 +5,8 @@ use quorate::{
     cluster::{Etcd, EtcdVersion, Release, backup::BackupPolicy, etcd::Source, kubeadm},
     practice::{self, Check, Verdict},
     screen::{
-        Context, Effect, Exit, Model, Msg, OpenedFrom, PageId,
+        Context, Effect, Exit, Job, JobProgress, JobResult, LoginRequest, Model, Msg, OpenedFrom,
+        PageId,
         answers::{
             certificates,
             draft::Draft,
@@ -50,7 +51,7 @@ pub(super) fn welcome() -> Model {
         message: says.to_owned(),
         remedy: way_out.to_owned(),
     };
-    update(&mut model, Msg::HostChecked(checks.map(check).into()));
+    update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
     for (name, practice, verdict, says, when, unfinished) in [
         ("old", false, Verdict::Ok, "5 of 5 up", "3 Mar 2025", false),
         (
@@ -73,7 +74,7 @@ pub(super) fn welcome() -> Model {
             file: format!("/home/ops/{name}/cluster.toml"),
             unfinished,
         };
-        update(&mut model, Msg::ClusterFound(known));
+        update(&mut model, Msg::Progress(JobProgress::ClusterFound(known)));
     }
     model
 }
@@ -98,7 +99,7 @@ pub(super) fn nodes() -> Model {
     key(&mut model, KeyCode::Down);
     key(&mut model, KeyCode::Enter);
     let effects = update(&mut model, Msg::Paste(PASTED.to_owned()));
-    let tried = effects.iter().filter(|e| matches!(e, Effect::TryLogin { .. })).count();
+    let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(tried, 4, "every row but the one with the typo is tried");
     let within = |took_ms, ahead_ms| logged_in("sudo", took_ms, Some(facts(ahead_ms)));
     let out = |at, reason: &str| LoginResult::Failed { stage: at, reason: reason.to_owned() };
@@ -108,7 +109,7 @@ pub(super) fn nodes() -> Model {
         ("198.18.30.34", within(9, 1400)),
     ] {
         let address = address.parse().expect("an address");
-        update(&mut model, Msg::LoginFinished { address, login: tried });
+        update(&mut model, Msg::Done(JobResult::LoginFinished { address, login: tried }));
     }
     model
 }
@@ -121,7 +122,10 @@ pub(super) fn etcd() -> Model {
         let tried = logged_in("sudo", 12, Some(facts(0)));
         update(
             &mut model,
-            Msg::LoginFinished { address: address.parse().expect("one"), login: tried },
+            Msg::Done(JobResult::LoginFinished {
+                address: address.parse().expect("one"),
+                login: tried,
+            }),
         );
     }
     (0..4).for_each(|_| key(&mut model, KeyCode::Down));
@@ -154,7 +158,7 @@ fn without_root_or_prerequisites() -> Model {
         message: message.to_owned(),
         remedy: remedy.to_owned(),
     };
-    update(&mut model, Msg::HostChecked(checks.map(check).into()));
+    update(&mut model, Msg::Done(JobResult::HostChecked(checks.map(check).into())));
     model
 }
 
@@ -169,7 +173,7 @@ fn the_wizard() {
         message: "198.18.30.0/24 is already in use on wg0".to_owned(),
         remedy: "use another network, such as --subnet 10.99.30.0".to_owned(),
     };
-    update(&mut model, Msg::HostChecked(vec![check]));
+    update(&mut model, Msg::Done(JobResult::HostChecked(vec![check])));
     key(&mut model, KeyCode::Enter);
     snapshot("welcome-not-here", model);
     snapshot("welcome-ask-administrator", without_root_or_prerequisites());
@@ -187,15 +191,17 @@ fn the_wizard() {
 pub(super) fn building() -> [Model; 2] {
     let mut model = Model::from(Context { page: PageId::Building, ..Context::default() });
     let doing = "installing systemd, openssh-server".to_owned();
-    update(&mut model, Msg::BuildProgress { percent: 1, task: doing.clone() });
+    update(&mut model, Msg::Progress(JobProgress::Build { percent: 1, task: doing.clone() }));
     update(&mut model, Msg::Tick(std::time::Duration::from_secs(50)));
-    update(&mut model, Msg::BuildProgress { percent: 66, task: doing });
+    update(&mut model, Msg::Progress(JobProgress::Build { percent: 66, task: doing }));
     key(&mut model, KeyCode::Char('3'));
     key(&mut model, KeyCode::Char('5'));
     let mut failed = Model::from(Context { page: PageId::Building, ..Context::default() });
     update(
         &mut failed,
-        Msg::BuildFinished(Err("E: Unable to locate package\nis the network up?".into())),
+        Msg::Done(JobResult::BuildFinished(Err(
+            "E: Unable to locate package\nis the network up?".into()
+        ))),
     );
     [model, failed]
 }
@@ -214,7 +220,7 @@ fn what_needs_the_person_most_is_marked_until_they_choose() {
     let open = || Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let with = |mut model: Model, names: &[&str]| {
         for known in full.known.iter().filter(|known| names.contains(&known.name.as_str())) {
-            update(&mut model, Msg::ClusterFound(known.clone()));
+            update(&mut model, Msg::Progress(JobProgress::ClusterFound(known.clone())));
         }
         model.pages.welcome.select_most_urgent(&model.cx);
         model.pages.welcome.selected(&model).expect("one")
@@ -244,7 +250,7 @@ fn nothing_is_built_before_the_question() {
         remedy: String::new(),
     };
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
-    update(&mut model, Msg::HostChecked(vec![check("packages", Verdict::Ok)]));
+    update(&mut model, Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok)])));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("Build practice machines?"), "{}", ui_text(&model));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
@@ -252,7 +258,10 @@ fn nothing_is_built_before_the_question() {
 
     let mut model = Model::from(Context { page: PageId::Welcome, ..Context::default() });
     let there = check(practice::MACHINES_LABEL, Verdict::Ok);
-    update(&mut model, Msg::HostChecked(vec![check("packages", Verdict::Ok), there]));
+    update(
+        &mut model,
+        Msg::Done(JobResult::HostChecked(vec![check("packages", Verdict::Ok), there])),
+    );
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
 }
@@ -265,7 +274,7 @@ fn news_do_not_move_what_is_marked() {
     assert_eq!(model.pages.welcome.selected(&model), Some(MenuItem::OwnServers));
     let full = self::welcome();
     for known in full.pages.welcome.known.iter().rev() {
-        update(&mut model, Msg::ClusterFound(known.clone()));
+        update(&mut model, Msg::Progress(JobProgress::ClusterFound(known.clone())));
     }
     assert_eq!(model.pages.welcome.selected(&model), Some(MenuItem::OwnServers));
     let names: Vec<_> = model.pages.welcome.known.iter().map(|known| known.name.as_str()).collect();
@@ -287,7 +296,7 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
     assert!(ui_text(&model).contains("Practice starts right after"));
     let checks = self::welcome().pages.welcome.checks;
     assert!(
-        update(&mut model, Msg::HostChecked(checks.clone())).is_empty(),
+        update(&mut model, Msg::Done(JobResult::HostChecked(checks.clone()))).is_empty(),
         "packages are asked for"
     );
     key(&mut model, KeyCode::Esc);
@@ -302,7 +311,7 @@ fn practising_never_installs_unasked_and_never_ends_in_a_dead_end() {
         check.remedy = "the way out".to_owned();
         check
     };
-    update(&mut model, Msg::HostChecked(checks.into_iter().map(wrong).collect()));
+    update(&mut model, Msg::Done(JobResult::HostChecked(checks.into_iter().map(wrong).collect())));
     assert!(update(&mut model, Msg::Key(KeyCode::Enter.into())).is_empty());
     assert!(ui_text(&model).contains("the way out"), "{}", ui_text(&model));
     assert!(model.dialogs.is_empty() && model.menu_choice.is_none());
@@ -346,7 +355,7 @@ fn the_wizard_ends_in_a_cluster_file() {
     assert_eq!((model.page, fields(&model)), (PageId::Etcd, answered), "back loses nothing");
     (0..8).for_each(|_| key(&mut model, KeyCode::Down));
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    let [Effect::Save { answers: made, move_aside: false }] = effects.as_slice() else {
+    let [Effect::Job(Job::Save { answers: made, move_aside: false })] = effects.as_slice() else {
         panic!("not saved")
     };
     let Answers { cluster, source, .. } = made.as_ref();
@@ -356,15 +365,18 @@ fn the_wizard_ends_in_a_cluster_file() {
     );
     // The file exists. The dialog defaults to keeping it, and opens again on the next attempt.
     let exists = || SaveError::Exists { file: "/home/ops/icc-etcd/cluster.toml".to_owned() };
-    update(&mut model, Msg::Saved(Err(exists())));
+    update(&mut model, Msg::Done(JobResult::Saved(Err(exists()))));
     insta::assert_snapshot!("etcd-aside", draw(&model, 80, 24).backend());
     key(&mut model, KeyCode::Enter);
     assert_eq!((model.dialogs.len(), model.etcd.form.focus), (0, 1), "at the folder's field");
-    update(&mut model, Msg::Saved(Err(exists())));
+    update(&mut model, Msg::Done(JobResult::Saved(Err(exists()))));
     key(&mut model, KeyCode::Down);
     let effects = update(&mut model, Msg::Key(KeyCode::Enter.into()));
-    assert!(matches!(effects.as_slice(), [Effect::Save { move_aside: true, .. }]));
-    let effects = update(&mut model, Msg::Saved(Ok("/home/ops/icc-etcd/cluster.toml".into())));
+    assert!(matches!(effects.as_slice(), [Effect::Job(Job::Save { move_aside: true, .. })]));
+    let effects = update(
+        &mut model,
+        Msg::Done(JobResult::Saved(Ok("/home/ops/icc-etcd/cluster.toml".into()))),
+    );
     assert!(matches!(effects.as_slice(), [Effect::Exit(Exit::MenuChoice)]));
     assert!(matches!(model.menu_choice, Some(MenuItem::NewCluster(_))));
 }
@@ -377,7 +389,7 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     let answered = |model: &mut Model| {
         (0..9).for_each(|_| key(model, KeyCode::Down));
         let effects = update(model, Msg::Key(KeyCode::Enter.into()));
-        let [Effect::Save { answers: made, .. }] = effects.as_slice() else {
+        let [Effect::Job(Job::Save { answers: made, .. })] = effects.as_slice() else {
             panic!("{}", ui_text(model))
         };
         model.etcd.form.focus = PURPOSE;
@@ -391,7 +403,13 @@ fn what_the_cluster_is_for_decides_which_etcd_it_gets() {
     assert_eq!(answered(&mut model), Etcd::default());
     let mut lab = at_purpose();
     let address = "198.18.30.36".parse().expect("an address");
-    update(&mut lab, Msg::LoginFinished { address, login: logged_in("sudo", 9, Some(facts(0))) });
+    update(
+        &mut lab,
+        Msg::Done(JobResult::LoginFinished {
+            address,
+            login: logged_in("sudo", 9, Some(facts(0))),
+        }),
+    );
     key(&mut lab, KeyCode::Right);
     snapshot("etcd-lab", lab);
 
@@ -455,7 +473,7 @@ fn answers_outlive_the_wizard() {
     let effects = update(&mut again, Msg::Key(KeyCode::Enter.into()));
     assert_eq!(again.page, PageId::Etcd);
     assert_eq!(Draft::from_context(&again), Some(draft));
-    let tried = effects.iter().filter(|e| matches!(e, Effect::TryLogin { .. })).count();
+    let tried = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(tried, 5, "every row is tried anew");
 }
 
@@ -489,7 +507,9 @@ fn host_aliases_get_the_addresses_they_stand_for() {
     let asked: Vec<_> = effects
         .iter()
         .filter_map(|effect| match effect {
-            Effect::TryLogin { alias, address: None, .. } => Some(alias.as_str()),
+            Effect::Job(Job::TryLogin(LoginRequest { alias, address: None, .. })) => {
+                Some(alias.as_str())
+            }
             _ => None,
         })
         .collect();
@@ -505,7 +525,13 @@ fn host_aliases_get_the_addresses_they_stand_for() {
         ("etcd-b", way("etcd-b.lab.example", Some("192.0.2.2"))),
         ("etcd-c", SshRoute::default()),
     ] {
-        update(&mut model, Msg::RouteResolved { name: name.parse().expect("one"), route: way });
+        update(
+            &mut model,
+            Msg::Progress(JobProgress::RouteResolved {
+                name: name.parse().expect("one"),
+                route: way,
+            }),
+        );
     }
     snapshot("nodes-aliases", {
         let mut copy = welcome();

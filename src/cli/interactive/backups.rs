@@ -14,19 +14,20 @@ use crate::{
         snapshot::Snapshot,
         status::{BackupEntry, BackupStatus},
     },
-    tui,
 };
 
-pub(super) fn runner(loaded: &LoadedCluster, ssh: &Arc<SshConnector>) -> Arc<tui::BackupRunner> {
-    let (loaded, ssh) = (loaded.clone(), Arc::clone(ssh));
-    Arc::new(move |job, progress| {
-        run(&loaded, &ssh, job, progress).unwrap_or_else(|error| {
-            BackupReport::Finished(Err(format!("{}.", capitalize(&format!("{error:#}")))))
-        })
+pub(super) fn run(
+    loaded: &LoadedCluster,
+    ssh: &Arc<SshConnector>,
+    job: BackupJob,
+    progress: Progress<'_>,
+) -> BackupReport {
+    try_run(loaded, ssh, job, progress).unwrap_or_else(|error| {
+        BackupReport::Finished(Err(format!("{}.", capitalize(&format!("{error:#}")))))
     })
 }
 
-fn run(
+fn try_run(
     loaded: &LoadedCluster,
     ssh: &Arc<SshConnector>,
     job: BackupJob,

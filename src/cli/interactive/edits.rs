@@ -23,7 +23,6 @@ use crate::{
     pki::{Verdict, inspect_files},
     sanitize,
     screen::edits::{ClusterFile, EditJob, EditReport},
-    tui,
 };
 
 /// The edits since the last plan that was run or saved. Dropping this undoes them.
@@ -35,21 +34,27 @@ enum Undo {
     Certificates(Renewal),
 }
 
-impl PendingEdits {
-    pub(super) fn runner(&self, file: &Path) -> Arc<tui::EditRunner> {
-        let (pending, file) = (Arc::clone(&self.0), file.to_owned());
-        Arc::new(move |job| {
-            // Holding the lock makes an undo wait for a job that is still running.
-            let mut pending = lock(&pending);
-            let earlier = pending.len();
-            run(&file, job, &mut pending).unwrap_or_else(|error| {
-                undo_all(pending.split_off(earlier));
-                EditReport::Failed(format!(
-                    "{}.",
-                    capitalize(&sanitize::text(&format!("{error:#}")))
-                ))
-            })
+/// Edits one cluster file, and adds each edit to the pending ones.
+pub(super) struct Editor {
+    file: PathBuf,
+    pending: Arc<Mutex<Vec<Undo>>>,
+}
+
+impl Editor {
+    pub(super) fn run(&self, job: EditJob) -> EditReport {
+        // Holding the lock makes an undo wait for a job that is still running.
+        let mut pending = lock(&self.pending);
+        let earlier = pending.len();
+        try_run(&self.file, job, &mut pending).unwrap_or_else(|error| {
+            undo_all(pending.split_off(earlier));
+            EditReport::Failed(format!("{}.", capitalize(&sanitize::text(&format!("{error:#}")))))
         })
+    }
+}
+
+impl PendingEdits {
+    pub(super) fn editor(&self, file: &Path) -> Editor {
+        Editor { file: file.to_owned(), pending: Arc::clone(&self.0) }
     }
 
     pub(super) fn count(&self) -> usize {
@@ -93,7 +98,7 @@ fn undo_all(edits: Vec<Undo>) {
     }
 }
 
-fn run(file: &Path, job: EditJob, undo: &mut Vec<Undo>) -> Result<EditReport> {
+fn try_run(file: &Path, job: EditJob, undo: &mut Vec<Undo>) -> Result<EditReport> {
     let loaded = find::read(file)?;
     let bytes = fs::read(file)?;
     let text = sanitize::decode(&bytes);
@@ -188,7 +193,7 @@ mod tests {
         for pairs in [Pairs::Shared, Pairs::PerMember] {
             let ((dir, file), pending) = (folder(pairs), PendingEdits::default());
             let before = files(&dir);
-            assert_eq!(pending.runner(&file)(job(&file, ADD)), EditReport::Done);
+            assert_eq!(pending.editor(&file).run(job(&file, ADD)), EditReport::Done);
             let loaded = find::read(&file).unwrap();
             assert_eq!(loaded.cluster.members.len(), 6);
             for member in &loaded.cluster.members {
@@ -196,7 +201,7 @@ mod tests {
             }
             let replaced = before.iter().filter(|(path, old)| fs::read(path).unwrap() != **old);
             assert_eq!(replaced.count(), if pairs == Pairs::Shared { 3 } else { 1 });
-            assert_eq!(pending.runner(&file)(EditJob::Renew { days: 7 }), EditReport::Done);
+            assert_eq!(pending.editor(&file).run(EditJob::Renew { days: 7 }), EditReport::Done);
             drop(pending);
             assert!(files(&dir) == before, "{:?}", files(&dir).keys());
         }
@@ -205,8 +210,9 @@ mod tests {
     #[test]
     fn an_edit_stays_if_its_plan_ran_or_the_user_built_on_it() {
         let ((_dir, file), pending) = (folder(Pairs::Shared), PendingEdits::default());
-        let set =
-            |value| pending.runner(&file)(job(&file, Edit::Setting { flag: "max-wals", value }));
+        let set = |value| {
+            pending.editor(&file).run(job(&file, Edit::Setting { flag: "max-wals", value }))
+        };
         set("7");
         let planned = pending.count();
         set("8");
@@ -233,7 +239,7 @@ mod tests {
             (EditJob::Renew { days: 7 }, "ca-key.pem"),
             (job(&file, Edit::Release { version: "3.6.17", source: "." }), "etcd-v3.6.17"),
         ] {
-            let report = pending.runner(&file)(job);
+            let report = pending.editor(&file).run(job);
             assert!(
                 matches!(&report, EditReport::Failed(why) if why.contains(cause)),
                 "{report:?}"

@@ -16,25 +16,24 @@ use crate::{
     script::Script,
     ssh::{Call, Cancel, ScriptOutput},
     training::faults::InjectedFault,
-    tui::FaultService,
 };
 
-struct PracticeMachines {
+pub(super) struct PracticeMachines {
     loaded: LoadedCluster,
     connector: Arc<SshConnector>,
     /// The run whose log records the faults.
     run: Sender<RunCommand>,
 }
 
-pub(super) fn service(
-    loaded: &LoadedCluster,
-    connector: Arc<SshConnector>,
-    run: Sender<RunCommand>,
-) -> Arc<dyn FaultService> {
-    Arc::new(PracticeMachines { loaded: loaded.clone(), connector, run })
-}
-
 impl PracticeMachines {
+    pub(super) fn new(
+        loaded: &LoadedCluster,
+        connector: Arc<SshConnector>,
+        run: Sender<RunCommand>,
+    ) -> Self {
+        Self { loaded: loaded.clone(), connector, run }
+    }
+
     fn run_scripts(
         &self,
         member: &Member,
@@ -99,10 +98,10 @@ impl PracticeMachines {
         self.record(vec![RunEvent::TaskEnded { node, task, outcome, took_ms }]);
         result
     }
-}
 
-impl FaultService for PracticeMachines {
-    fn inject(&self, exercise: &Exercise) -> Result<(), String> {
+    /// Injects the exercise's fault, and records it in the run's log. The error is a lower-case
+    /// clause.
+    pub(super) fn inject(&self, exercise: &Exercise) -> Result<(), String> {
         if exercise.fault.needs_backup() {
             self.back_up().map_err(|error| format!("the backup failed: {error}"))?;
         }
@@ -110,7 +109,8 @@ impl FaultService for PracticeMachines {
         members.try_for_each(|member| self.inject_on(member, exercise))
     }
 
-    fn probe(&self, fault: InjectedFault, node: &MemberName) -> Vec<bool> {
+    /// Runs the fault's checks on `node`. Returns nothing if the node cannot be reached.
+    pub(super) fn probe(&self, fault: InjectedFault, node: &MemberName) -> Vec<bool> {
         let Some(member) = self.loaded.cluster.member(node) else { return Vec::new() };
         let outputs =
             self.run_scripts(member, &fault.probes(&self.loaded.cluster)).unwrap_or_default();

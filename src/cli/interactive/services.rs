@@ -1,80 +1,148 @@
-//! Callbacks that let the TUI save files, query members and open recordings.
+//! Carries out the slow work of a run's screen, with the run's login.
 
 use std::{
-    path::{Path, PathBuf},
-    sync::Arc,
+    path::PathBuf,
+    sync::{Arc, mpsc::Sender},
 };
 
+use super::{backups, edits::Editor, faults::PracticeMachines};
 use crate::{
     cli::{
         commands::{export, kubernetes, replay},
         support::{artifacts, find::LoadedCluster, renewal},
     },
-    cluster::Cluster,
     engine::{
-        Vault,
+        RunCommand, Vault,
         connector::ssh::SshConnector,
-        status::{LogIn, Status, StatusReader, log_in},
+        status::{LogIn, StatusReader, log_in},
     },
     history::run_log_reader::RunLogReader,
-    screen::{Artifact, ReplaySource},
-    tui,
+    screen::{Artifact, Job, JobProgress, JobResult, ReplaySource},
+    ssh::Cancel,
+    tui::{ReplayOptions, Service, Services, ShellOpener},
 };
 
-/// Returns the callback that saves an artifact.
-pub(super) fn artifact_saver(loaded: &LoadedCluster, log: &Path) -> Arc<tui::ArtifactSaver> {
-    let (loaded, log) = (loaded.clone(), log.to_owned());
-    let path = |path: PathBuf| path.display().to_string();
-    Arc::new(move |artifact: &Artifact| match artifact {
-        Artifact::Plan { number, text } => artifacts::save_plan(&loaded, number, text).map(path),
-        Artifact::Bundle => artifacts::save_bundle(&loaded, &log).map(path),
-        Artifact::Certificates => renewal::renew(&loaded, renewal::DEFAULT_DAYS)
-            .map(|_| String::new())
-            .map_err(|error| format!("{error:#}")),
-        Artifact::Kubernetes => {
-            kubernetes::save_for_tui(&loaded).map_err(|error| format!("{error:#}"))
+pub(super) struct RunServices {
+    loaded: LoadedCluster,
+    connector: Arc<SshConnector>,
+    /// The log of this run.
+    log: PathBuf,
+    editor: Editor,
+    status: Arc<StatusReader>,
+    shell_opener: ShellOpener,
+    /// `None` unless the user may break the machines.
+    faults: Option<PracticeMachines>,
+}
+
+impl RunServices {
+    pub(super) fn new(
+        loaded: &LoadedCluster,
+        vault: Arc<Vault>,
+        connector: Arc<SshConnector>,
+        log: PathBuf,
+        editor: Editor,
+    ) -> Self {
+        let (cluster, network) = (Arc::clone(&loaded.cluster), connector.network().clone());
+        let shell_opener =
+            ShellOpener { cluster: Arc::clone(&cluster), connector: Arc::clone(&connector) };
+        // A status poll never prompts.
+        let ssh = Arc::clone(&connector);
+        let log_in: Box<LogIn> = Box::new(move |member| log_in(&ssh.non_interactive(), member));
+        let status = Arc::new(StatusReader::new(cluster, vault, network, Some(log_in)));
+        Self { loaded: loaded.clone(), connector, log, editor, status, shell_opener, faults: None }
+    }
+
+    /// Lets the user break the machines. The log of `run` records the faults.
+    pub(super) fn enable_faults(&mut self, run: Sender<RunCommand>) {
+        self.faults = Some(PracticeMachines::new(&self.loaded, Arc::clone(&self.connector), run));
+    }
+
+    /// Returns the artifact's path. The error is a lower-case clause.
+    fn save_artifact(&self, artifact: &Artifact) -> Result<String, String> {
+        let loaded = &self.loaded;
+        let path = |path: PathBuf| path.display().to_string();
+        match artifact {
+            Artifact::Plan { number, text } => artifacts::save_plan(loaded, number, text).map(path),
+            Artifact::Bundle => artifacts::save_bundle(loaded, &self.log).map(path),
+            Artifact::Certificates => renewal::renew(loaded, renewal::DEFAULT_DAYS)
+                .map(|_| String::new())
+                .map_err(|error| format!("{error:#}")),
+            Artifact::Kubernetes => {
+                kubernetes::save_for_tui(loaded).map_err(|error| format!("{error:#}"))
+            }
         }
-    })
+    }
 }
 
-/// Returns the callback that queries cluster health. It reuses the run's login and never prompts.
-pub(super) fn health_reader(
-    cluster: Arc<Cluster>,
-    vault: Arc<Vault>,
-    connector: &Arc<SshConnector>,
-) -> Arc<dyn Fn() -> Status + Send + Sync> {
-    let (network, connector) = (connector.network().clone(), Arc::clone(connector));
-    let log_in: Box<LogIn> = Box::new(move |member| log_in(&connector.non_interactive(), member));
-    let status = Arc::new(StatusReader::new(cluster, vault, network, Some(log_in)));
-    Arc::new(move || status.poll_and_diagnose())
-}
+impl Services for RunServices {
+    fn provides(&self, service: Service) -> bool {
+        match service {
+            Service::Archive
+            | Service::Artifacts
+            | Service::Backups
+            | Service::Edits
+            | Service::Shell
+            | Service::Status => true,
+            Service::Faults => self.faults.is_some(),
+            Service::Import => false,
+        }
+    }
 
-/// The log of this run, and the recorded run that ships with quorate.
-pub(super) struct Archive {
-    pub(super) log: PathBuf,
-}
+    fn run(
+        &self,
+        job: Job,
+        _: &Cancel,
+        progress: &mut dyn FnMut(JobProgress),
+    ) -> Option<JobResult> {
+        Some(match job {
+            Job::SaveArtifact(artifact) => {
+                JobResult::ArtifactSaved { result: self.save_artifact(&artifact), artifact }
+            }
+            Job::InjectFault(exercise) => {
+                JobResult::FaultInjected(self.faults.as_ref()?.inject(&exercise))
+            }
+            Job::ProbeFault { fault, node } => {
+                JobResult::FaultProbed { passed: self.faults.as_ref()?.probe(fault, &node), node }
+            }
+            Job::Refresh => JobResult::Refreshed(Box::new(self.status.poll_and_diagnose())),
+            Job::Backup(job) => {
+                let mut progress = |bytes, total| progress(JobProgress::Transfer { bytes, total });
+                let report = backups::run(&self.loaded, &self.connector, job, &mut progress);
+                JobResult::Backup(Box::new(report))
+            }
+            Job::Edit(job) => JobResult::Edit(self.editor.run(job)),
+            Job::Report => JobResult::ReportWritten(
+                export::save_report(&self.log)
+                    .map_err(|error| format!("Cannot write the report: {error}.")),
+            ),
+            // Only the wizard starts these jobs.
+            Job::Scan { .. }
+            | Job::TryLogin(_)
+            | Job::Save { .. }
+            | Job::ReadFolder(_)
+            | Job::CompletePath { .. }
+            | Job::WriteCsrs { .. }
+            | Job::Import(_) => return None,
+        })
+    }
 
-impl tui::Archive for Archive {
-    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, tui::ReplayOptions), String> {
-        let (opened, from) = match source {
+    fn shell_opener(&self) -> Option<&ShellOpener> {
+        Some(&self.shell_opener)
+    }
+
+    fn open_log(&self, source: ReplaySource) -> Result<(RunLogReader, ReplayOptions), String> {
+        let (opened, start_chapter) = match source {
             ReplaySource::CurrentRun => (replay::open_with_narration(&self.log), None),
             ReplaySource::Recorded(step) => (replay::open_demo(), Some(step.id().to_owned())),
         };
         let (reader, narration) = opened.map_err(|error| format!("Cannot show it: {error}."))?;
-        let idle = Some(replay::MAX_IDLE_MS);
-        Ok((
-            reader,
-            tui::ReplayOptions {
-                narration,
-                max_idle_ms: idle,
-                speed_percent: 100,
-                start_chapter: from,
-                ..tui::ReplayOptions::default()
-            },
-        ))
-    }
-
-    fn report(&self) -> Result<PathBuf, String> {
-        export::save_report(&self.log).map_err(|error| format!("Cannot write the report: {error}."))
+        let options = ReplayOptions {
+            narration,
+            max_idle_ms: Some(replay::MAX_IDLE_MS),
+            speed_percent: 100,
+            start_chapter,
+            ..ReplayOptions::default()
+        };
+        Ok((reader, options))
     }
 }

@@ -4,6 +4,7 @@
 mod complete;
 mod files;
 mod importer;
+mod services;
 
 use std::{
     env,
@@ -14,7 +15,7 @@ use std::{
 
 use color_eyre::eyre::{Result, WrapErr};
 
-use self::files::LocalFiles;
+use self::{files::LocalFiles, importer::Importer, services::WizardServices};
 use super::{NextAction, SharedLogin, building};
 use crate::{
     cli::{
@@ -34,12 +35,9 @@ use crate::{
     exit::Exit,
     history::draft,
     pki::gitignore,
-    practice,
     practice::Options,
     screen,
-    screen::{
-        Context, Model, Msg, OpenedFrom, PageId, answers::draft::Draft, pages::welcome::MenuItem,
-    },
+    screen::{Context, Model, OpenedFrom, PageId, answers::draft::Draft, pages::welcome::MenuItem},
     ssh::ssh_config,
     tui,
     tui::PrompterSlot,
@@ -62,17 +60,15 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
             prompter.clone(),
             Arc::clone(&accepts_prompts),
         ))));
-        let (scan_options, check_host) = (options.clone(), model.pages.welcome.checks.is_empty());
-        let services = tui::WizardServices {
-            connector: Arc::clone(&login.connector) as Arc<_>,
-            questions,
-            prompts_enabled: accepts_prompts,
-            scan: Box::new(move |emit| load_welcome_data(&scan_options, check_host, emit)),
-            import: Some(importer::runner(&login.connector)),
-            files: Arc::new(LocalFiles::new(prompter, Arc::clone(&own_file))),
-        };
+        let services = Arc::new(WizardServices {
+            options: options.clone(),
+            connector: Arc::clone(&login.connector),
+            files: LocalFiles::new(prompter, Arc::clone(&own_file)),
+            importer: Importer::default(),
+        });
+        let link = tui::WizardLink { questions, prompts_enabled: accepts_prompts, services };
         let (exit, updated) =
-            tui::wizard(&mut terminal, model, services).wrap_err("failed to use the terminal")?;
+            tui::wizard(&mut terminal, model, link).wrap_err("failed to use the terminal")?;
         model = updated;
         login.relay.set(None);
         let choice = model.menu_choice.take().filter(|_| exit == screen::Exit::MenuChoice);
@@ -103,11 +99,7 @@ pub(crate) fn open(options: &Options, select_practice: bool) -> Result<Exit> {
 fn initial_model(options: &Options, select_practice: bool) -> Model {
     let mut model = Model::from(Context {
         page: PageId::Welcome,
-        capabilities: screen::Capabilities {
-            watch: true,
-            import: true,
-            ..screen::Capabilities::default()
-        },
+        capabilities: screen::Capabilities { watch: true, ..screen::Capabilities::default() },
         appearance: tui::detect_appearance(|name| env::var(name).ok()),
         home: Some(ssh_config::home()),
         ..Context::default()
@@ -157,14 +149,6 @@ fn save_draft_and_exit(
         }
     }
     Ok(if exit == screen::Exit::Terminated { Exit::Stopped } else { Exit::Success })
-}
-
-/// Checks the known clusters first, since they may need attention, and then this computer.
-fn load_welcome_data(options: &Options, check_host: bool, emit: &mut dyn FnMut(Msg)) {
-    known_clusters::emit_statuses(options, &mut |known| emit(Msg::ClusterFound(known)));
-    if check_host {
-        emit(Msg::HostChecked(practice::check(options)));
-    }
 }
 
 fn run_practice(

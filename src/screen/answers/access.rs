@@ -28,7 +28,7 @@ use super::nodes::{self, LoginResult, LoginStage};
 use crate::{
     cluster::Address,
     screen::{
-        Context, Effect, PageId, RunMode,
+        Context, Effect, Job, LoginRequest, PageId, RunMode,
         dialog::PendingPrompt,
         input::form::{Field, Form},
     },
@@ -131,7 +131,7 @@ pub(crate) fn retry_failed(cx: &mut Context) -> Vec<Effect> {
     cx.nodes.logins.retain(|_, login| !matches!(login, LoginResult::Failed { .. }));
     let effects = nodes::start_logins(cx);
     for effect in &effects {
-        if let Effect::TryLogin { address: Some(address), .. } = effect {
+        if let Effect::Job(Job::TryLogin(LoginRequest { address: Some(address), .. })) = effect {
             cx.access.attempted.insert(*address);
         }
     }

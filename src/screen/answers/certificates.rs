@@ -11,7 +11,7 @@ use crate::{
         sort::{Column, Counts},
     },
     screen::{
-        Context, Effect,
+        Context, Effect, Job,
         input::form::{Field, Form},
     },
 };
@@ -256,7 +256,7 @@ pub(crate) fn read(cx: &mut Context) -> Vec<Effect> {
     };
     cx.certificates.folder = Folder::Reading(Box::new(request.clone()));
     (cx.certificates.focus_index, cx.certificates.form.focus) = (0, 0);
-    vec![Effect::ReadFolder(Box::new(request))]
+    vec![Effect::Job(Job::ReadFolder(Box::new(request)))]
 }
 
 pub(crate) fn folder_request(cx: &Context) -> Option<FolderRequest> {

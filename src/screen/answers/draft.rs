@@ -121,7 +121,7 @@ impl Draft {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::screen::{Model, answers::certificates::source};
+    use crate::screen::{Job, Model, answers::certificates::source};
 
     #[test]
     fn a_restored_certificate_folder_is_read_again_and_never_ignored() {
@@ -131,8 +131,8 @@ mod tests {
         let mut restored = Model::default();
         let effects = draft.restore(&mut restored);
         assert_eq!(restored.page, PageId::Etcd);
-        let read =
-            |effect: &Effect| matches!(effect, Effect::ReadFolder(w) if w.folder == "~/of-our-ca");
+        let folder = "~/of-our-ca";
+        let read = |e: &Effect| matches!(e, Effect::Job(Job::ReadFolder(w)) if w.folder == folder);
         assert!(effects.iter().any(read));
         assert!(source(&restored).is_err(), "nothing is made while it is being read");
     }

@@ -21,7 +21,7 @@ use crate::{
         file::DATA_DIR,
     },
     screen::{
-        Context, Dialog, Effect, Exit,
+        Context, Dialog, Effect, Exit, Job,
         input::form::{Field, Form},
         pages::welcome::MenuItem,
     },
@@ -195,7 +195,7 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
     match answers {
         Ok((cluster, etcd, source)) => {
             let answers = Box::new(Answers { cluster, etcd, folder, source });
-            vec![Effect::Save { answers, move_aside: false }]
+            vec![Effect::Job(Job::Save { answers, move_aside: false })]
         }
         Err(message) => {
             cx.notice = Some(message);
@@ -208,7 +208,7 @@ pub(crate) fn save(cx: &mut Context) -> Vec<Effect> {
 pub(crate) fn save_moving_aside(cx: &mut Context) -> Vec<Effect> {
     let mut effects = save(cx);
     for effect in &mut effects {
-        if let Effect::Save { move_aside, .. } = effect {
+        if let Effect::Job(Job::Save { move_aside, .. }) = effect {
             *move_aside = true;
         }
     }

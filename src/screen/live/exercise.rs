@@ -6,7 +6,7 @@ use crate::{
     cluster::MemberName,
     event::{By, Hint, RunEvent, RunState, TaskOutcome},
     history::exercises::{ExerciseId, ExerciseRecord, repaired_by},
-    screen::{Context, Effect, RunCommand, widgets::text},
+    screen::{Context, Effect, Job, RunCommand, widgets::text},
     training::faults::InjectedFault,
 };
 
@@ -106,7 +106,7 @@ pub(crate) fn begin(cx: &mut Context, fault: Option<InjectedFault>) -> Vec<Effec
         Exercise { fault, nodes, is_surprise, help: None, started_at, stage: Stage::Injecting };
     (cx.live.exercise, cx.live.last_repair) = (Some(exercise.clone()), None);
     let bookmark = RunCommand::Bookmark(format!("Fault: {}", fault.title()));
-    vec![Effect::Send(bookmark), Effect::InjectFault(exercise)]
+    vec![Effect::Send(bookmark), Effect::Job(Job::InjectFault(exercise))]
 }
 
 fn surprise(cx: &Context) -> Option<InjectedFault> {

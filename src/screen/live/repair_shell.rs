@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::MemberName,
-    screen::{Context, Effect},
+    screen::{Context, Effect, Job},
     training::faults::InjectedFault,
 };
 
@@ -40,7 +40,7 @@ pub(crate) fn probe(cx: &mut Context) -> Option<Effect> {
     let exercise = cx.live.exercise.as_ref();
     let exercise = exercise.filter(|e| e.is_revealed() && e.nodes.contains(&shell.node))?;
     (shell.fault, shell.probe_pending) = (Some(exercise.fault), true);
-    Some(Effect::ProbeFault { fault: exercise.fault, node: shell.node.clone() })
+    Some(Effect::Job(Job::ProbeFault { fault: exercise.fault, node: shell.node.clone() }))
 }
 
 pub(crate) fn on_probed(cx: &mut Context, node: &MemberName, passed: Vec<bool>) {

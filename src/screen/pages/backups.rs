@@ -8,7 +8,7 @@ use ratatui::buffer::Buffer;
 
 use crate::{
     screen::{
-        BottomPane, Context, Destination, Effect, Exit, Page, PageId,
+        BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
         backups::{self, BackupJob, BackupReport},
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -47,20 +47,21 @@ fn entries(cx: &Context) -> &[BackupEntry] {
 }
 
 impl Backups {
+    pub(crate) fn on_progress(&mut self, bytes: u64, total: u64) {
+        if let Some(job) = &mut self.job {
+            job.progress = Some((bytes, total));
+        }
+    }
+
     pub(crate) fn on_report(&mut self, cx: &mut Context, report: BackupReport) -> Vec<Effect> {
         match report {
             BackupReport::Listed { status, now_unix } => {
                 self.selected.take_if(|selected| !status.backups.contains(selected));
                 backups::on_listed(cx, status, now_unix);
             }
-            BackupReport::Progress { bytes, total } => {
-                if let Some(job) = &mut self.job {
-                    job.progress = Some((bytes, total));
-                }
-            }
             BackupReport::Finished(result) => {
                 (self.job, self.result) = (None, Some(result));
-                return vec![Effect::Backup(BackupJob::List)];
+                return vec![Effect::Job(Job::Backup(BackupJob::List))];
             }
             BackupReport::Opened(snapshot) => {
                 cx.request = Arc::new(Request { restore: Some(snapshot), ..Request::default() });
@@ -81,7 +82,7 @@ impl Backups {
             (Some(entry), BackupAction::Restore) => ("Verifying", BackupJob::Open(entry)),
         };
         (self.job, self.result) = (Some(RunningJob { label, progress: None }), None);
-        vec![Effect::Backup(job)]
+        vec![Effect::Job(Job::Backup(job))]
     }
 }
 
@@ -138,7 +139,7 @@ impl Page for Backups {
 
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
         *self = Self::default();
-        vec![Effect::Backup(BackupJob::List)]
+        vec![Effect::Job(Job::Backup(BackupJob::List))]
     }
 
     fn draw(&self, cx: &Context, theme: &Theme, parts: &Parts, buf: &mut Buffer) {

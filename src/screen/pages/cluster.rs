@@ -14,7 +14,7 @@ use crate::{
     event::{Intent, RunState, Step, words::number},
     reconcile::operation::COMPACT,
     screen::{
-        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit,
+        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
         OpenedFrom, Overlay, Page, PageId, ReplaySource,
         edits::EditKind,
         input::{key_hints::KeyHint, keymap::Command},
@@ -230,7 +230,7 @@ impl Page for Cluster {
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             Command::Enter => match choices.get(index) {
                 Some(ClusterAction::Renew) => {
-                    return vec![Effect::SaveArtifact(Artifact::Certificates)];
+                    return vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))];
                 }
                 Some(ClusterAction::Repair) => return vec![Effect::Exit(Exit::Repair)],
                 Some(ClusterAction::Compact) => {
@@ -258,13 +258,13 @@ impl Page for Cluster {
                 Some(ClusterAction::InjectFault) => {
                     return vec![Effect::Open(Destination::Drill { breaks_quorum: true })];
                 }
-                Some(ClusterAction::Report) => return vec![Effect::Report],
+                Some(ClusterAction::Report) => return vec![Effect::Job(Job::Report)],
                 Some(ClusterAction::Replay) => {
                     return vec![Effect::OpenReplay(ReplaySource::CurrentRun)];
                 }
                 Some(ClusterAction::Table) => cx.overlay = Some(Overlay::Table),
                 Some(ClusterAction::Kubernetes) => {
-                    return vec![Effect::SaveArtifact(Artifact::Kubernetes)];
+                    return vec![Effect::Job(Job::SaveArtifact(Artifact::Kubernetes))];
                 }
                 Some(ClusterAction::Remove) => {
                     return vec![Effect::Open(Destination::Edit(EditKind::RemoveMember))];

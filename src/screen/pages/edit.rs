@@ -11,7 +11,7 @@ use tui_input::InputRequest;
 use self::proposal::Proposal;
 use crate::{
     screen::{
-        BottomPane, Context, Destination, Effect, Exit, Page, PageId,
+        BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId,
         edits::{ClusterFile, EditJob, EditKind, EditReport},
         input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
         widgets::{layout::Parts, row_writer::RowWriter, sidebar, theme::Theme},
@@ -50,7 +50,7 @@ impl Edit {
                 return self
                     .writing
                     .take()
-                    .map(|_| Effect::Edit(EditJob::Read))
+                    .map(|_| Effect::Job(Job::Edit(EditJob::Read)))
                     .into_iter()
                     .collect();
             }
@@ -71,11 +71,11 @@ impl Edit {
     fn submit(&mut self, cx: &Context) -> Vec<Effect> {
         self.error = None;
         match self.proposal(cx) {
-            None => return vec![Effect::Edit(EditJob::Read)],
+            None => return vec![Effect::Job(Job::Edit(EditJob::Read))],
             Some(Err(message)) => self.error = Some(message),
             Some(Ok(Proposal { job, request, .. })) => {
                 self.writing = Some(Arc::new(request));
-                return vec![Effect::Edit(job)];
+                return vec![Effect::Job(Job::Edit(job))];
             }
         }
         Vec::new()
@@ -114,7 +114,7 @@ impl Page for Edit {
     }
 
     fn on_open(&mut self, _: &mut Context) -> Vec<Effect> {
-        vec![Effect::Edit(EditJob::Read)]
+        vec![Effect::Job(Job::Edit(EditJob::Read))]
     }
 
     fn letter_keys(&self, _: &Context) -> LetterKeys {

@@ -4,7 +4,7 @@ use ratatui::{buffer::Buffer, style::Style};
 use tui_input::InputRequest;
 
 use crate::screen::{
-    BottomPane, Context, Destination, Effect, Exit, Page, PageId, StepStatus,
+    BottomPane, Context, Destination, Effect, Exit, Job, Page, PageId, StepStatus,
     importing::{FoundCluster, ImportJob, ImportReport, SavedCluster},
     input::{form::LetterKeys, key_hints::KeyHint, keymap::Command, questions::Questions},
     widgets::{
@@ -52,7 +52,7 @@ impl Import {
 
     fn start(&mut self, job: ImportJob) -> Vec<Effect> {
         (self.is_busy, self.error) = (true, None);
-        vec![Effect::AcceptPrompts(true), Effect::Import(job)]
+        vec![Effect::AcceptPrompts(true), Effect::Job(Job::Import(job))]
     }
 
     fn discover(&mut self) -> Vec<Effect> {

@@ -9,8 +9,8 @@ use crate::{
     event::{Intent, Severity},
     reconcile::COST_FINDING_IDS,
     screen::{
-        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Page,
-        RunCommand, RunMode,
+        Artifact, BottomPane, Choice, Context, Destination, Dialog, DialogKind, Effect, Exit, Job,
+        Page, RunCommand, RunMode,
         input::{key_hints::KeyHint, keymap::Command},
         widgets::{
             diffs, layout::Parts, member_table, row_writer::RowWriter, sidebar, theme::Theme,
@@ -251,10 +251,10 @@ fn cancel(cx: &Context) -> Vec<Effect> {
     vec![Effect::Send(RunCommand::Stop { at_once: false }), Effect::Exit(Exit::Back)]
 }
 
-/// Saves the plan to a file. The result arrives as [`crate::screen::Msg::ArtifactSaved`].
+/// Saves the plan to a file. The result arrives as [`crate::screen::JobResult::ArtifactSaved`].
 fn save(cx: &Context) -> Vec<Effect> {
     let number = cx.run.plan.clone().unwrap_or_default();
-    vec![Effect::SaveArtifact(Artifact::Plan { number, text: cx.run.plan_text.clone() })]
+    vec![Effect::Job(Job::SaveArtifact(Artifact::Plan { number, text: cx.run.plan_text.clone() }))]
 }
 
 fn leave() -> Vec<Effect> {

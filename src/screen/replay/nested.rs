@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use super::State;
 use crate::{
     event::{RunState, changes::ChangeProgress},
-    screen::{Context, Effect, Model, Msg, update},
+    screen::{Context, Effect, JobProgress, JobResult, Model, Msg, update},
 };
 
 /// A run that is ready to be replayed.
@@ -50,9 +50,8 @@ pub(crate) fn forward_to_parent(model: &mut Model, msg: Msg) -> ControlFlow<Vec<
     match msg {
         Msg::Run(_)
         | Msg::EngineExited
-        | Msg::Refreshed(_)
-        | Msg::Backup(_)
-        | Msg::FaultInjected(_)
+        | Msg::Progress(JobProgress::Transfer { .. })
+        | Msg::Done(JobResult::Refreshed(_) | JobResult::Backup(_) | JobResult::FaultInjected(_))
         | Msg::Shell(_)
         | Msg::ShellEnded(_)
         | Msg::ShellFinding(_) => {

@@ -10,7 +10,6 @@ use std::{
     },
 };
 
-use super::complete;
 use crate::{
     atomic_file,
     cli::{
@@ -30,17 +29,16 @@ use crate::{
             certificates::{FolderContents, FolderRequest, Source},
             etcd::{Answers, SaveError},
         },
-        input::form::Completion,
         widgets::text::capitalize,
     },
     spec::Spec,
-    tui::{Files, ScreenPrompter},
+    tui::ScreenPrompter,
 };
 
 /// The validity of certificates that the wizard issues.
 const VALIDITY_DAYS: u32 = 365;
 
-/// Implements [`Files`] on the local file system.
+/// The wizard's state between its jobs on files.
 pub(super) struct LocalFiles {
     prompter: ScreenPrompter,
     /// The certificates from the last scanned folder. Keys stay in memory until the user saves.
@@ -65,10 +63,13 @@ impl LocalFiles {
             generation: AtomicU64::new(0),
         }
     }
-}
 
-impl Files for LocalFiles {
-    fn sort(&self, wanted: &FolderRequest) -> Option<Result<FolderContents, String>> {
+    /// Reads and classifies a folder of certificates. Returns `None` if a newer request has
+    /// superseded this one. The error is a sentence.
+    pub(super) fn read_folder(
+        &self,
+        wanted: &FolderRequest,
+    ) -> Option<Result<FolderContents, String>> {
         let generation = self.generation.fetch_add(1, SeqCst) + 1;
         let scan = import::read(&parse_path(&wanted.folder));
         // The read may have blocked for minutes, while the user chose another folder.
@@ -86,8 +87,9 @@ impl Files for LocalFiles {
         })
     }
 
-    fn request(
-        &self,
+    /// Writes keys and signing requests for these members, or for all if there are none; returns
+    /// the folder. The error is a sentence.
+    pub(super) fn write_csrs(
         cluster: &Cluster,
         cluster_dir: &str,
         members: &[MemberName],
@@ -107,18 +109,17 @@ impl Files for LocalFiles {
         Ok(into)
     }
 
-    fn complete(&self, input: &str) -> Completion {
-        complete::complete(input)
-    }
-
-    fn save(&self, answers: &Answers, replace_existing: bool) -> Result<PathBuf, SaveError> {
+    /// Writes the cluster file; `replace_existing` allows moving an existing one aside.
+    pub(super) fn save(
+        &self,
+        answers: &Answers,
+        replace_existing: bool,
+    ) -> Result<PathBuf, SaveError> {
         let imported = self.imported.lock().unwrap_or_else(PoisonError::into_inner);
         let mut own_file = self.own_file.lock().unwrap_or_else(PoisonError::into_inner);
         save(answers, imported.as_ref(), replace_existing, &mut own_file)
     }
-}
 
-impl LocalFiles {
     fn classify(
         &self,
         wanted: &FolderRequest,

@@ -1,6 +1,6 @@
 //! Carries out the wizard's import jobs.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use color_eyre::eyre::{Result, eyre};
 
@@ -14,20 +14,22 @@ use crate::{
     import::Entry,
     sanitize,
     screen::importing::{ImportJob, ImportReport},
-    tui,
 };
 
-pub(super) fn runner(ssh: &Arc<SshConnector>) -> Arc<tui::ImportRunner> {
-    let (ssh, pending) = (Arc::clone(ssh), Mutex::new(None));
-    Arc::new(move |job| {
-        let mut pending = pending.lock().unwrap_or_else(PoisonError::into_inner);
-        run(&ssh, job, &mut pending).unwrap_or_else(|error| {
+/// Keeps the cluster that was found last, until a job saves it.
+#[derive(Default)]
+pub(super) struct Importer(Mutex<Option<PendingImport>>);
+
+impl Importer {
+    pub(super) fn run(&self, ssh: &SshConnector, job: ImportJob) -> ImportReport {
+        let mut pending = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        try_run(ssh, job, &mut pending).unwrap_or_else(|error| {
             ImportReport::Failed(format!("{}.", capitalize(&sanitize::text(&format!("{error:#}")))))
         })
-    })
+    }
 }
 
-fn run(
+fn try_run(
     ssh: &SshConnector,
     job: ImportJob,
     pending: &mut Option<PendingImport>,

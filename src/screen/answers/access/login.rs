@@ -94,7 +94,7 @@ mod tests {
 
     use super::*;
     use crate::screen::{
-        Model, Msg,
+        Job, JobResult, LoginRequest, Model, Msg,
         answers::{access::Focus, draft::Draft, etcd},
         update,
     };
@@ -111,7 +111,9 @@ mod tests {
     /// The user for each login that is started.
     fn login_users(effects: &[Effect]) -> Vec<Option<&str>> {
         let users = effects.iter().filter_map(|effect| match effect {
-            Effect::TryLogin { cluster, .. } => Some(cluster.login.user.as_deref()),
+            Effect::Job(Job::TryLogin(LoginRequest { cluster, .. })) => {
+                Some(cluster.login.user.as_deref())
+            }
             _ => None,
         });
         users.collect()
@@ -128,7 +130,7 @@ mod tests {
             let address = format!("10.0.0.{n}").parse().unwrap();
             let reason = "not let in as root".to_owned();
             let login = LoginResult::Failed { stage: LoginStage::Login, reason };
-            update(model, Msg::LoginFinished { address, login });
+            update(model, Msg::Done(JobResult::LoginFinished { address, login }));
         }
     }
 

@@ -4,7 +4,10 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::*;
 use crate::{
-    screen::{Choice, Context, Model, Msg, pages::access::status::row_status, status_line, update},
+    screen::{
+        Choice, Context, Job, JobResult, Model, Msg, pages::access::status::row_status,
+        status_line, update,
+    },
     ssh::{
         connect::AuthMethod,
         host_keys::EntryLocation,
@@ -31,7 +34,7 @@ fn open_page() -> (Model, Vec<Effect>) {
     for n in 1..=3 {
         let reason = "its host key is not known".to_owned();
         let login = LoginResult::Failed { stage: LoginStage::NewKey, reason };
-        update(&mut model, Msg::LoginFinished { address: address(n), login });
+        update(&mut model, Msg::Done(JobResult::LoginFinished { address: address(n), login }));
     }
     model.nodes.form.focus = model.nodes.form.fields.len();
     let effects = press(&mut model, KeyCode::Enter);
@@ -102,7 +105,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
         matches!(effects.first(), Some(Effect::AcceptPrompts(true))),
         "before anything is tried"
     );
-    let started = effects.iter().filter(|e| matches!(e, Effect::TryLogin { .. })).count();
+    let started = effects.iter().filter(|e| matches!(e, Effect::Job(Job::TryLogin(_)))).count();
     assert_eq!(started, 3, "all at once");
     for n in 1..=3 {
         let (user, root) = ("ops".to_owned(), "sudo".to_owned());
@@ -113,7 +116,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
             took_ms: Some(1),
             facts: None,
         };
-        update(&mut model, Msg::LoginFinished { address: address(n), login });
+        update(&mut model, Msg::Done(JobResult::LoginFinished { address: address(n), login }));
     }
     assert!(!has_prompts(&model));
     // Login times are discarded, because they include the user's typing.
@@ -127,7 +130,7 @@ fn the_page_is_skipped_if_there_is_nothing_to_ask() {
     assert_eq!(model.page, PageId::Nodes, "it is skipped on the way back, too");
     model.mode = RunMode::Practice;
     let login = LoginResult::Failed { stage: LoginStage::NewKey, reason: String::new() };
-    update(&mut model, Msg::LoginFinished { address: address(1), login });
+    update(&mut model, Msg::Done(JobResult::LoginFinished { address: address(1), login }));
     assert!(!has_prompts(&model));
 }
 
@@ -323,16 +326,23 @@ fn a_login_that_failed_before_the_page_opened_is_retried_once() {
     model.access.attempted.remove(&address(1));
     let refused =
         || LoginResult::Failed { stage: LoginStage::Login, reason: "not let in".to_owned() };
-    let effects = update(&mut model, Msg::LoginFinished { address: address(1), login: refused() });
-    assert!(matches!(effects.as_slice(), [Effect::TryLogin { .. }]));
+    let effects = update(
+        &mut model,
+        Msg::Done(JobResult::LoginFinished { address: address(1), login: refused() }),
+    );
+    assert!(matches!(effects.as_slice(), [Effect::Job(Job::TryLogin(_))]));
     assert!(
-        update(&mut model, Msg::LoginFinished { address: address(1), login: refused() }).is_empty()
+        update(
+            &mut model,
+            Msg::Done(JobResult::LoginFinished { address: address(1), login: refused() })
+        )
+        .is_empty()
     );
     let row = rows(&model).into_iter().find(|row| row.name == "n1").unwrap();
     assert_eq!(row_status(&row, &model), "Cannot log in to n1; its row shows why. r tries again.");
     model.access.focus = Focus::Continue;
     let retry = press(&mut model, KeyCode::Char('r'));
-    assert!(matches!(retry.as_slice(), [Effect::TryLogin { .. }]), "r tries it again");
+    assert!(matches!(retry.as_slice(), [Effect::Job(Job::TryLogin(_))]), "r tries it again");
 }
 
 #[test]
@@ -382,7 +392,7 @@ fn no_password_is_sent_before_every_machine_has_shown_its_key() {
     // An unreachable machine does not hold up the others.
     let login =
         LoginResult::Failed { stage: LoginStage::Connect, reason: "it does not answer".to_owned() };
-    update(&mut model, Msg::LoginFinished { address: address(3), login });
+    update(&mut model, Msg::Done(JobResult::LoginFinished { address: address(3), login }));
     assert_eq!(secrets(&press(&mut model, KeyCode::Enter)), [(7, b"secret".to_vec())]);
 }
 

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     cluster::{Address, Cluster, Login, Member, MemberName, TlsPaths, file::DATA_DIR},
-    screen::{Context, Effect, input::form::Field},
+    screen::{Context, Effect, Job, LoginRequest, input::form::Field},
     ssh::connect::AuthMethod,
     survey::Facts,
 };
@@ -107,7 +107,12 @@ pub(crate) fn start_logins(cx: &mut Context) -> Vec<Effect> {
             None => drop(routes.insert(name.clone(), SshRoute::default())),
         }
         let alias = aliases.get(&name).map_or(name.as_str(), String::as_str).to_owned();
-        effects.push(Effect::TryLogin { name, alias, address, cluster: Box::new(cluster.clone()) });
+        effects.push(Effect::Job(Job::TryLogin(LoginRequest {
+            name,
+            alias,
+            address,
+            cluster: Box::new(cluster.clone()),
+        })));
     }
     effects
 }

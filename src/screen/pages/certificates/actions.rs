@@ -3,7 +3,7 @@
 use crate::{
     pki::Verdict,
     screen::{
-        Context, Destination, Effect,
+        Context, Destination, Effect, Job,
         answers::{
             certificates::{
                 Choice, Focus, describe_cell, focus_order, folder_contents, read, source,
@@ -66,7 +66,12 @@ fn request(cx: &mut Context) -> Vec<Effect> {
     match etcd::cluster(cx) {
         Ok(cluster) => {
             let folder = cx.etcd.folder().to_owned();
-            vec![Effect::WriteCsrs { cluster: Box::new(cluster), folder, members, problems }]
+            vec![Effect::Job(Job::WriteCsrs {
+                cluster: Box::new(cluster),
+                folder,
+                members,
+                problems,
+            })]
         }
         Err(message) => {
             cx.notice = Some(message);

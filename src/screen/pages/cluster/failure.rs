@@ -11,8 +11,8 @@ use crate::{
     },
     reconcile::operation::{COMPACT, RECOVER},
     screen::{
-        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, PageId, ReplaySource,
-        RunCommand,
+        Artifact, Context, Destination, Dialog, DialogKind, Effect, Exit, Job, PageId,
+        ReplaySource, RunCommand,
         faults::{Fault, faults, final_state},
         input::{
             key_hints::{KeyHint, bookmark},
@@ -143,7 +143,9 @@ impl FailurePanel {
 
     fn run_selected(&mut self, cx: &mut Context) -> Vec<Effect> {
         match self.actions(cx).get(self.choice) {
-            Some(FailureAction::Renew) => vec![Effect::SaveArtifact(Artifact::Certificates)],
+            Some(FailureAction::Renew) => {
+                vec![Effect::Job(Job::SaveArtifact(Artifact::Certificates))]
+            }
             Some(FailureAction::Repair) => vec![Effect::Exit(Exit::Repair)],
             Some(FailureAction::Recover) => {
                 vec![Effect::Exit(Exit::Operate { operation: &RECOVER, node: cx.node })]
@@ -268,7 +270,7 @@ impl FailurePanel {
             }
             Command::Enter => return self.run_selected(cx),
             Command::Shell => return vec![Effect::Open(Destination::Shell)],
-            Command::Bundle => return vec![Effect::SaveArtifact(Artifact::Bundle)],
+            Command::Bundle => return vec![Effect::Job(Job::SaveArtifact(Artifact::Bundle))],
             Command::Back => return vec![Effect::Exit(Exit::Back)],
             Command::Quit | Command::Interrupt => return vec![Effect::Exit(Exit::Quit)],
             _ => {}
