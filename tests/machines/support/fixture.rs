@@ -57,6 +57,16 @@ impl Fixture {
         Self { stage, release: Release::default(), machines, alone: false }
     }
 
+    /// The same for all fixtures that boot from the same snapshot. `None` if there is no snapshot.
+    pub(crate) fn snapshot_name(self) -> Option<String> {
+        let members = match self.stage {
+            Stage::Cluster { members } => members,
+            Stage::Installed => 0,
+            Stage::Nothing | Stage::Image | Stage::Bare | Stage::WithPuppet => return None,
+        };
+        Some(format!("{}-{members}-of-{}", self.release, self.machines))
+    }
+
     pub(crate) fn on(self, release: Release) -> Self {
         Self { release, ..self }
     }

@@ -1,20 +1,23 @@
 //! Gives each test a lab of its own, several at a time.
+//!
+//! Each fixture has its own slots, so it is prepared once, and again only for a test that finds all
+//! of them busy.
 
 use std::{
     collections::BTreeMap,
     env, fs,
-    ops::RangeFrom,
-    sync::{Mutex, RwLock},
+    ops::RangeInclusive,
+    sync::{Mutex, Once, RwLock},
     thread,
     time::{Duration, Instant},
 };
 
 use super::{fixture::Fixture, lab::Lab, slot::Slot};
 
-/// Memory for one slot: its processes, disks and snapshots.
-const SLOT_KIB: usize = 4 << 20;
+/// Memory for one running lab: its processes and disks, and its share of the snapshots.
+const LAB_KIB: usize = 4 << 20;
 /// Seven machines need seven inotify instances each.
-const SLOT_INOTIFY_INSTANCES: usize = 49;
+const LAB_INOTIFY_INSTANCES: usize = 49;
 const MAX_LABS: usize = 8;
 
 pub(crate) struct Test {
@@ -24,8 +27,9 @@ pub(crate) struct Test {
 }
 
 pub(crate) struct Pool {
-    idle: Mutex<Vec<Slot>>,
-    networks: Mutex<RangeFrom<u8>>,
+    /// By the name of their snapshot.
+    idle: Mutex<BTreeMap<Option<String>, Vec<Slot>>>,
+    networks: Mutex<RangeInclusive<u8>>,
     /// Locked for writing by a test that runs alone, and for reading by all others.
     computer: RwLock<()>,
     times: Mutex<BTreeMap<String, Duration>>,
@@ -38,20 +42,20 @@ pub(crate) fn capacity() -> usize {
         text.split_whitespace().find_map(|word| word.parse().ok()).unwrap_or(usize::MAX)
     };
     let by_cores = thread::available_parallelism().map_or(1, usize::from) / 2 + 2;
-    let by_memory = first_number("/proc/meminfo") / SLOT_KIB;
+    let by_memory = first_number("/proc/meminfo") / LAB_KIB;
     let by_inotify =
-        first_number("/proc/sys/fs/inotify/max_user_instances") / SLOT_INOTIFY_INSTANCES;
+        first_number("/proc/sys/fs/inotify/max_user_instances") / LAB_INOTIFY_INSTANCES;
     by_cores.min(by_memory).min(by_inotify).clamp(1, MAX_LABS)
 }
 
 impl Pool {
-    /// `QUORATE_TEST_NETWORK` keeps two checkouts apart: the third byte of the first lab's addresses.
+    /// `QUORATE_TEST_NETWORK` is the third byte of the first lab's addresses.
     pub(crate) fn new() -> Self {
         let first = env::var("QUORATE_TEST_NETWORK")
-            .map_or(40, |number| number.parse().expect("a number from 0 to 245"));
+            .map_or(40, |number| number.parse().expect("a number from 0 to 200"));
         Self {
             idle: Mutex::default(),
-            networks: Mutex::new(first..),
+            networks: Mutex::new(first..=u8::MAX),
             computer: RwLock::default(),
             times: Mutex::default(),
         }
@@ -61,7 +65,7 @@ impl Pool {
     pub(crate) fn run(&self, test: &Test) -> thread::Result<()> {
         let _exclusive = test.fixture.alone.then(|| self.computer.write());
         let _shared = (!test.fixture.alone).then(|| self.computer.read());
-        let slot = self.take_slot();
+        let slot = self.take_slot(test.fixture);
         let (started_at, mut setup) = (Instant::now(), Duration::ZERO);
         let result = thread::scope(|scope| {
             // Name the thread after the test, so that panic messages identify it.
@@ -75,15 +79,19 @@ impl Pool {
         let total = started_at.elapsed();
         println!("{:5} s, setup {:2} s: {}", total.as_secs(), setup.as_secs(), test.name);
         self.times.lock().expect("the times").insert(test.name.clone(), total);
-        self.idle.lock().expect("the slots").push(slot);
+        let mut idle = self.idle.lock().expect("the slots");
+        idle.entry(test.fixture.snapshot_name()).or_default().push(slot);
         result
     }
 
-    fn take_slot(&self) -> Slot {
-        let idle = self.idle.lock().expect("the slots").pop();
+    fn take_slot(&self, fixture: Fixture) -> Slot {
+        static CLEAN_UP: Once = Once::new();
+        CLEAN_UP.call_once(Slot::delete_abandoned);
+        let name = fixture.snapshot_name();
+        let idle = self.idle.lock().expect("the slots").get_mut(&name).and_then(Vec::pop);
         idle.unwrap_or_else(|| {
-            let network = self.networks.lock().expect("the networks").next();
-            Slot::claim(network.expect("a free network"))
+            let mut networks = self.networks.lock().expect("the networks");
+            networks.find_map(Slot::claim).expect("a free network")
         })
     }
 

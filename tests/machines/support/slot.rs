@@ -1,7 +1,7 @@
-//! A folder and a subnet for one lab at a time, with snapshots of the labs prepared there.
+//! A folder and a subnet for one lab at a time, with a snapshot of the lab that was prepared there.
 //!
-//! Certificates and etcd's data contain the machines' addresses, so slots cannot share snapshots.
-//! The program under test prepares every snapshot, and none outlives the run.
+//! Certificates and etcd's data contain the machines' addresses, so a snapshot works only in its own
+//! slot. The program under test prepares every snapshot, and none outlives the run.
 
 use std::{
     ffi::OsStr,
@@ -17,6 +17,9 @@ use super::{
     members::Members,
 };
 
+/// Followed by the slot's network.
+const DIR_PREFIX: &str = "/var/lib/quorate-test-";
+
 pub(crate) struct Slot {
     dir: PathBuf,
     /// The third byte of the machines' addresses.
@@ -31,21 +34,28 @@ impl Drop for Slot {
 }
 
 impl Slot {
-    /// Locks the slot for `network`, and removes any leftovers of a killed run.
-    pub(crate) fn claim(network: u8) -> Self {
+    /// `None` if another test run has the slot.
+    fn lock(network: u8) -> Option<Self> {
         let lock = File::create(format!("/run/quorate-test-{network}.lock")).expect("a lock file");
-        assert!(
-            lock.try_lock().is_ok(),
-            "another test run uses 198.18.{network}.0; set QUORATE_TEST_NETWORK to another number"
-        );
-        let dir = PathBuf::from(format!("/var/lib/quorate-test-{network}"));
-        let slot = Self { dir, network, _lock: lock };
+        lock.try_lock().ok()?;
+        Some(Self { dir: format!("{DIR_PREFIX}{network}").into(), network, _lock: lock })
+    }
+
+    /// Deletes the slots that killed runs have left behind.
+    pub(crate) fn delete_abandoned() {
+        let exists = |network: &u8| Path::new(&format!("{DIR_PREFIX}{network}")).exists();
+        (0..=u8::MAX).filter(exists).filter_map(Self::lock).for_each(drop);
+    }
+
+    /// An empty slot for `network`, unless another test run has it.
+    pub(crate) fn claim(network: u8) -> Option<Self> {
+        let slot = Self::lock(network)?;
         slot.clear();
         fs::create_dir(&slot.dir).expect("the slot's folder");
         // On a shared disk, one lab's dpkg would delay the fsync of another lab's etcd. The size is
         // only a limit, high enough for quorate's checks of free space.
         run("mount", &["-t", "tmpfs", "-o", "size=32g,mode=755", "tmpfs"], &[&slot.dir]);
-        slot
+        Some(slot)
     }
 
     fn clear(&self) {
@@ -92,23 +102,20 @@ impl Slot {
     /// The folder of a stopped lab, prepared on first use. The first test boots from the snapshot
     /// like all others, so the order of the tests makes no difference.
     fn snapshot(&self, fixture: Fixture) -> PathBuf {
-        let Fixture { stage, release, machines, .. } = fixture;
-        let members = if let Stage::Cluster { members } = stage { members } else { 0 };
-        let snapshot = self.dir.join(format!("{release}-{members}-of-{machines}"));
+        let snapshot = self.dir.join(fixture.snapshot_name().expect("a fixture with a snapshot"));
         if snapshot.exists() {
             return snapshot;
         }
-        let lab;
-        if members == 0 {
-            lab = self.prepare(Fixture { stage: Stage::Cluster { members: machines }, ..fixture });
+        let lab = self.lab(fixture);
+        image::link(fixture.release, Content::DebianWithEtcd, lab.dir());
+        lab.up();
+        let members =
+            if let Stage::Cluster { members } = fixture.stage { members } else { fixture.machines };
+        let file = Members::first(&lab, members);
+        file.up(&lab, &[]).assert_exit(0);
+        fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
+        if fixture.stage == Stage::Installed {
             lab.reset(false);
-        } else {
-            lab = self.lab(fixture);
-            image::link(release, Content::DebianWithEtcd, lab.dir());
-            lab.up();
-            let file = Members::first(&lab, members);
-            file.up(&lab, &[]).assert_exit(0);
-            fs::copy(file.lock(), lab.dir().join("cluster.lock")).expect("cluster.lock");
         }
         lab.practice(&["stop"]).assert_exit(0);
         copy(lab.dir(), &snapshot);
