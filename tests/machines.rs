@@ -2,7 +2,7 @@
 //! `machines/suite.rs` lists them.
 //!
 //! They need root and take long, so they run only on request:
-//! `cargo test --test machines -- --ignored [FILTER]`.
+//! `cargo test --test machines -- --ignored [FILTER]`. The filter `[gate]` selects the tests of the gate.
 
 #![expect(
     clippy::expect_used,
@@ -17,6 +17,7 @@
 mod simulation;
 
 mod machines {
+    pub(crate) mod gate;
     pub(crate) mod suite;
 
     pub(crate) mod backup {
@@ -40,6 +41,7 @@ mod machines {
         pub(crate) mod changes;
         pub(crate) mod data_safety;
         pub(crate) mod existing;
+        pub(crate) mod membership;
         pub(crate) mod model_conformance;
         pub(crate) mod outage;
         pub(crate) mod recover;
@@ -130,7 +132,7 @@ use std::{
 
 use libtest_mimic::{Arguments, Trial};
 use machines::{
-    suite,
+    gate, suite,
     support::pool::{self, Pool},
 };
 use signal_hook::{consts::TERM_SIGNALS, flag};
@@ -144,6 +146,7 @@ fn main() -> ExitCode {
     tests.sort_by_key(|test| test.fixture.alone);
     let trials = tests.into_iter().map(|test| {
         let (pool, interrupted) = (Arc::clone(&pool), Arc::clone(&interrupted));
+        let kind = if test.fixture.in_gate { "gate" } else { "" };
         let trial = Trial::test(test.name.clone(), move || {
             if quorate::practice::needs_root() {
                 return Err("practice machines need root".into());
@@ -153,9 +156,9 @@ fn main() -> ExitCode {
             }
             pool.run(&test).map_err(|payload| panic::resume_unwind(payload))
         });
-        trial.with_ignored_flag(true)
+        trial.with_kind(kind).with_ignored_flag(true)
     });
-    let conclusion = libtest_mimic::run(&args, trials.collect());
+    let conclusion = libtest_mimic::run(&args, trials.chain([gate::coverage_test()]).collect());
     pool.print_slowest(10);
     if conclusion.num_ignored > 0 {
         println!("To run the tests on machines, as root: cargo test --test machines -- --ignored");

@@ -1,4 +1,9 @@
 //! Every test on machines, with the fixture that it starts from.
+//!
+//! The gate has one test for each promise, each operation, and each kind of harm that users have
+//! met. Its time is limited, so mark the cheapest test that proves the point.
+
+use std::env;
 
 use quorate::cluster::Release::{self, Bullseye, Trixie};
 
@@ -46,9 +51,17 @@ pub(crate) fn tests() -> Vec<Test> {
     .collect()
 }
 
+/// The Debian release of the `reconcile` tests that do not depend on one.
+fn reconcile_release() -> Release {
+    // `QUORATE_SEVEN` is the variable's old name.
+    let name = env::var("QUORATE_DEBIAN").or_else(|_| env::var("QUORATE_SEVEN"));
+    let Ok(name) = name else { return Release::default() };
+    let release = Release::ALL.into_iter().find(|release| release.code_name() == name);
+    release.unwrap_or_else(|| panic!("QUORATE_DEBIAN is {name}; use a code name, such as trixie"))
+}
+
 fn reconcile() -> Vec<Test> {
-    let on_trixie = std::env::var("QUORATE_SEVEN").is_ok_and(|name| name == "trixie");
-    let release = if on_trixie { Trixie } else { Release::default() };
+    let release = reconcile_release();
     tests! { reconcile:
         changes::a_machine_moves_or_is_replaced => cluster(5).on(Trixie).alone(),
         changes::an_upgrade_costs_no_write => cluster(5).on(Trixie).alone(),
@@ -56,10 +69,10 @@ fn reconcile() -> Vec<Test> {
         changes::members_join_and_leave_the_leader_included => cluster(5).machines(7).on(release).alone(),
         changes::members_move_while_their_old_addresses_still_work => cluster(5).on(release).alone(),
         changes::what_was_changed_by_hand_is_continued => cluster(5).machines(7).on(release).alone(),
-        changes::a_setting_restarts_one_member_at_a_time => cluster(5).on(release).alone(),
+        changes::a_setting_restarts_one_member_at_a_time => cluster(5).on(release).alone().gate(),
         changes::new_certificates_and_a_new_ca_cost_no_write => cluster(5).on(release).alone(),
-        data_safety::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(release),
-        data_safety::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(release),
+        data_safety::a_disk_from_a_backup_does_not_outvote_the_last_write => cluster(5).on(release).gate(),
+        data_safety::fresh_machines_do_not_become_a_second_cluster => cluster(3).machines(7).on(release).gate(),
         data_safety::newer_data_is_never_moved_aside => cluster(3).on(release),
         data_safety::a_machine_that_is_off_does_not_block_the_others => cluster(5).on(release),
         data_safety::members_with_names_in_their_urls_are_the_same_members => cluster(3).on(release),
@@ -67,46 +80,49 @@ fn reconcile() -> Vec<Test> {
         data_safety::swapped_addresses_are_no_new_members => installed(5).on(release),
         data_safety::an_old_file_does_not_revive_those_that_left => cluster(3).machines(5).on(release),
         existing::the_only_disk_left_is_enough => cluster(3).on(Bullseye),
-        existing::a_running_etcd_of_somebody_else_is_never_stopped => bare(3).on(release),
+        existing::a_running_etcd_of_somebody_else_is_never_stopped => bare(3).on(release).gate(),
         existing::promise_11_no_advice_costs_an_existing_cluster_its_data => cluster(5).machines(7).on(release),
         existing::promise_12_settings_and_a_new_ca_restart_one_member_at_a_time => cluster(6).on(release),
-        existing::promise_11_lost_disks_never_become_an_empty_cluster => cluster(5).on(release),
+        existing::promise_11_lost_disks_never_become_an_empty_cluster => cluster(5).on(release).gate(),
+        membership::a_member_joins_and_the_leader_leaves_without_losing_a_write => cluster(3).machines(5).on(release).gate(),
+        membership::a_machine_is_replaced_without_losing_a_write => cluster(3).on(release).gate(),
         model_conformance::the_simulation_agrees_with_real_machines => bare(7).on(release),
         outage::a_full_database_gets_a_larger_quota => installed(3).on(release),
-        outage::expired_certificates_are_renewed => installed(3).on(release),
+        outage::expired_certificates_are_renewed => installed(3).on(release).gate(),
         outage::machines_that_have_all_moved_find_each_other_again => cluster(3).on(release),
     }
 }
 
 /// Changes and repairs that meet an obstacle.
 fn faults() -> Vec<Test> {
+    let release = reconcile_release();
     tests! { reconcile:
-        recover::a_crashed_cluster_whose_file_has_grown_is_started_not_recovered => cluster(3).machines(7),
-        recover::machines_that_are_declared_gone_are_not_needed => cluster(3),
-        recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5),
-        repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3),
-        repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3),
-        repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3),
-        repair::a_corrupt_alarm_is_never_cleared => bare(3),
-        repair::with_authentication_a_member_change_needs_the_root_role => cluster(3),
-        rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3),
-        rollback::a_quota_below_the_size_of_the_database_is_refused => cluster(3),
-        rollback::promise_13_a_setting_that_fails_on_the_node_is_rolled_back => cluster(3),
-        rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3),
-        rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3),
-        rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3),
-        rollback::an_older_copy_of_the_folder_does_not_undo_a_change => cluster(3),
-        small_clusters::one_member_is_changed_after_a_warning => bare(3),
-        small_clusters::two_members_are_changed_after_a_warning => bare(3),
-        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3),
-        takeover::a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over => bare(3),
-        takeover::dns_names_in_urls_and_certificates_keep_working => bare(3),
-        takeover::the_data_of_a_single_etcd_is_never_left_behind_silently => bare(3),
-        upgrade::promise_12_a_member_that_stops_after_the_plan_does_not_cost_the_quorum => cluster(3),
+        recover::a_crashed_cluster_whose_file_has_grown_is_started_not_recovered => cluster(3).machines(7).on(release),
+        recover::machines_that_are_declared_gone_are_not_needed => cluster(3).on(release).gate(),
+        recover::a_majority_that_is_only_cut_off_is_not_replaced_unasked => cluster(3).machines(5).on(release).gate(),
+        repair::a_member_with_damaged_data_is_named_and_joins_again => bare(3).on(release),
+        repair::a_member_whose_log_is_truncated_is_named_and_joins_again => cluster(3).on(release).gate(),
+        repair::a_disk_that_is_not_mounted_is_not_lost_data => cluster(3).on(release).gate(),
+        repair::a_corrupt_alarm_is_never_cleared => bare(3).on(release),
+        repair::with_authentication_a_member_change_needs_the_root_role => cluster(3).on(release),
+        rollback::settings_that_etcd_rejects_or_does_not_know_are_refused => cluster(3).on(release),
+        rollback::a_quota_below_the_size_of_the_database_is_refused => cluster(3).on(release),
+        rollback::promise_13_a_setting_that_fails_on_the_node_is_rolled_back => cluster(3).on(release).gate(),
+        rollback::promise_12_a_member_that_freezes_after_the_plan_stops_the_change => cluster(3).on(release).gate(),
+        rollback::after_a_kill_during_a_switch_the_next_run_rolls_back_or_finishes => cluster(3).on(release),
+        rollback::a_new_ca_is_refused_while_one_of_three_machines_is_off => cluster(3).on(release).gate(),
+        rollback::an_older_copy_of_the_folder_does_not_undo_a_change => cluster(3).on(release).gate(),
+        small_clusters::one_member_is_changed_after_a_warning => bare(3).on(release),
+        small_clusters::two_members_are_changed_after_a_warning => bare(3).on(release),
+        takeover::a_cluster_with_flags_in_its_unit_is_taken_over => bare(3).on(release).gate(),
+        takeover::a_cluster_with_its_own_unit_user_paths_and_yaml_is_taken_over => bare(3).on(release),
+        takeover::dns_names_in_urls_and_certificates_keep_working => bare(3).on(release),
+        takeover::the_data_of_a_single_etcd_is_never_left_behind_silently => bare(3).on(release),
+        upgrade::promise_12_a_member_that_stops_after_the_plan_does_not_cost_the_quorum => cluster(3).gate(),
         upgrade::the_package_is_replaced_despite_its_own_folder_or_a_mounted_disk => cluster(3),
-        upgrade::settings_that_the_new_version_rejects_stop_no_member => bare(3),
-        upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3),
-        upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3),
+        upgrade::settings_that_the_new_version_rejects_stop_no_member => bare(3).on(release),
+        upgrade::a_dropped_flag_or_v2_data_stops_the_upgrade_to_3_6 => bare(3).on(release),
+        upgrade::promise_13_a_failed_upgrade_is_rolled_back_and_the_old_version_accepted => bare(3).on(release).gate(),
         upgrade::an_old_patch_release_is_not_upgraded_to_3_6 => cluster(3).on(Trixie),
     }
 }
@@ -115,13 +131,13 @@ fn backup() -> Vec<Test> {
     tests! { backup:
         restore::a_restore_that_is_killed_at_ten_moments_finishes_when_run_again => cluster(3),
         restore::fresh_disks_get_every_key_with_the_package => cluster(3),
-        restore::fresh_disks_get_every_key_with_a_release => bare(3),
+        restore::fresh_disks_get_every_key_with_a_release => bare(3).gate(),
         restore::a_member_that_was_off_never_serves_its_old_data => cluster(3),
         restore::every_obstacle_is_refused_before_a_member_stops => cluster(3),
         restore::recover_saves_a_backup_and_invalidates_caches => bare(5),
-        save::a_backup_is_private_and_works_without_a_quorum => cluster(3),
-        schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3),
-        defragment::a_database_full_of_history_takes_writes_again => cluster(3),
+        save::a_backup_is_private_and_works_without_a_quorum => cluster(3).gate(),
+        schedule::nodes_back_up_by_themselves_and_a_failure_is_reported => cluster(3).gate(),
+        defragment::a_database_full_of_history_takes_writes_again => cluster(3).gate(),
     }
 }
 
@@ -131,61 +147,61 @@ fn tui() -> Vec<Test> {
         by_hand::f3_and_enter_complete_every_step_and_repair_every_fault => bare(5),
         by_hand::in_a_small_window_and_in_lines_the_lesson_is_above_the_prompt => bare(5),
         common_mistakes::each_mistake_in_the_labs_commands_is_explained_within_3_s => bare(5).alone(),
-        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone(),
+        drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).alone().gate(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Trixie).alone(),
         drill::the_leader_dies_the_gap_is_measured_and_no_write_is_lost => cluster(5).on(Bullseye).alone(),
         drill::killed_in_a_drill_the_timer_brings_the_member_back => cluster(5),
         drill::a_third_stop_needs_confirmation_and_then_writes_fail => cluster(5).alone(),
         failure::a_missing_proxy_is_copied_from_the_other_nodes => bare(3),
         failure::packages_are_copied_from_another_node_and_the_cluster_is_up => bare(3),
-        failure::a_failed_setup_is_undone_and_its_support_bundle_has_no_key => bare(3),
-        faults::every_fault_is_detected_and_can_be_repaired => cluster(5),
+        failure::a_failed_setup_is_undone_and_its_support_bundle_has_no_key => bare(3).gate(),
+        faults::every_fault_is_detected_and_can_be_repaired => cluster(5).gate(),
         operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
-        replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3),
+        replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3).gate(),
         review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(3),
-        wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie),
+        wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie).gate(),
     }
 }
 
 fn setup() -> Vec<Test> {
     tests! { setup:
         bootstrap::from_nothing_one_command_ends_with_the_table => nothing(),
-        bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3),
+        bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).gate(),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).on(Trixie),
         bootstrap::promise_2_probe_change_probe_a_second_run_changes_nothing => cluster(3).on(Bullseye),
-        bootstrap::promise_8_the_run_log_equals_the_json_output => cluster(3),
+        bootstrap::promise_8_the_run_log_equals_the_json_output => cluster(3).gate(),
         bootstrap::a_second_run_is_quick => cluster(5).alone(),
         bootstrap::without_any_network_one_command_ends_with_the_table => bare(3),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(3),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(3).on(Trixie),
         bootstrap::etcdctl_just_works_for_root_in_a_login_shell => cluster(3).on(Bullseye),
         // `scripts/test` runs this one by its name.
-        bootstrap::up_then_practice_ends_with_the_table => image(),
+        bootstrap::up_then_practice_ends_with_the_table => image().gate(),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Trixie),
         bootstrap::up_then_practice_ends_with_the_table => image().on(Bullseye),
-        rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing(),
+        rootless::a_user_without_sudo_builds_breaks_repairs_and_deletes_a_cluster => nothing().gate(),
         rootless::sudo_is_used_if_it_is_available_and_wanted => nothing(),
         rootless::what_is_missing_is_named_before_any_download => nothing(),
         rootless::root_in_a_container_is_refused_before_any_download => nothing(),
         rootless::a_user_is_told_that_machines_belong_to_root => bare(3),
         documents::every_command_in_the_documents_runs => cluster(5),
         ipv6::members_with_ipv6_addresses_are_a_cluster => bare(3),
-        kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(3),
+        kubernetes::kubeadms_preflight_gets_its_answers_with_the_files_written => cluster(3).gate(),
         kubernetes::etcd_refuses_clients_with_a_certificate_of_the_companys_ca => bare(3).on(Trixie),
         puppet::the_manifest_sets_up_the_package_and_never_resets_a_member => with_puppet(3),
         puppet::the_manifest_sets_up_a_release => with_puppet(3),
         release::the_ca_bundle_waits_for_apts_lock_and_does_not_blame_it => bare(3),
         release::an_upstream_release_comes_back_after_every_crash_and_is_undone => bare(3).on(Trixie),
-        reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3),
-        saved_plan::a_saved_plan_runs_only_on_unchanged_machines => installed(3),
-        script::promise_1_the_exported_script_has_the_same_commands_and_makes_the_same_cluster => bare(3),
+        reset::promise_4_nothing_is_deleted_reset_moves_aside_and_up_is_healthy_again => cluster(3).gate(),
+        saved_plan::a_saved_plan_runs_only_on_unchanged_machines => installed(3).gate(),
+        script::promise_1_the_exported_script_has_the_same_commands_and_makes_the_same_cluster => bare(3).gate(),
     }
 }
 
 fn safety() -> Vec<Test> {
     tests! { safety:
-        crash::promise_5_files_appear_whole_killed_after_the_first_certificate => cluster(3),
+        crash::promise_5_files_appear_whole_killed_after_the_first_certificate => cluster(3).gate(),
         crash::killed_during_packages => cluster(3),
         crash::killed_after_packages => cluster(3),
         crash::killed_after_settings => cluster(3),
@@ -193,42 +209,42 @@ fn safety() -> Vec<Test> {
         crash::a_replacement_continues_whenever_it_is_killed_or_cut_off => cluster(3),
         crash::ctrl_c_stops_between_changes => installed(3),
         crash::a_run_reconnects_to_a_machine_that_reboots_during_packages => installed(3),
-        foreign::promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside => installed(3),
+        foreign::promise_4_nothing_is_deleted_data_of_another_cluster_is_refused_then_moved_aside => installed(3).gate(),
         hostile::a_server_that_floods_is_named_and_the_others_are_checked => cluster(3).alone(),
         hostile::ctrl_c_ends_a_check_of_a_server_that_drips => cluster(3).alone(),
-        locking::two_runs_of_up_in_the_same_second_make_one_cluster => installed(3),
+        locking::two_runs_of_up_in_the_same_second_make_one_cluster => installed(3).gate(),
         locking::two_different_clusters_never_share_the_nodes => installed(5),
         locking::a_second_run_names_the_lock_holder_and_read_only_commands_work => installed(3),
         locking::the_program_that_a_stopped_run_left_behind_is_named => bare(3),
         locking::a_killed_run_releases_its_locks => installed(3),
-        node::a_cluster_of_release_0_1_is_fine_and_gets_what_is_new_without_a_restart => cluster(3),
+        node::a_cluster_of_release_0_1_is_fine_and_gets_what_is_new_without_a_restart => cluster(3).gate(),
         node::a_users_own_settings_survive_and_restart_nothing => cluster(3),
         node::a_member_that_serves_is_restarted_only_while_the_others_have_a_quorum => cluster(5),
         node::a_member_without_its_disk_does_not_start_and_one_without_its_address_waits => cluster(3),
         node::unrelated_files_and_units_on_a_node_are_kept => installed(5),
-        refusal::promise_3_nothing_before_go => bare(3),
-        refusal::promise_7_host_keys_are_checked => bare(3),
+        refusal::promise_3_nothing_before_go => bare(3).gate(),
+        refusal::promise_7_host_keys_are_checked => bare(3).gate(),
         refusal::a_key_that_does_not_belong_to_its_certificate_is_refused => bare(3),
         refusal::a_port_that_is_taken_is_refused => installed(3),
         refusal::a_machine_without_etcd_in_apt_is_refused => bare(3),
         refusal::a_machine_that_is_off_is_refused => installed(3),
-        secret::promise_6_no_key_is_seen_by_others_at_any_moment => bare(3),
+        secret::promise_6_no_key_is_seen_by_others_at_any_moment => bare(3).gate(),
     }
 }
 
 fn health() -> Vec<Test> {
     tests! { health:
-        check::promise_9_green_means_proved_a_dead_member_is_seen => cluster(3),
+        check::promise_9_green_means_proved_a_dead_member_is_seen => cluster(3).gate(),
         check::check_reports_what_matches_and_what_differs_and_changes_nothing => installed(3),
         check::status_tells_degraded_from_no_quorum => cluster(5),
-        check::a_healthy_cluster_is_up_whatever_its_settings => cluster(3),
+        check::a_healthy_cluster_is_up_whatever_its_settings => cluster(3).gate(),
         check::an_active_alarm_is_found_in_every_version => cluster(3),
         check::an_active_alarm_is_found_in_every_version => cluster(3).on(Bullseye),
         check::a_broken_network_is_found_and_reported_once => cluster(5),
         check::a_members_name_cannot_reach_the_terminal => cluster(3),
-        data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3),
+        data::promise_9_a_member_with_other_data_is_named_and_joins_again => cluster(3).gate(),
         data::a_nearly_full_database_is_a_warning_and_a_metric => cluster(3),
-        diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3),
+        diagnosis::promise_14_a_fault_on_a_node_is_one_finding_whose_remedy_works => cluster(3).gate(),
         diagnosis::what_surrounds_etcd_is_inspected_too => cluster(3),
         diagnosis::up_is_recommended_where_it_repairs_the_fault => cluster(3),
         diagnosis::a_setup_names_what_blocks_it => bare(3),
@@ -236,6 +252,7 @@ fn health() -> Vec<Test> {
         latency::a_check_from_far_away_costs_few_round_trips => cluster(5).alone(),
         node_diff::the_node_that_differs_is_named_and_continues_once_it_is_fixed => bare(3),
         status::a_firewall_authentication_or_a_disabled_gateway_is_no_outage => bare(3),
+        status::the_json_has_every_field_that_older_releases_printed => cluster(3).gate(),
         status::a_learner_and_a_restart_of_all_members_are_named => cluster(3),
     }
 }

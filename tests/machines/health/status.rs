@@ -1,6 +1,8 @@
 //! `status` does not take "could not ask" for "down".
 
-use std::fs;
+use std::{fs, mem::discriminant};
+
+use serde_json::Value;
 
 use crate::machines::support::{
     firewall::Firewall,
@@ -88,4 +90,33 @@ pub(crate) fn a_learner_and_a_restart_of_all_members_are_named(lab: &Lab) {
     cluster.run(&["check"]).assert_exit(4).assert_prints("To promote it: quorate up");
     cluster.run(&["up"]).assert_exit(0);
     cluster.run(&["status"]).assert_exit(0);
+}
+
+/// Monitoring scripts read these fields.
+pub(crate) fn the_json_has_every_field_that_older_releases_printed(lab: &Lab) {
+    let cluster = Scenario::prepared(lab);
+    let assert_like = |sample: &str, code: i32| {
+        let status = lab.quorate(&["status", cluster.save(), "--json"]);
+        let [new, old] = [&status.assert_exit(code).stdout, sample]
+            .map(|text| serde_json::from_str::<Value>(text).expect("JSON"));
+        assert_has_fields(&new, &old, "status");
+        assert_eq!((&new["health"], &new["can_lose"]), (&old["health"], &old["can_lose"]));
+    };
+    cluster.run(&["backup"]).assert_exit(0);
+    assert_like(include_str!("../../stored-by-ca5c682/status-healthy.json"), 0);
+    lab.run_on(N3, "systemctl stop etcd\n");
+    cluster.await_serving(&cluster.others(N3));
+    assert_like(include_str!("../../stored-by-ca5c682/status-degraded.json"), 4);
+}
+
+/// Asserts that `new` has every field of `old`, with a value of the same type.
+fn assert_has_fields(new: &Value, old: &Value, path: &str) {
+    assert_eq!(discriminant(new), discriminant(old), "{path} was {old}, and is {new}");
+    for (key, old) in old.as_object().into_iter().flatten() {
+        let path = format!("{path}.{key}");
+        assert_has_fields(new.get(key).unwrap_or_else(|| panic!("{path} is missing")), old, &path);
+    }
+    for (index, old) in old.as_array().into_iter().flatten().enumerate() {
+        assert_has_fields(&new[index], old, &format!("{path}[{index}]"));
+    }
 }

@@ -20,6 +20,7 @@ pub(crate) struct Fixture {
     /// 3, 5 or 7.
     pub(crate) machines: usize,
     pub(crate) alone: bool,
+    pub(crate) in_gate: bool,
 }
 
 /// No image and no machines: the test builds both.
@@ -54,7 +55,7 @@ pub(crate) fn cluster(members: usize) -> Fixture {
 
 impl Fixture {
     fn new(stage: Stage, machines: usize) -> Self {
-        Self { stage, release: Release::default(), machines, alone: false }
+        Self { stage, release: Release::default(), machines, alone: false, in_gate: false }
     }
 
     /// The same for all fixtures that boot from the same snapshot. `None` if there is no snapshot.
@@ -79,5 +80,10 @@ impl Fixture {
     /// For a test that measures time: no other test runs meanwhile.
     pub(crate) fn alone(self) -> Self {
         Self { alone: true, ..self }
+    }
+
+    /// Puts the test into the gate, which every change has to pass before it lands.
+    pub(crate) fn gate(self) -> Self {
+        Self { in_gate: true, ..self }
     }
 }
