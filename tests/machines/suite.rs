@@ -159,7 +159,7 @@ fn tui() -> Vec<Test> {
         operator::a_cluster_is_grown_changed_and_shrunk_without_leaving_the_wizard => bare(5),
         operator::the_lab_built_by_hand_is_opened_from_welcome => installed(3),
         replay::the_replay_matches_the_live_screen_in_every_cell => cluster(3).gate(),
-        review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(3),
+        review::promise_3_on_own_machines_enter_alone_never_starts_the_run => bare(5),
         wizard::enter_alone_leads_from_nothing_to_the_member_table => nothing().on(Trixie).gate(),
     }
 }

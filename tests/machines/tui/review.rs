@@ -4,7 +4,10 @@ use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
 use tempfile::TempDir;
 
-use crate::{machines::support::lab::Lab, support::session::Session};
+use crate::{
+    machines::support::lab::{Lab, NODES},
+    support::session::Session,
+};
 
 const DOWN: &str = "\x1b[B";
 const LEFT: &str = "\x1b[D";
@@ -22,7 +25,7 @@ pub(super) fn home(lab: &Lab) -> TempDir {
         lab.dir().join("known_hosts").display()
     );
     let host = |node| format!("Host {node}\n  HostName {}\n", lab.address(node));
-    let config = login + &lab.nodes().into_iter().map(host).collect::<String>();
+    let config = login + &NODES.map(host).concat();
     fs::write(path(".ssh/config"), config).expect("a file");
     // ssh finds its configuration through the password database, and ignores HOME.
     let ssh = path("bin/ssh");
@@ -69,13 +72,12 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     session.press(DOWN);
     session.wait_for("▸ Set up your own servers");
     session.press("\r");
-    for node in lab.nodes() {
+    for node in NODES {
         session.wait_for(&lab.address(node));
     }
-    session.wait_until("all machines were tried", 3, |screen| {
+    session.wait_until("five machines that were tried", 3, |screen| {
         let words = |row: &str| row.split_whitespace().collect::<Vec<_>>().join(" ");
-        screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12")).count()
-            == lab.nodes().len()
+        screen.lines().filter(|l| words(l).ends_with("✓ root ✓ root Deb 12")).count() == NODES.len()
     });
     // Enter values that differ from the defaults.
     continue_to(&mut session, "Without a folder, quorate creates");
@@ -109,7 +111,7 @@ pub(crate) fn promise_3_on_own_machines_enter_alone_never_starts_the_run(lab: &L
     session.press("\x1b");
     session.wait_for("Without a folder, quorate creates");
     session.press("\x1b");
-    for node in lab.nodes() {
+    for node in NODES {
         session.wait_for(&format!("{node}   {}", lab.address(node)));
     }
     for page in ["Without a folder, quorate creates", "Data directory", "▸ Run all steps"] {
